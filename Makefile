@@ -10,7 +10,7 @@ RELEASE := -c release -Xswiftc -enforce-exclusivity=unchecked
 ARGS ?=
 
 .PHONY: run test build unit integration torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
-.PHONY: bench-listings bench-s3 conformance-s3 conformance-cloud
+.PHONY: bench-listings bench-s3 bench-identity conformance-s3 conformance-cloud
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
 run:
@@ -40,6 +40,7 @@ integration:
 	swift build $(RELEASE) --product ringfort $(CHECKS)
 	swift build $(RELEASE) --product ringfort-simulate $(CHECKS)
 	swift build --product ringfort-simulate $(CHECKS)
+	swift build $(RELEASE) --product ringfort-messaging-peer $(CHECKS)
 	.venv/bin/python Tests/Integration/run.py $(TESTS)
 
 # A cluster under load while its nodes are killed, stopped, cut off and damaged. As root it has more kinds of faults.
@@ -129,8 +130,15 @@ bench-s3:
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
 
-# Ringfort, OpenStack Swift and nginx in turn under the same load. `make bench-peers ARGS="--quick --only ringfort,nginx"`.
+# Ringfort, OpenStack Swift and nginx in turn under the same load, then identity services. `make bench-peers ARGS="--quick --only ringfort,nginx"`.
 bench-peers:
 	scripts/install-dependencies peers
 	swift build $(RELEASE) --product ringfort
 	/usr/bin/python3 benchmarks/Peers/bench.py $(ARGS)
+	$(if $(ARGS),,/usr/bin/python3 benchmarks/Peers/identity.py)
+
+# The last of these alone: Ringfort's identity service and Debian's Keystone.
+bench-identity:
+	scripts/install-dependencies peers
+	swift build $(RELEASE) --product ringfort
+	/usr/bin/python3 benchmarks/Peers/identity.py $(ARGS)

@@ -34,6 +34,7 @@ let package = Package(
         .executable(name: "ringfort", targets: ["Main"]),
         .executable(name: "ringfort-bench", targets: ["Benchmarks"]),
         .executable(name: "ringfort-simulate", targets: ["Simulate"]),
+        .executable(name: "ringfort-messaging-peer", targets: ["MessagingPeer"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
@@ -51,6 +52,7 @@ let package = Package(
         systemLibrary("CExpat", "expat", "libexpat1-dev"),
         systemLibrary("CRabbitMQ", "librabbitmq", "librabbitmq-dev"),
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
+        systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
         .target(name: "CDigest", path: "Sources/CSystem/CDigest"),
 
@@ -67,13 +69,14 @@ let package = Package(
         target("HTTPServer", "HTTPServer", [nioCore, nioPosix, logging]),
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "CExpat", "CZlib", nioCore]),
 
-        target("SQL", "Base/SQL", ["CSQLite"]),
+        target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
+        target("Messaging", "Base/Messaging", ["Ring", "Daemon", "AMQP", logging]),
 
         // Floor 2
         target(
             "PlatformKit", "Platform/Kit",
             [
-                "Ring", "Access", "Daemon", "HTTPServer", nioCore, logging,
+                "Ring", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
         target(
@@ -98,8 +101,11 @@ let package = Package(
                 "ClusterMap", nioCore, logging,
             ]),
 
-        target("Identity", "Platform/Identity", ["Ring", "Access", "Daemon", "SQL", "PlatformKit", "CCrypto"]),
-        target("Images", "Platform/Images", ["Ring", "Access", "SQL", "PlatformKit", "CCrypto", nioCore]),
+        target(
+            "Identity", "Platform/Identity", ["Ring", "Access", "Daemon", "SQL", "PlatformKit", "CCrypto", nioCore]),
+        target(
+            "Images", "Platform/Images",
+            ["Ring", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "CCrypto", nioCore]),
 
         // Floor 4
         .executableTarget(
@@ -107,7 +113,7 @@ let package = Package(
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
-                "CKernel",
+                "SQL", "AMQP", "Messaging", "CKernel",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -117,8 +123,9 @@ let package = Package(
         .executableTarget(
             name: "Benchmarks",
             dependencies: [
-                "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "Proxy", "CCrypto", nioCore,
-                nioPosix, logging, arguments,
+                "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "Proxy", "PlatformKit",
+                "Identity",
+                "CCrypto", nioCore, nioPosix, logging, arguments,
             ],
             path: "benchmarks/Benchmarks", swiftSettings: settings),
 
@@ -134,17 +141,28 @@ let package = Package(
             name: "Simulate", dependencies: ["Simulation", arguments], path: "Tests/Simulate", exclude: ["planted.py"],
             swiftSettings: settings),
 
+        // What OpenStack's own programs speak to in tests
+        .executableTarget(
+            name: "MessagingPeer", dependencies: ["Messaging", "AMQP", "Ring", "Daemon", logging, arguments],
+            path: "Tests/MessagingPeer", swiftSettings: settings),
+
         tests("SimulationTests", ["Simulation"]),
         tests("RingTests", ["Ring"]),
         tests("AccessTests", ["Access"]),
         tests("DaemonTests", ["Daemon"]),
-        tests("AMQPTests", ["AMQP"]),
-        tests("SQLTests", ["SQL"]),
-        tests("PlatformKitTests", ["PlatformKit", "Ring", "Daemon", nioCore]),
-        tests("ImagesTests", ["Images", "PlatformKit", "SQL", "Ring", "HTTPServer", nioCore]),
+        tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
+        .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
+        tests("SQLTests", ["SQL", "TestDatabases"]),
+        tests("MessagingTests", ["Messaging", "AMQP", "Ring", "Daemon", logging]),
+        tests("PlatformKitTests", ["PlatformKit", "HTTPServer", "Ring", "Daemon", nioCore, logging]),
+        tests(
+            "ImagesTests", ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore]),
         tests(
             "IdentityTests",
-            ["Identity", "PlatformKit", "SQL", "Access", "Ring", "Daemon", "HTTPServer", nioCore, logging]),
+            [
+                "Identity", "PlatformKit", "SQL", "TestDatabases", "Access", "Ring", "Daemon", "HTTPServer", nioCore,
+                logging,
+            ]),
         tests(
             "StorageWireTests",
             [

@@ -159,6 +159,30 @@ extension ClusterMap {
 
     // MARK: Devices
 
+    /// What each device of a new machine weighs when nobody says: all together they get as much as the other machines have on average. With less, another machine would
+    /// get two replicas of the same objects, and they would be lost together.
+    package func usualWeight(ofNewDevices count: Int) -> Double {
+        let others = nodes.map { node in
+            devices(of: node.id).filter { $0.state == .active }.reduce(0) { $0 + $1.weight }
+        }
+        .filter { $0 > 0 }
+        guard !others.isEmpty, count > 0 else { return Self.firstWeight }
+        return others.reduce(0, +) / Double(others.count * count)
+    }
+
+    /// The same of a further device: as much as those have that are there, or as those of other machines, whichever is less. A machine that has joined with its only disk has
+    /// all of its weight on that.
+    package func usualWeight(on node: String) -> Double {
+        func average(_ devices: [MapDevice]) -> Double? {
+            let weights = devices.filter { $0.state == .active && $0.weight > 0 }.map(\.weight)
+            return weights.isEmpty ? nil : weights.reduce(0, +) / Double(weights.count)
+        }
+        let (own, others) = (devices(of: node), devices.filter { $0.node != node })
+        return [average(own), average(others)].compactMap { $0 }.min() ?? Self.firstWeight
+    }
+
+    private static let firstWeight = 100.0
+
     private mutating func add(_ device: NewDevice, to node: MapNode) throws(MapRefusal) {
         guard !devices(of: node.id).contains(where: { $0.name == device.name || $0.path == device.path }) else {
             throw MapRefusal("node \(node.name) has a device \(device.name) or \(device.path) already")

@@ -53,7 +53,7 @@ package final class ContainerServer: StorageHandler {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .reserveObject,
             .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap,
-            .changeMap, .program, .users:
+            .changeMap, .program, .users, .identity:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
     }

@@ -325,13 +325,18 @@ package final class DeviceLog: Sendable {
 
     /// Notes a damaged record durably, so that later reads need not find out again.
     func reportDamage(_ key: ObjectKey, _ entry: ObjectEntry) {
-        state.withLock { $0.corruptRecords += 1 }
         // The disk may be bad there.
         if entry.blob != 0 { blobs.distrust(entry.blob) }
-        logger.error("A record is damaged", metadata: ["hash": "\(key.hash.hex)", "policy": "\(key.policy)"])
         // When the queue is closed the next reader reports it again.
         _ = queue.append(
             QueuedOperation(operation: .quarantine(key, entry.body), completion: nil, size: 0), limited: false)
+        tellOfDamage(key)
+    }
+
+    /// Has the copy made again from another replica.
+    func tellOfDamage(_ key: ObjectKey) {
+        state.withLock { $0.corruptRecords += 1 }
+        logger.error("A record is damaged", metadata: ["hash": "\(key.hash.hex)", "policy": "\(key.policy)"])
         state.withLock { $0.onDamage }?(key)
     }
 

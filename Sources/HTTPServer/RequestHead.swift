@@ -148,6 +148,20 @@ extension RequestHead {
         }.map { view($0.valueStart, $0.valueLength) }
     }
 
+    /// Whether there is a header whose name begins so.
+    ///
+    /// - Parameter prefix: in lower case.
+    package func contains(prefix: StaticString) -> Bool {
+        let wanted = UnsafeRawBufferPointer(start: prefix.utf8Start, count: prefix.utf8CodeUnitCount)
+        return bytes.withUnsafeReadableBytes { all in
+            fields.contains { field in
+                field.nameLength >= wanted.count
+                    && equalsIgnoringCase(
+                        UnsafeRawBufferPointer(rebasing: all[field.nameRange].prefix(wanted.count)), wanted)
+            }
+        }
+    }
+
     /// The first value of a header by name as text, for cold paths.
     package func string(_ name: StaticString) -> String? {
         first(name).map { String(decoding: $0, as: UTF8.self) }

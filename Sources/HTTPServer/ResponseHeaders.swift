@@ -1,3 +1,4 @@
+private import Glibc
 package import NIOCore
 
 /// Header lines of a response, written as bytes the moment they are appended.
@@ -85,8 +86,8 @@ package struct ResponseHeaders: Sendable {
     private static func value(of name: UnsafeRawBufferPointer, in lines: UnsafeRawBufferPointer) -> Range<Int>? {
         var start = 0
         while start < lines.count {
-            var end = start
-            while lines[end] != 0x0D { end += 1 }
+            guard let mark = memchr(lines.baseAddress! + start, 0x0D, lines.count - start) else { return nil }
+            let end = UnsafeRawPointer(mark) - lines.baseAddress!
             let value = start + name.count + 2
             if value <= end, lines[value - 2] == UInt8(ascii: ":"),
                 UnsafeRawBufferPointer(rebasing: lines[start..<value - 2]).elementsEqual(name)

@@ -7,7 +7,7 @@ import StorageWire
 @main
 struct Ringfort: ParsableCommand {
     /// Raised when operators have something to know before they upgrade: a new version of the wire, or of a format on the disk.
-    static let version = "0.6.0"
+    static let version = "0.7.0"
 
     static let configuration = CommandConfiguration(
         commandName: "ringfort",
@@ -35,9 +35,15 @@ struct Ringfort: ParsableCommand {
         ])
 
     static func main() {
-        // Before any thread is started: threads inherit the mask.
-        SignalWaiter.blockSignals()
         CryptographyLibrary.staysUntilTheEnd()
-        main(nil)
+        do {
+            var command = try parseAsRoot()
+            // Before any thread is started: threads inherit the mask. Other commands end with Ctrl-C, as everybody expects.
+            if command is any ServingCommand { SignalWaiter.blockSignals() }
+            try command.run()
+        } catch { exit(withError: error) }
     }
 }
+
+/// A command that serves until a signal asks it to stop, and ends in order then.
+protocol ServingCommand: ParsableCommand {}

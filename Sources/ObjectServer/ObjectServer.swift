@@ -75,7 +75,8 @@ package final class ObjectServer: StorageHandler {
             .workers, .setWorker,
             .replication(.tables), .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
-            .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .program, .users:
+            .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .program, .users,
+            .identity:
             call.reply(.failed(StorageFailure(.malformed, "not for an object server")))
         }
     }

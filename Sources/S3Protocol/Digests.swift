@@ -44,6 +44,13 @@ final class RunningDigest: @unchecked Sendable {
         EVP_DigestUpdate(context, bytes.baseAddress, bytes.count)
     }
 
+    /// That of a whole message, when no other is under way; takes no memory, unlike `DigestAlgorithm.digest`.
+    func digest(of message: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer) {
+        update(message)
+        EVP_DigestFinal_ex(context, output.baseAddress, nil)
+        EVP_DigestInit_ex2(context, algorithm.algorithm, nil)
+    }
+
     /// The digest of what came since the last call. The next one begins with this.
     func finish() -> [UInt8] {
         let digest = [UInt8](count: algorithm.length) { EVP_DigestFinal_ex(context, $0.baseAddress, nil) }

@@ -73,7 +73,8 @@ package final class NodeHandler: StorageHandler {
             containers.handle(request, call: call)
         case .status:
             call.reply(.status(status()))
-        case .program, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .users:
+        case .program, .identity, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
+            .users:
             process(request, call)
         }
     }

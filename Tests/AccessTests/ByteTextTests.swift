@@ -32,4 +32,13 @@ import Testing
     func refusesHex(_ text: String) {
         #expect(ByteText.bytes(hex: text.utf8) == nil)
     }
+
+    /// Four at a time, and what is left.
+    @Test func everyByteHasItsDigits() {
+        let digits = Array("0123456789abcdef".utf8)
+        for count in [1, 2, 3, 5, 256] {
+            let bytes = (0..<count).map { UInt8(truncatingIfNeeded: 255 - $0) }
+            #expect(ByteText.hex(bytes) == bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] })
+        }
+    }
 }

@@ -68,6 +68,24 @@ struct ClusterMapTests {
         #expect(try ClusterMap(decoding: old.encoded()).nodes.map(\.number) == [0, 1, 2])
     }
 
+    /// The first has four devices, the others have one or two each: whoever joins without a weight gets as much as a machine has.
+    @Test(arguments: [1, 2]) func anyMachineMayFail(devices: Int) throws {
+        var map = try Self.lone()
+        for (index, name) in ["bb", "ccc"].enumerated() {
+            let node = Self.node("0000000000000000000000000000001\(index)", name)
+            let weight = map.usualWeight(ofNewDevices: devices)
+            let new = (1...devices).map { NewDevice(name: "d\($0)", path: "/d\($0)", weight: weight) }
+            let change = MapChange.addNode(node, devices: new, token: Self.token("t\(index)", node: node.id))
+            map = try map.applying(change, id: "j\(index)", now: 1_000_001 + index).map
+        }
+        for round in 0..<10 { map = try map.applying(.rebalance(settled: true), id: "r\(round)", now: 1_000_010).map }
+        let ring = map.builders.account.ring()
+        for partition in 0..<ring.partitionCount {
+            #expect(Set(ring.primaries(of: partition).map { ring.devices[$0]?.ip }).count == 3, "\(partition)")
+        }
+        #expect(map.usualWeight(on: Self.first) == 100)
+    }
+
     @Test func encryptionIsChangedAndKept() throws {
         let map = try Self.pair()
         #expect(!map.encryptsLinks)

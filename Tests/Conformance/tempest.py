@@ -6,20 +6,26 @@
 Documentation/conformance.md explains what does not pass.
 """
 
+import functools
+import http.server
 import os
 import pathlib
 import re
 import subprocess
 import sys
+import threading
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
+from ringfort import ringfort  # noqa: E402
 from test_identity import Cloud  # noqa: E402
 
 VERSION = "47.0.0"
 WORK = ROOT / ".build/conformance"
 PROGRAMS = WORK / "tempest/bin"
 USUAL = "tempest.api.(identity|image)"
+# They want further formats. Others send random bytes as each format that there is, which our service refuses: they have to do with raw.
+DOWNLOADS = "test_image_(web|glance)_download_import"
 CONFIGURATION = """[DEFAULT]
 log_file = tempest.log
 [oslo_concurrency]
@@ -40,7 +46,7 @@ api_v2 = false
 api_v2_admin = false
 external_idp = false
 application_credentials = true
-access_rules = false
+access_rules = true
 trust = true
 [service_available]
 cinder = false
@@ -50,8 +56,10 @@ nova = false
 swift = true
 horizon = false
 [image]
-http_image =
-disk_formats = raw
+http_image = {web}/disk.raw
+http_qcow2_image = {web}/disk.qcow2
+disk_formats = {formats}
+image_caching_enabled = true
 [image-feature-enabled]
 image_format_enforcement = false
 [object-storage]
@@ -69,23 +77,53 @@ def install():
         )
 
 
+class Mirror(http.server.SimpleHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+
+def open_mirror(folder):
+    """Another web server, with images; its address."""
+    folder.mkdir()
+    (folder / "disk.raw").write_bytes(os.urandom(1 << 20))
+    subprocess.run(["qemu-img", "convert", "-f", "raw", "-O", "qcow2", folder / "disk.raw", folder / "disk.qcow2"], check=True)
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Mirror, directory=folder))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return f"http://127.0.0.1:{server.server_port}"
+
+
 def main():
     install()
     store = Cloud().start()
     try:
+        # Several stores for images, a cache in front of them, and one place that they can be imported from.
+        for name in ("deep", "safe"):
+            ringfort("policy", "add", "--data", store.data, name)
+        for name, value in {"images.cache": 1, "images.networks": "127.0.0.0/8"}.items():
+            ringfort("settings", "set", "--data", store.data, name, value)
         variables = store.variables()
         directory = store.scratch / "tempest"
         environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", "HOME": str(store.scratch)}
         subprocess.run(["tempest", "init", directory], check=True, env=environment, capture_output=True)
-        settings = {"directory": directory, "password": variables["OS_PASSWORD"], "url": variables["OS_AUTH_URL"]}
-        (directory / "etc/tempest.conf").write_text(CONFIGURATION.format(**settings))
-        command = ["tempest", "run", "--concurrency", "2", "--regex", *(sys.argv[1:] or [USUAL])]
-        done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True)
-        for line in done.stdout.splitlines():
-            if re.search(r"\.\.\. FAILED|^ - (Passed|Skipped|Failed)", line):
-                print(line)
-        if "Passed" not in done.stdout:
-            sys.exit(done.stdout[-4000:] + done.stderr[-4000:])
+        settings = {
+            "directory": directory, "password": variables["OS_PASSWORD"], "url": variables["OS_AUTH_URL"],
+            "web": open_mirror(store.scratch / "web"),
+        }
+
+        def run(formats, *arguments):
+            (directory / "etc/tempest.conf").write_text(CONFIGURATION.format(formats=formats, **settings))
+            command = ["tempest", "run", "--concurrency", "2", *arguments]
+            done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True)
+            for line in done.stdout.splitlines():
+                if re.search(r"\.\.\. FAILED|^ - (Passed|Skipped|Failed)", line):
+                    print(line, flush=True)
+            if "Passed" not in done.stdout:
+                sys.exit(done.stdout[-4000:] + done.stderr[-4000:])
+
+        if sys.argv[1:]:
+            return run("raw,qcow2,iso" if "_download_" in sys.argv[1] else "raw", "--regex", *sys.argv[1:])
+        run("raw", "--exclude-regex", DOWNLOADS, "--regex", USUAL)
+        run("raw,qcow2,iso", "--regex", DOWNLOADS)
     finally:
         store.remove()
 

@@ -42,6 +42,29 @@ struct CompactionTests {
         #expect(again.statistics().liveBytes == before.liveBytes)
     }
 
+    @Test func whatItFindsDamagedIsReported() throws {
+        let log = try open()
+        log.put(99, at: 1, String(repeating: "y", count: 500)).confirm(log)
+        let place = try #require(try log.catalog.object(key(99))).record
+        for round in 1...4 as ClosedRange<UInt64> {
+            for number in 0..<10 as Range<UInt64> {
+                log.put(number, at: round, String(repeating: "x", count: 500)).confirm(log)
+            }
+        }
+        log.close()
+        let path = try #require(
+            fileSystem.contents().map(\.path).sorted().first { $0.hasSuffix(".segment") })
+        // Behind its head, which has the name.
+        #expect(fileSystem.flipBit(path, at: Int(place.offset) + 300, bit: 3))
+        let again = try open()
+        let reported = Mutex<[ObjectKey]>([])
+        again.whenDamaged { key in reported.withLock { $0.append(key) } }
+        while try again.compact() {}
+        #expect(reported.withLock { $0 } == [key(99)])
+        #expect(try again.version(of: key(99)).kind == .quarantined)
+        #expect(again.statistics().corruptRecords == 1)
+    }
+
     @Test func itIsWatchedAndCanBeEnded() throws {
         final class Watch: Sendable {
             let events = Mutex<[String]>([])

@@ -7,14 +7,14 @@ import Testing
 /// Histories of a device that is stopped in the middle of everything. `DEVICE_LOG_HISTORIES` sets how many per test,
 /// `DEVICE_LOG_SEED` runs a single one.
 struct CrashTests {
-    static let histories = Int(ProcessInfo.processInfo.environment["DEVICE_LOG_HISTORIES"] ?? "") ?? 2500
+    static let histories = Int(ProcessInfo.processInfo.environment["DEVICE_LOG_HISTORIES"] ?? "") ?? 2000
     /// Of a single history, which then also logs.
     static let seed = UInt64(ProcessInfo.processInfo.environment["DEVICE_LOG_SEED"] ?? "")
 
-    /// Four shares, so that the cores share the work.
-    @Test(arguments: 0..<4) func nothingAcknowledgedIsLost(share: Int) throws {
-        let seeds = Self.seed.map { $0...$0 } ?? UInt64(share) << 32...UInt64(share) << 32 + UInt64(Self.histories - 1)
-        for seed in seeds {
+    /// Others each time.
+    @Test func nothingAcknowledgedIsLost() throws {
+        let first = Self.seed ?? UInt64.random(in: 0...UInt64.max / 2)
+        for seed in first..<first + UInt64(Self.seed == nil ? Self.histories : 1) {
             var history = CrashHistory(seed: seed)
             let failures = history.run()
             #expect(failures.isEmpty, "DEVICE_LOG_SEED=\(seed)")

@@ -84,7 +84,7 @@ struct DamageTests {
         again.close()
     }
 
-    /// At the very end of the log it would pass for a write that was under way when the power failed.
+    /// Where more than one bit changed, the very end of the log passes for a write that was under way when the power failed.
     @Test(arguments: [false, true]) func damageToTheLastBatchIsSeenOnceItIsConfirmed(isConfirmed: Bool) throws {
         let fileSystem = FaultyFileSystem(seed: 1)
         let log = try Self.open(fileSystem, MemoryIndex())
@@ -96,12 +96,32 @@ struct DamageTests {
             log.commitOnce()
         }
         let segment = try #require(fileSystem.contents().first { $0.path.hasSuffix(".segment") })
-        #expect(fileSystem.flipBit(segment.path, at: Int(lost.offset), bit: 0))
+        for byte in 0..<4 { #expect(fileSystem.flipBit(segment.path, at: Int(lost.offset) + byte, bit: 0)) }
         fileSystem.losePower()
         let again = try Self.open(fileSystem, MemoryIndex())
         #expect(try again.text(1) == "first")
         #expect((again.statistics().unidentifiedLosses > 0) == isConfirmed)
         again.close()
+    }
+
+    /// Every bit of the last batch, also where it is the first one of a segment: no acknowledged object is forgotten without a word.
+    @Test(arguments: [false, true]) func aBitThatChangedInTheLastBatchIsNoTornWrite(isNewSegment: Bool) throws {
+        let length = RecordHeader.recordLength(metadata: "meta".utf8.count, body: "last".utf8.count)
+        for place in 0..<length * 8 {
+            let fileSystem = FaultyFileSystem(seed: 1)
+            let log = try Self.open(fileSystem, MemoryIndex())
+            log.put(1, at: 10, "first")
+            if isNewSegment { try log.stream.writer.seal() }
+            log.put(2, at: 20, "last")
+            let lost = try #require(try log.catalog.object(key(2))).record
+            let segment = try #require(fileSystem.contents().last { $0.path.hasSuffix(".segment") })
+            #expect(fileSystem.flipBit(segment.path, at: Int(lost.offset) + place / 8, bit: place % 8))
+            fileSystem.losePower()
+            let again = try Self.open(fileSystem, MemoryIndex())
+            #expect(try again.text(1) == "first")
+            #expect(again.statistics().unidentifiedLosses > 0, "bit \(place)")
+            again.close()
+        }
     }
 
     /// Each record of a device that nobody uses would otherwise be followed by another one.

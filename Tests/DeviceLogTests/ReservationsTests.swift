@@ -111,6 +111,18 @@ struct ReservationsTests {
         #expect(Self.isStored(log.perform(Self.put(7))))
     }
 
+    /// It may arrive twice, or after its end: others would wait for nobody.
+    @Test func whatIsOverIsNotReservedAgain() throws {
+        let log = try Self.log()
+        #expect(log.perform(.reserve(key(1), timestamp: 10)) == .missing)
+        #expect(log.perform(.release(key(1), timestamp: 10)) == .missing)
+        #expect(log.perform(.reserve(key(1), timestamp: 10)) == .superseded(newest: 10))
+        #expect(log.perform(.release(key(1), timestamp: 12)) == .missing)
+        #expect(log.perform(.reserve(key(1), timestamp: 12)) == .superseded(newest: 12))
+        // Another one is not held up, also when its clock is behind.
+        #expect(log.perform(.reserve(key(1), timestamp: 11)) == .missing)
+    }
+
     @Test func aDeletionEndsItsReservation() throws {
         let log = try Self.log()
         #expect(log.perform(.reserve(key(1), timestamp: 10)) == .missing)

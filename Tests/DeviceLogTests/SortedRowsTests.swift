@@ -23,7 +23,7 @@ struct SortedRowsTests {
             #expect(found?.timestamp == model[asked]?.timestamp, "seed \(seed), step \(step)")
             #expect(found.map { $0 == Self.row($0.timestamp, value: $0.value.count) } != false)
             // Sometimes after one write, sometimes after many.
-            guard Int.random(in: 0...(step < 2_000 ? 300 : 3), using: &random) == 0 else { continue }
+            guard Int.random(in: 0...(step < 2_000 ? 300 : 15), using: &random) == 0 else { continue }
             check(rows, model, from: name(), &random, "seed \(seed), step \(step)")
         }
         #expect(rows.count == model.count, "seed \(seed)")

@@ -5,6 +5,7 @@ import HTTPServer
 import Logging
 import NIOCore
 import Ring
+import TestDatabases
 import Testing
 
 @testable import Identity
@@ -12,18 +13,20 @@ import Testing
 
 /// The service without a socket: requests as text, answers as documents.
 final class ServiceTests {
-    private let directory: String
+    let directory: String
+    let database = TestDatabase()
     private let workers: WorkerPool
-    private let identity: IdentityService
+    let identity: IdentityService
     private let application: ServiceApplication
+    let web = SimulatedProvider()
 
     init() throws {
         var name = Array("/tmp/ringfort-identity-XXXXXX".utf8CString)
         mkdtemp(&name)
         directory = String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
         identity = try IdentityService(
-            path: "\(directory)/identity.db", keys: try FernetKeys(directory: "\(directory)/keys"),
-            secrets: try FernetKeys(directory: "\(directory)/secrets")
+            path: database.path, keys: try FernetKeys(directory: "\(directory)/keys"),
+            secrets: try FernetKeys(directory: "\(directory)/secrets"), ask: { [web] in try web.answer($0) }
         ) { Int64(time(nil)) }
         try identity.bootstrap(
             password: "secret", places: [.init(type: "identity", name: "keystone", url: "http://here/identity/v3")])
@@ -37,19 +40,19 @@ final class ServiceTests {
     deinit {
         workers.close()
         for place in ["keys", "secrets"] {
-            for number in 0...1 { unlink("\(directory)/\(place)/\(number)") }
+            for number in 0...4 { unlink("\(directory)/\(place)/\(number)") }
             rmdir("\(directory)/\(place)")
         }
-        for suffix in ["", "-wal", "-shm"] { unlink("\(directory)/identity.db\(suffix)") }
         rmdir(directory)
     }
 
-    private func ask(
-        _ method: String, _ path: String, token: String? = nil, body: JSONValue? = nil
+    func ask(
+        _ method: String, _ path: String, token: String? = nil, body: JSONValue? = nil, headers: [String] = []
     ) async throws -> (status: UInt16, headers: [String: String], body: JSONValue?) {
         var parser = HTTPRequestParser()
         let lines =
             ["\(method) /identity\(path) HTTP/1.1", "Host: here"] + (token.map { ["X-Auth-Token: \($0)"] } ?? [])
+            + headers
         parser.feed(ByteBuffer(string: lines.joined(separator: "\r\n") + "\r\n\r\n"))
         guard case .head(let head)? = parser.next() else { throw Fault(400, "no request: \(lines[0])") }
         let response = await withCheckedContinuation { continuation in
@@ -61,12 +64,12 @@ final class ServiceTests {
         )
     }
 
-    private func token(_ user: String, _ password: String, scope: JSONValue? = nil) async throws -> String {
+    func token(_ user: String, _ password: String, scope: JSONValue? = nil) async throws -> String {
         let answer = try await signIn(user, password, scope: scope)
         return try #require(answer.headers["X-Subject-Token"], "\(answer)")
     }
 
-    private func signIn(
+    func signIn(
         _ user: String, _ password: String, scope: JSONValue? = nil
     ) async throws -> (status: UInt16, headers: [String: String], body: JSONValue?) {
         let who: JSONValue = ["name": .string(user), "domain": ["id": "default"], "password": .string(password)]
@@ -78,16 +81,23 @@ final class ServiceTests {
     /// What anybody may do with a token that is for nothing. Whatever is added here is open to all users.
     private static let forAnybody: Set<String> = [
         "GET /v3/auth/tokens", "HEAD /v3/auth/tokens", "DELETE /v3/auth/tokens", "GET /v3/auth/catalog",
-        "GET /v3/auth/projects", "GET /v3/auth/domains", "GET /v3/auth/system", "GET /v3/credentials",
+        "GET /v3/regions", "GET /v3/regions/{id}", "GET /v3/auth/projects", "GET /v3/auth/domains",
+        "GET /v3/auth/system", "GET /v3/credentials",
         "POST /v3/credentials",
         "GET /v3/credentials/{id}", "PATCH /v3/credentials/{id}", "DELETE /v3/credentials/{id}",
         "POST /v3/users/{user}/application_credentials", "POST /v3/OS-TRUST/trusts", "GET /v3/OS-TRUST/trusts/{id}",
         "DELETE /v3/OS-TRUST/trusts/{id}", "GET /v3/OS-TRUST/trusts/{id}/roles",
         "GET /v3/OS-TRUST/trusts/{id}/roles/{role}", "GET /v3/registered_limits", "GET /v3/registered_limits/{id}",
-        "GET /v3/limits", "GET /v3/limits/{id}", "GET /v3/limits/model",
+        "GET /v3/limits", "GET /v3/limits/{id}", "GET /v3/limits/model", "GET /v3/OS-FEDERATION/projects",
+        "GET /v3/OS-FEDERATION/domains", "PUT /v3/OS-OAUTH1/authorize/{id}",
     ]
     private static let open: Set<String> = [
         "GET /", "GET /v3", "POST /v3/auth/tokens", "POST /v3/users/{id}/password",
+        "GET /v3/OS-FEDERATION/identity_providers/{idp}/protocols/{protocol}/auth",
+        "POST /v3/OS-FEDERATION/identity_providers/{idp}/protocols/{protocol}/auth",
+        "GET /v3/auth/OS-FEDERATION/websso/{protocol}", "POST /v3/OS-OAUTH1/request_token",
+        "POST /v3/OS-OAUTH1/access_token",
+        "GET /v3/auth/OS-FEDERATION/identity_providers/{idp}/protocols/{protocol}/websso",
     ]
 
     @Test func eachRouteAsksWhoIsThere() async throws {
@@ -120,11 +130,77 @@ final class ServiceTests {
         "GET /v3/auth/catalog", "POST /v3/users/{user}/application_credentials",
     ]
 
+    /// What readers of a domain see lists of, with what is in it.
+    private static let ofDomains: Set<String> = [
+        "GET /v3/role_assignments", "GET /v3/users", "GET /v3/groups", "GET /v3/domains", "GET /v3/projects",
+    ]
+
+    private static func isOpen(_ route: String, to role: String, of place: String) -> Bool {
+        if role == "admin" || forAnybody.contains(route) { return true }
+        switch place {
+        case "system":
+            let isReading = route.hasPrefix("GET") || route.hasPrefix("HEAD")
+            return isReading && !route.contains("OS-EC2") && !route.contains("access_tokens")
+        case "domains/default": return ofDomains.contains(route) || role == "manager" && route == "GET /v3/roles"
+        default: return false
+        }
+    }
+
+    /// Who may use which route with a token for a project, a domain or the system, by the roles that he has there.
+    @Test func eachRoleOpensWhatItIsFor() async throws {
+        let admin = try await token("admin", "secret")
+        let roles = try await ask("GET", "/v3/roles", token: admin).body?["roles"]?.array ?? []
+        let ids = Dictionary(roles.map { ($0["name"]?.string ?? "", $0["id"]?.string ?? "") }) { $1 }
+        let places: [(path: String, scope: JSONValue)] = [
+            ("projects/admin", ["project": ["id": "admin"]]), ("domains/default", ["domain": ["id": "default"]]),
+            ("system", ["system": ["all": true]]),
+        ]
+        for (path, scope) in places {
+            for name in ["reader", "member", "manager", "admin"] {
+                let user = "\(name) of \(path)"
+                let id = try await make("user", "users", ["name": .string(user), "password": "x"], token: admin)
+                let grant = "/v3/\(path)/users/\(id)/roles/\(ids[name] ?? "")"
+                #expect(try await ask("PUT", grant, token: admin).status == 204)
+                let own = try await token(user, "x", scope: scope)
+                for route in identity.service.routes where !route.rule.isOpen {
+                    // A token that is revoked opens nothing more.
+                    let text = "\(route.method) \(route.path)"
+                    guard text != "DELETE /v3/auth/tokens" else { continue }
+                    let target = route.path.replacing("{", with: "").replacing("}", with: "")
+                    let status = try await ask(route.method, target, token: own).status
+                    #expect(status != 500 && status != 401, "\(text) by \(user): \(status)")
+                    // Some of these have no such group of options, whoever asks.
+                    guard !Self.refuses.contains(text), !text.contains("/config/{group}") else { continue }
+                    #expect(
+                        (status != 403) == Self.isOpen(text, to: name, of: path), "\(text) by \(user): \(status)")
+                }
+            }
+        }
+    }
+
+    /// Also for the store, which remembers them.
+    @Test func tokensEndWithTheirKeys() async throws {
+        let (tokens, admin) = (identity.tokens, try await token("admin", "secret"))
+        #expect(tokens.verify(admin.utf8, now: UInt64(time(nil))) != nil)
+        for _ in 0..<3 { try FernetKeys.rotate(directory: "\(directory)/keys", endsTokens: true) }
+        // They are looked at once a second.
+        for _ in 0..<50 where tokens.verify(admin.utf8, now: UInt64(time(nil))) != nil {
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        #expect(tokens.verify(admin.utf8, now: UInt64(time(nil))) == nil)
+        #expect(try await ask("GET", "/v3/auth/projects", token: admin).status == 401)
+    }
+
+    /// Makes a thing, and gives its id.
+    func make(_ kind: String, _ plural: String, _ object: JSONValue, token: String) async throws -> String {
+        let answer = try await ask("POST", "/v3/\(plural)", token: token, body: .object([JSONMember(kind, object)]))
+        return try #require(answer.body?[kind]?["id"]?.string, "\(answer)")
+    }
+
     @Test func rolesComeFromAboveFromGroupsAndFromOtherRoles() async throws {
         let admin = try await token("admin", "secret")
         func make(_ kind: String, _ plural: String, _ object: JSONValue) async throws -> String {
-            let answer = try await ask("POST", "/v3/\(plural)", token: admin, body: .object([JSONMember(kind, object)]))
-            return try #require(answer.body?[kind]?["id"]?.string, "\(answer)")
+            try await self.make(kind, plural, object, token: admin)
         }
         let top = try await make("project", "projects", ["name": "top"])
         let leaf = try await make("project", "projects", ["name": "leaf", "parent_id": .string(top)])
@@ -145,5 +221,33 @@ final class ServiceTests {
         #expect(identity.groups.map { String(decoding: $0, as: UTF8.self) } == ["pilot", "steward"])
         // The project above has given the role to those below it, and not to itself.
         #expect(try await signIn("u", "x", scope: ["project": ["id": .string(top)]]).status == 401)
+    }
+
+    @Test func theStoreAsksAgainAfterEachChange() async throws {
+        let tokens = AskedTokens(identity.tokens, workers: workers)
+        let admin = try await token("admin", "secret", scope: ["project": ["id": "admin"]])
+        let now = UInt64(time(nil))
+        /// Whether it had to be asked. Changes may be heard while it answers.
+        func learn(_ token: String) async -> Bool {
+            let question = IdentityQuestion.token(Array(token.utf8))
+            var wasAsked = false
+            while !tokens.knows(question, now: now) {
+                wasAsked = true
+                let isAnswered = await withCheckedContinuation { continuation in
+                    tokens.ask(question, now: now) { continuation.resume(returning: $0) }
+                }
+                #expect(isAnswered)
+            }
+            return wasAsked
+        }
+        #expect(await learn(admin))
+        #expect(tokens.verify(admin.utf8, now: now)?.ownedAccounts.count == 1)
+        #expect(await learn("gAAAAAnobody"))
+        #expect(tokens.verify("gAAAAAnobody".utf8, now: now) == nil)
+        let user = try #require(tokens.verify(admin.utf8, now: now)?.user)
+        let path = "/v3/users/\(String(decoding: user, as: UTF8.self))"
+        _ = try await ask("PATCH", path, token: admin, body: ["user": ["enabled": false]])
+        #expect(await learn(admin))
+        #expect(tokens.verify(admin.utf8, now: now) == nil)
     }
 }

@@ -1,3 +1,4 @@
+import Access
 import Glibc
 import Testing
 
@@ -66,12 +67,49 @@ import Testing
             #expect(Token(text.utf8, keys, now: 1_700_000_001) == token)
             texts.append(text)
         }
+        let group = "0123456789abcdef0123456789abcdef"
+        let federation = Token.Federation(provider: "corporate", way: "openid", groups: [group, "staff"])
+        var member = Token(
+            user: group, methods: [.mapped], scope: .project(group), issued: 1, expires: 2, auditIDs: [[1]],
+            federation: federation)
+        member.federation?.groups = [String](repeating: group, count: FederatedUsers.mostGroups)
+        let long = Array(try member.sealed(by: keys).utf8)
+        #expect(long.withUnsafeBytes { UserDirectory.isOfIdentityService($0) })
+        for (scope, federation, access, trust) in [
+            (scopes[0], federation, nil, nil), (scopes[1], federation, nil, nil), (scopes[3], federation, nil, nil),
+            (scopes[4], federation, nil, nil), (scopes[2], nil, "0123456789abcdef0123456789abcdef", nil),
+            // What was lent is all that there is, wherever its owner has come from.
+            (scopes[2], federation, "x", nil), (scopes[2], federation, nil, "x"),
+        ] as [(Token.Scope, Token.Federation?, String?, String?)] {
+            let token = Token(
+                user: "jane", methods: [.mapped], scope: scope, issued: 1_700_000_000, expires: 1_700_003_600,
+                auditIDs: [[1]], trust: trust, accessToken: access, federation: federation)
+            #expect(Token(try token.sealed(by: keys).utf8, keys, now: 1_700_000_001) == token)
+            #expect((token.federation == nil) == (access != nil || trust != nil || scope == .system))
+        }
         // The next rotation opens them still, the third one no more.
         for rotation in 1...3 {
-            try FernetKeys.rotate(directory: directory)
+            try FernetKeys.rotate(directory: directory, endsTokens: true)
             let opened = Token(texts[0].utf8, keys, now: 1_700_000_001 + Int64(rotation))
             #expect((opened != nil) == (rotation < 2), "rotation \(rotation)")
         }
+    }
+
+    @Test func rotationsEndNoTokenBeforeItsTime() throws {
+        var name = Array("/tmp/ringfort-keys-XXXXXX".utf8CString)
+        mkdtemp(&name)
+        let directory = String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        defer {
+            for number in 0...3 { unlink("\(directory)/\(number)") }
+            rmdir(directory)
+        }
+        _ = try FernetKeys(directory: directory)
+        try FernetKeys.rotate(directory: directory)
+        // The first key was in use a moment ago.
+        #expect(throws: FernetKeys.Damaged.self) { try FernetKeys.rotate(directory: directory) }
+        #expect(access("\(directory)/1", F_OK) == 0 && access("\(directory)/3", F_OK) != 0)
+        try FernetKeys.rotate(directory: directory, endsTokens: true)
+        #expect(access("\(directory)/1", F_OK) != 0 && access("\(directory)/3", F_OK) == 0)
     }
 
     @Test func passwordsAreKeptAsPasslibDoes() throws {

@@ -27,6 +27,8 @@ import Testing
     private func vmdk(capacity: UInt8 = 1, kind: String = "monolithicSparse", more: String = "") -> [UInt8] {
         var head = Array("KDMV".utf8) + [UInt8](repeating: 0, count: 508)
         head[13] = capacity
+        // The description follows.
+        head[28] = 1
         return head + "# Disk DescriptorFile\nversion=1\ncreateType=\"\(kind)\"\n\(more)".utf8
     }
 
@@ -50,17 +52,74 @@ import Testing
             #expect(look(qcow2(features: 4)).refusal(of: declared, in: "bare") != nil, "\(declared)")
             for text in [
                 "# Disk DescriptorFile\n", "version=1\nRW 1 FLAT \"/etc/passwd\" 0", "#\n \n# x\n  version=3\n",
-                "QED\0",
+                "QED\0", "#\rx\nversion=1\nRW 8 FLAT \"/path/secret\" 0\n", " \r\n#\nversion=2\r\n",
             ] {
                 #expect(look(Array(text.utf8)).refusal(of: declared, in: "bare") != nil, "\(declared) \(text)")
             }
             #expect(look(vmdk(capacity: 0)).refusal(of: declared, in: "bare") != nil, "\(declared)")
             #expect(look(vmdk(kind: "monolithicFlat")).refusal(of: declared, in: "bare") != nil, "\(declared)")
+            for more in [
+                "parentFileNameHint\u{301}/x/base.vmdk\"", "RW 2048 FLAT \"x\" 0", "RW 2048 SPARSE \"/etc/passwd\"",
+                "createType=\"custom\"", "\r\trdonly 1 sparse \"..\\x\"",
+            ] {
+                #expect(look(vmdk(more: more)).refusal(of: declared, in: "bare") != nil, "\(declared) \(more)")
+            }
+            #expect(look(qcow2(version: 1)).refusal(of: declared, in: "bare") != nil, "\(declared)")
+            #expect(look(qcow2(features: 32)).refusal(of: declared, in: "bare") != nil, "\(declared)")
             #expect(look(vmdk(more: "parentFileNameHint=\"x\"")).refusal(of: declared, in: "ova") != nil, "\(declared)")
         }
         // Without a backing file, but as something else than it is.
         for declared in all where !["qcow2", "ari", "aki"].contains(declared) {
             #expect(look(qcow2()).refusal(of: declared, in: "bare") != nil, "\(declared)")
         }
+    }
+
+    /// The end of a VHD of 1 MiB, or its beginning (Microsoft, Virtual Hard Disk Image Format Specification).
+    private func vhd(kind: UInt8) -> [UInt8] {
+        var footer = Array("conectix".utf8) + [UInt8](repeating: 0, count: 504)
+        (footer[53], footer[63]) = (0x10, kind)
+        return footer
+    }
+
+    @Test func disksOfAFixedSizeSayAtTheirEndWhatTheyAre() {
+        let disk = [UInt8](repeating: 0, count: 1 << 20)
+        let fixed = look(disk + vhd(kind: 2))
+        #expect(fixed.refusal(of: "vhd", in: "bare") == nil)
+        #expect(fixed.virtualSize == 1 << 20)
+        #expect(look(disk).refusal(of: "vhd", in: "bare") == "The image is raw, and not vhd.")
+        #expect(look(disk).refusal(of: "vhd", in: "bare", isWhole: false) == nil)
+        #expect(look(vhd(kind: 3) + disk + vhd(kind: 3)).virtualSize == 1 << 20)
+        #expect(look(vhd(kind: 3) + disk + vhd(kind: 4)).refusal(of: "vhd", in: "bare") != nil)
+    }
+
+    /// With its description where Hyper-V has it, or somewhere else.
+    private func vhdx(hasParent: Bool, at place: Int = 2 << 20) -> [UInt8] {
+        var disk = Array("vhdxfile".utf8) + [UInt8](repeating: 0, count: place + 131_072)
+        func write(_ bytes: [UInt8], at place: Int) { disk.replaceSubrange(place..<(place + bytes.count), with: bytes) }
+        func number(_ value: Int, _ length: Int) -> [UInt8] { (0..<length).map { UInt8(value >> (8 * $0) & 255) } }
+        // Another region first.
+        write([1, 2, 3], at: 196_624)
+        write(
+            [0x06, 0xA2, 0x7C, 0x8B, 0x90, 0x47, 0x9A, 0x4B, 0xB8, 0xFE, 0x57, 0x5F, 0x05, 0x0F, 0x88, 0x6E]
+                + number(place, 8), at: 196_656)
+        write(
+            [0x37, 0x67, 0xA1, 0xCA, 0x36, 0xFA, 0x43, 0x4D, 0xB3, 0xB6, 0x33, 0xF0, 0xAA, 0x44, 0xE7, 0x6B]
+                + number(65_536, 4), at: place + 32)
+        write(
+            [0x24, 0x42, 0xA5, 0x2F, 0x1B, 0xCD, 0x76, 0x48, 0xB2, 0x11, 0x5D, 0xBE, 0xD8, 0x3B, 0xF4, 0xB8]
+                + number(65_544, 4), at: place + 64)
+        write([0, 0, 0, 2, hasParent ? 2 : 0], at: place + 65_536)
+        write(number(5 << 30, 8), at: place + 65_544)
+        return disk
+    }
+
+    @Test func whatIsFarBehindTheBeginningIsFound() {
+        for place in [262_144, 2 << 20, (3 << 20) + 77] {
+            let disk = look(vhdx(hasParent: false, at: place))
+            #expect(disk.refusal(of: "vhdx", in: "bare") == nil)
+            #expect(disk.virtualSize == 5 << 30)
+            #expect(look(vhdx(hasParent: true, at: place)).refusal(of: "vhdx", in: "bare") != nil)
+        }
+        #expect(look(Array("vhdxfile".utf8)).virtualSize == nil)
     }
 }

@@ -1,25 +1,25 @@
-import Glibc
 import NIOCore
 import PlatformKit
 import SQL
+import TestDatabases
 import Testing
 
 @testable import Images
 
 final class ImageDataTests {
-    private let path = "/tmp/ringfort-images-\(getpid())-\(UInt64.random(in: .min ... .max)).db"
-    private let store = MemoryStore()
+    private let database = TestDatabase()
+    private let stores = MemoryStores()
     private let raw = ImageData.Format(disk: "raw", container: "bare")
     private let data: ImageData
 
     init() throws {
-        let database = try Database(path: path, migrations: Schema.migrations)
-        var data = ImageData(images: ImageStore(database: database) { 0 }, store: store)
+        let database = try Database(path: database.path, migrations: Schema.migrations)
+        var data = ImageData(images: ImageStore(database: database, backends: ImageBackends(stores)) { 0 })
         data.piece = 100
         self.data = data
     }
 
-    deinit { for suffix in ["", "-wal", "-shm"] { unlink(path + suffix) } }
+    private func upload(_ name: String) -> ImageData.Upload { ImageData.Upload(store: 0, name: name) }
 
     /// Gives bytes in chunks of this length.
     private func source(_ bytes: [UInt8], by length: Int) -> () throws -> ByteBuffer? {
@@ -34,23 +34,23 @@ final class ImageDataTests {
     @Test(arguments: [0, 1, 99, 100, 101, 200, 250]) func bytesLieInPieces(count: Int) throws {
         let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 7) }
         for chunk in [7, 100, 1000] {
-            let found = try data.take(source(bytes, by: chunk), as: "u\(chunk)", raw, expected: "\(count)")
+            let found = try data.take(source(bytes, by: chunk), as: upload("u\(chunk)"), raw, expected: "\(count)")
             #expect(found.size == Int64(count))
             for (first, last) in [(0, count), (count / 2, count), (0, count / 3), (count / 3, count / 2)] {
                 var back: [UInt8] = []
-                try data.give(Int64(first)..<Int64(last), of: "u\(chunk)") { back += $0.readableBytesView }
+                try data.give(Int64(first)..<Int64(last), of: upload("u\(chunk)")) { back += $0.readableBytesView }
                 #expect(back == Array(bytes[first..<last]))
             }
-            try data.images.database.write { try data.abandon("u\(chunk)", size: found.size, $0) }
+            try data.images.database.write { try data.abandon(upload("u\(chunk)"), size: found.size, $0) }
             // One that has gone already keeps nothing else.
-            store.remove("u\(chunk)/0")
+            try stores.all[0].remove("u\(chunk)/0")
             try data.sweep()
-            #expect(store.isEmpty)
+            #expect(stores.all[0].isEmpty)
         }
     }
 
     @Test func hashesAreThoseOfAllBytes() throws {
-        let found = try data.take(source(Array("abc".utf8), by: 1), as: "u", raw, expected: nil)
+        let found = try data.take(source(Array("abc".utf8), by: 1), as: upload("u"), raw, expected: nil)
         // RFC 1321 A.5 and FIPS 180-4
         #expect(found.md5 == "900150983cd24fb0d6963f7d28e17f72")
         #expect(found.sha512.hasPrefix("ddaf35a193617abacc417349ae204131"))
@@ -58,8 +58,39 @@ final class ImageDataTests {
 
     @Test func whatWasSaidOfTheSizeHolds() {
         #expect(throws: Fault.self) {
-            try data.take(source([1, 2, 3], by: 1), as: "u", raw, expected: "4")
+            try data.take(source([1, 2, 3], by: 1), as: upload("u"), raw, expected: "4")
         }
+    }
+
+    /// The database has written the end of an import down, and gone away before it could say so.
+    @Test(arguments: [(waits: true, status: "queued"), (waits: false, status: "active")])
+    func whatEndedWithoutAnAnswerIsNotStuck(waits: Bool, status: String) throws {
+        let (upload, way) = (
+            upload("u"),
+            ImageData.Way(
+                during: "importing", after: waits ? "importing" : "active", state: waits ? .fetched : .there, copies: 2)
+        )
+        try data.images.database.write { rows in
+            try rows.run(
+                """
+                INSERT INTO image (id, status, visibility, min_disk, min_ram, protected, os_hidden, created_at, updated_at)
+                VALUES ('i', 'importing', 'shared', 0, 0, 0, 0, 0, 0)
+                """)
+            for store in 0...1 { try ImageLocation.expect(store, of: "i", rows) }
+            try data.expect(upload, rows)
+        }
+        let found = try data.take(source([1, 2, 3], by: 1), as: upload, raw, expected: nil)
+        try data.finish("i", upload, way, found)
+        data.giveUp("i", upload, way)
+        let (image, locations) = try data.images.database.read { rows in
+            (try rows.row("SELECT * FROM image WHERE id = 'i'"), try ImageLocation.all(of: "i", rows))
+        }
+        #expect(image?.text("status") == status)
+        #expect((image?.integer("size") == nil) == waits)
+        #expect(locations.contains { $0.state == .there } == !waits)
+        #expect(!locations.contains { $0.state == .awaited })
+        try data.sweep()
+        #expect(stores.all[0].isEmpty == waits)
     }
 
     @Test func rangesAreThoseOfHTTP() throws {

@@ -1,7 +1,7 @@
-import Glibc
 import HTTPServer
 import NIOCore
 import Ring
+import TestDatabases
 import Testing
 
 @testable import Images
@@ -9,9 +9,7 @@ import Testing
 
 /// Who may use which route at all. Whose images they are is looked at later.
 final class ImageRulesTests {
-    private let path = "/tmp/ringfort-images-\(getpid())-\(UInt64.random(in: .min ... .max)).db"
-
-    deinit { for suffix in ["", "-wal", "-shm"] { unlink(path + suffix) } }
+    private let database = TestDatabase()
 
     private func caller(_ roles: Set<String>, isInProject: Bool = true) -> Caller {
         let thing = Caller.Named(id: "x", name: "x")
@@ -20,7 +18,11 @@ final class ImageRulesTests {
     }
 
     @Test func onlyMembersChangeThings() throws {
-        let service = try ImagesService(path: path, store: MemoryStore(), caller: { _ in nil }, now: { 0 }).service
+        let service = try ImagesService(
+            path: database.path, stores: MemoryStores(), pages: PagesInMemory(), work: { _, _ in },
+            limit: { _, _ in nil },
+            caller: { _ in nil }, now: { 0 }
+        ).service
         var parser = HTTPRequestParser()
         parser.feed(ByteBuffer(string: "GET / HTTP/1.1\r\nHost: here\r\n\r\n"))
         guard case .head(let head)? = parser.next() else {
@@ -31,6 +33,10 @@ final class ImageRulesTests {
         for route in service.routes {
             let name = "\(route.method) \(route.path)"
             let isChange = route.method != "GET"
+            guard !["stores_info_detail", "fetch_image_location"].contains(route.rule.action) else {
+                #expect(!route.rule.allows(caller(["member"]), call))
+                continue
+            }
             #expect(route.rule.isOpen == ["GET /", "GET /v2", "GET /versions"].contains(name), "\(name)")
             guard !route.rule.isOpen else { continue }
             #expect(route.rule.allows(caller(["reader"]), call) == !isChange, "\(name)")

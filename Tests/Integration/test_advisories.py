@@ -487,7 +487,14 @@ class InterruptionTests(unittest.TestCase):
         def sockets():
             processes = (process.process.pid for process in (cluster.proxy, *cluster.storage))
             links = [link for pid in processes for link in pathlib.Path(f"/proc/{pid}/fd").iterdir()]
-            return sum(os.readlink(link).startswith("socket:") for link in links if link.is_symlink())
+            return sum(target(link).startswith("socket:") for link in links)
+
+        def target(link):
+            # It may be closed by now.
+            try:
+                return os.readlink(link)
+            except FileNotFoundError:
+                return ""
 
         interrupt(20)
         before, memory = sockets(), cluster.proxy.resident_mib()

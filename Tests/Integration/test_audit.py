@@ -99,7 +99,10 @@ class AuditTests(unittest.TestCase):
         body, device = self.damaged_body("/large")
         code, lines = self.verify(self.container)
         self.assertEqual(code, 1)
-        self.assertEqual(lines[0].split(), ["damaged", device, f"{ACCOUNT}{self.container}/large"])
+        state, place, name = lines[0].split()
+        self.assertEqual((state, name), ("damaged", f"{ACCOUNT}{self.container}/large"))
+        node = ringfort_json("status", "--data", self.store.data)["nodes"][0]["name"]
+        self.assertEqual(place, f"{node}/{device}")
         self.assertIn("2 ok", lines[-1])
         self.assertEqual(self.client("GET", self.container + "/large").body, body)
 

@@ -1,6 +1,5 @@
 """What was acknowledged is there after SIGKILL; one directory has one owner; a stop is polite."""
 
-import pathlib
 import random
 import shutil
 import signal
@@ -11,7 +10,7 @@ import time
 import unittest
 
 import raw
-from ringfort import BINARY, STOP_SECONDS, Store, call, free_port
+from ringfort import BINARY, STOP_SECONDS, Store, call, free_port, ringfort_json
 
 WRITERS = 8
 
@@ -204,6 +203,10 @@ class DirectoryTests(unittest.TestCase):
             store.stop()
         facts = [sorted(store.data.rglob("device.json"))[0] for store in stores]
         shutil.copy(facts[1], facts[0])
-        with self.assertRaises(AssertionError):
-            stores[0].start()
-        self.assertIn(str(pathlib.Path(facts[0]).parent.name), stores[0].tail())
+        stores[0].start()
+        name = facts[0].parent.name
+        self.assertIn(f"device {name}", stores[0].log.read_text())
+        status = ringfort_json("status", "--data", stores[0].data)
+        self.assertNotIn(name, [device["name"] for device in status["devices"]])
+        self.assertIn(f"/{name} ", " ".join(status["warnings"]))
+        self.assertEqual(facts[0].read_bytes(), facts[1].read_bytes())

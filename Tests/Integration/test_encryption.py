@@ -1,5 +1,6 @@
 """Links between nodes that are encrypted: what is on the wire, who is turned away, and a switch while clients write and read."""
 
+import ctypes
 import json
 import os
 import re
@@ -12,27 +13,43 @@ import time
 import unittest
 
 from cluster import Cluster
-from ringfort import call, ringfort, ringfort_json
+from ringfort import call, free_port, ringfort, ringfort_json
 from test_join import JoinTestCase, eventually
 from test_rebalance import make_builders
 
 ALL_PROTOCOLS = 3
+# Of Linux; Python has no names for them.
+SO_ATTACH_FILTER, SO_RCVBUFFORCE = 26, 33
 # What a peer that does not encrypt begins with: the header of a hello.
 CLEAR_HELLO = struct.pack(">IBBBBIIII", 10, 1, 0, 1, 0, 0, 0, 0, 0)
 OBJECTS = 12
 
 
 class Capture:
-    """Everything that goes over TCP to and from some ports of this machine, or all of them."""
+    """Everything that goes over TCP to and from some ports of this machine."""
 
-    def __init__(self, ports=None):
+    def __init__(self, ports):
         self.ports, self.bytes, self.packets = ports, bytearray(), 0
         self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.ntohs(ALL_PROTOCOLS))
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 64 << 20)
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 64 << 20)
+        self.leave_others()
         self.socket.bind(("lo", 0))
         self.socket.settimeout(0.1)
         self.is_over = threading.Event()
         self.thread = threading.Thread(target=self.run)
+
+    def leave_others(self):
+        """Has the system leave out what other tests send: it may be too much to take."""
+        count = len(self.ports)
+        # Classic BPF: Ethernet, IPv4, TCP, and then each port as that of the sender and of the receiver.
+        steps = [(0x28, 0, 0, 12), (0x15, 0, 2 * count + 5, 0x800), (0x30, 0, 0, 23), (0x15, 0, 2 * count + 3, 6), (0xB1, 0, 0, 14)]
+        for offset, last in ((14, 2 * count + 1), (16, count)):
+            steps.append((0x48, 0, 0, offset))
+            steps += [(0x15, last - index, 0, port) for index, port in enumerate(sorted(self.ports))]
+        steps += [(0x06, 0, 0, 0), (0x06, 0, 0, 1 << 18)]
+        code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+        program = struct.pack("HP", len(steps), ctypes.addressof(code))
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, program)
 
     def __enter__(self):
         self.thread.start()
@@ -55,9 +72,8 @@ class Capture:
             if packet[12:14] != b"\x08\x00" or ip[9] != 6:
                 continue
             tcp = ip[(ip[0] & 15) * 4 :]
-            if self.ports is None or self.ports & set(struct.unpack(">HH", tcp[:4])):
-                self.packets += 1
-                self.bytes += tcp[(tcp[12] >> 4) * 4 :]
+            self.packets += 1
+            self.bytes += tcp[(tcp[12] >> 4) * 4 :]
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root sees what is on the wire")
@@ -125,8 +141,8 @@ class RefusalTests(unittest.TestCase):
             self.assertEqual(self.answer_to(words, port), b"")
         # To one that begins as TLS does and goes on otherwise, an alert.
         self.assertLessEqual(len(self.answer_to(b"\x16\x03\x01\x00\x80" + bytes(128), port)), 7)
-        log = self.cluster.storage[0].log.read_text()
-        self.assertIn("peer does not encrypt, and the links of this cluster have to be encrypted", log)
+        reason = "peer does not encrypt, and the links of this cluster have to be encrypted"
+        eventually(lambda: reason in self.cluster.storage[0].log.read_text(), "the log says why")
         self.assertEqual(self.client("PUT", "/c/o", b"still there").status, 201)
 
     def test_a_client_of_tls_without_the_key(self):
@@ -265,18 +281,21 @@ class SwitchTests(JoinTestCase):
         """Joins a further node; of the secrets of the cluster nothing is on the wire."""
         if os.geteuid() != 0:
             return self.grow("four")
-        with Capture() as wire:
-            self.grow("four")
+        four = self.node("four")
+        four.places[-1] = free_port()
+        storage = [json.loads((node.data / "node.json").read_text())["storage_port"] for node in self.nodes]
+        with Capture({four.port, four.places[-1], *storage, *(node.port for node in self.nodes)}) as wire:
+            self.nodes.append(four.join(self.nodes[0].token(), *self.options))
             self.agree()
         self.assertGreater(wire.packets, 50)
-        self.assertIn(b"POST /ringfort/v1/join", wire.bytes)
+        self.assertTrue(b"POST /ringfort/v1/join" in wire.bytes)
         identity = json.loads((self.nodes[0].data / "cluster.json").read_text())
         users = re.findall(rb"\S{30,}", (self.nodes[0].data / "users.json").read_bytes())
         key = re.search(rb"ST_KEY=(\S+)", (self.nodes[0].data / "credentials.env").read_bytes()).group(1)
         known = [identity[name].encode() for name in ("key", "hash_prefix", "hash_suffix")]
         self.assertTrue(users)
         for secret in (*known, bytes.fromhex(identity["key"]), *users, key):
-            self.assertNotIn(secret, wire.bytes)
+            self.assertFalse(secret in wire.bytes)
         self.objects_everywhere("joined")
 
     def test_a_new_store_is_encrypted_from_the_beginning(self):

@@ -2,11 +2,13 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import hashlib
 import hmac
 import json
 import os
 import pathlib
+import sqlite3
 import time
 import unittest
 import urllib.parse
@@ -17,16 +19,30 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 from cloud_client import run_client
+from oauthlib import oauth1
 from ringfort import Store, call, free_port, ringfort, ringfort_json
 
 
 class Cloud(Store):
     """A store with `--cloud-port`."""
 
+    # Has the tables of the services, if they are not in files (`postgresql.py`).
+    server = None
+
     def __init__(self):
         super().__init__()
         self.cloud_port = free_port()
         self.arguments += ["--cloud-port", str(self.cloud_port)]
+        if self.server:
+            self.database = self.server.make_database()
+            self.arguments += ["--cloud-database", self.server.url(self.database)]
+
+    def count(self, service, table):
+        """Rows of a service."""
+        if self.server:
+            return int(self.server.sql(f"SELECT count(*) FROM {service}.{table}", self.database))
+        with contextlib.closing(sqlite3.connect(self.data / f"cloud/{service}.db")) as database:
+            return database.execute(f"SELECT count(*) FROM {table}").fetchone()[0]
 
     def variables(self):
         lines = (self.data / "openrc").read_text().splitlines()
@@ -73,6 +89,36 @@ class IdentityTests(unittest.TestCase):
         self.assertEqual(done.returncode, status, f"openstack {arguments}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout) if done.stdout.startswith(("{", "[")) else done.stdout + done.stderr
 
+    def test_credentials_of_programs_do_only_what_they_are_for(self):
+        rules = json.dumps([
+            {"service": "object-store", "method": "GET", "path": "/v1/*/reports/**"},
+            {"service": "image", "method": "GET", "path": "/v2/images"},
+        ])
+        made = self.openstack("application", "credential", "create", "reader", "--access-rules", rules)
+        rule = self.openstack("access", "rule", "list")
+        self.assertEqual(len(rule), 2)
+        auth = {"identity": {"methods": ["application_credential"], "application_credential": {"id": made["ID"], "secret": made["Secret"]}}}
+        status, headers, answer = self.store.ask("POST", "/v3/auth/tokens", body={"auth": auth})
+        self.assertEqual((status, len(answer["token"]["application_credential"]["access_rules"])), (201, 2))
+        token, project = headers["X-Subject-Token"], answer["token"]["project"]["id"]
+        admin = self.store.token(scope={"project": {"id": project}})
+        account = f"/v1/AUTH_{project}"
+
+        def ask(method, path, token, port=self.store.port):
+            return call(port, method, path, headers={"X-Auth-Token": token}).status
+
+        for path in ("/reports", "/reports/may", "/other"):
+            self.assertEqual(ask("PUT", account + path, admin), 201)
+        allowed = {("GET", "/reports/may"): 200, ("GET", "/other"): 401, ("GET", ""): 401, ("PUT", "/reports/may"): 401, ("DELETE", "/reports/may"): 401}
+        for (method, path), status in allowed.items():
+            self.assertEqual(ask(method, account + path, token), status, f"{method} {path}")
+        self.assertEqual(ask("GET", "/image/v2/images", token, self.store.cloud_port), 200)
+        self.assertEqual(ask("GET", "/image/v2/tasks", token, self.store.cloud_port), 401)
+        self.assertEqual(self.store.ask("GET", "/v3/auth/projects", token)[0], 401)
+        self.openstack("access", "rule", "delete", rule[0]["ID"], status=1)
+        self.openstack("application", "credential", "delete", "reader")
+        self.openstack("access", "rule", "delete", rule[0]["ID"])
+
     def test_a_team_gets_what_it_needs(self):
         domain = self.openstack("domain", "create", "acme")
         project = self.openstack("project", "create", "web", "--domain", "acme", "--tag", "blue", "--property", "tier=gold")
@@ -101,6 +147,29 @@ class IdentityTests(unittest.TestCase):
         self.openstack("domain", "set", "acme", "--disable")
         self.openstack("domain", "delete", "acme")
         self.assertEqual([user["Name"] for user in self.openstack("user", "list")].count("jane"), 0)
+
+    def test_a_domain_has_a_manager(self):
+        domain = self.openstack("domain", "create", "globex")["id"]
+        self.openstack("user", "create", "hank", "--domain", "globex", "--password", "secret")
+        self.openstack("role", "add", "manager", "--user", "hank", "--user-domain", "globex", "--domain", "globex")
+        manager = {name: "" for name in self.store.variables() if name.startswith(("OS_PROJECT", "OS_TENANT"))}
+        manager |= {"OS_USERNAME": "hank", "OS_PASSWORD": "secret", "OS_USER_DOMAIN_ID": domain, "OS_DOMAIN_ID": domain}
+        self.openstack("project", "create", "reactor", "--domain", "globex", **manager)
+        made = self.openstack("user", "create", "homer", "--domain", "globex", "--password", "secret", **manager)
+        self.assertEqual(made["domain_id"], domain)
+        place = ("--user", "homer", "--user-domain", "globex", "--project", "reactor", "--project-domain", "globex")
+        self.openstack("role", "add", "member", *place, **manager)
+        self.assertEqual({one["Name"] for one in self.openstack("user", "list", **manager)}, {"hank", "homer"})
+        homer = {
+            "OS_USERNAME": "homer", "OS_PASSWORD": "secret", "OS_USER_DOMAIN_ID": domain, "OS_PROJECT_NAME": "reactor",
+            "OS_PROJECT_DOMAIN_ID": domain,
+        }
+        self.openstack("container", "create", "donuts", **homer)
+        # The client says nothing of it when that is refused.
+        self.openstack("role", "add", "admin", *place, **manager)
+        given = self.openstack("role", "assignment", "list", "--names", "--user", "homer", "--user-domain", "globex", **manager)
+        self.assertEqual([one["Role"] for one in given], ["member"])
+        self.assertIn("403", self.openstack("domain", "create", "other", status=1, **manager))
 
     def test_the_catalog_leads_to_the_store(self):
         endpoints = {row["Name"]: row["Endpoints"] for row in self.openstack("catalog", "list")}
@@ -150,6 +219,86 @@ class IdentityTests(unittest.TestCase):
         self.openstack("role", "add", "member", "--user", "lender", "--project", "lent")
         self.openstack("trust", "delete", trust["id"], **borrower)
         self.assertIn("403", self.openstack("token", "issue", status=1, **borrower))
+
+    def test_what_was_lent_is_passed_on(self):
+        project = self.openstack("project", "create", "passed-on")["id"]
+        users = [self.openstack("user", "create", name, "--password", "secret")["id"] for name in ("owner", "agent", "helper")]
+        self.openstack("role", "add", "member", "--user", "owner", "--project", "passed-on")
+        role = self.openstack("role", "show", "member")["id"]
+        unscoped = {name: "" for name in self.store.variables() if name.startswith(("OS_PROJECT", "OS_TENANT"))}
+        # The client can't say that a trust may be passed on.
+        trust = {
+            "trustor_user_id": users[0], "trustee_user_id": users[1], "project_id": project, "impersonation": False,
+            "roles": [{"id": role}], "allow_redelegation": True, "redelegation_count": 1,
+        }
+        owner = self.store.token("owner", "secret", {"project": {"id": project}})
+        status, _, answer = self.store.ask("POST", "/v3/OS-TRUST/trusts", owner, {"trust": trust})
+        self.assertEqual(status, 201, answer)
+        first = answer["trust"]
+        lend = ("trust", "create", "--project", project, "--role", role)
+        agent = {**unscoped, "OS_USERNAME": "agent", "OS_PASSWORD": "secret", "OS_TRUST_ID": first["id"]}
+        second = self.openstack(*lend, users[1], users[2], **agent)
+        helper = {**unscoped, "OS_USERNAME": "helper", "OS_PASSWORD": "secret", "OS_TRUST_ID": second["id"]}
+        self.openstack("container", "create", "passed-on", **helper)
+        self.assertIn("403", self.openstack(*lend, users[2], users[0], status=1, **helper))
+        self.assertEqual(self.store.ask("DELETE", f"/v3/OS-TRUST/trusts/{first['id']}", owner)[0], 204)
+        self.assertIn("403", self.openstack("token", "issue", status=1, **helper))
+
+    def test_programs_of_others_are_allowed_in(self):
+        project = self.openstack("project", "create", "allowed")["id"]
+        user = self.openstack("user", "create", "allower", "--password", "secret")["id"]
+        for role in ("member", "manager"):
+            self.openstack("role", "add", role, "--user", "allower", "--project", "allowed")
+        consumer = self.openstack("consumer", "create", "--description", "prints photos")
+        self.assertNotIn("secret", self.openstack("consumer", "show", consumer["id"]))
+        keys = ("--consumer-key", consumer["id"], "--consumer-secret", consumer["secret"])
+        request = self.openstack("request", "token", "create", *keys, "--project", "allowed", "-f", "json")
+        said = ("--request-key", request["id"], "--request-secret", request["secret"])
+        self.assertIn("401", self.openstack("access", "token", "create", *keys, *said, "--verifier", "x", status=1))
+        # Whoever is no administrator can't look up names.
+        member = self.openstack("role", "show", "member")["id"]
+        owner = self.store.token("allower", "secret", {"project": {"id": project}})
+        authorize = f"/v3/OS-OAUTH1/authorize/{request['id']}"
+        admin = self.openstack("role", "show", "admin")["id"]
+        self.assertEqual(self.store.ask("PUT", authorize, owner, {"roles": [{"id": admin}]})[0], 401)
+        status, _, answer = self.store.ask("PUT", authorize, owner, {"roles": [{"id": member}]})
+        self.assertEqual(status, 200, answer)
+        verifier = ("--verifier", answer["token"]["oauth_verifier"])
+        access = self.openstack("access", "token", "create", *keys, *said, *verifier, "-f", "json")
+        self.assertIn("401", self.openstack("access", "token", "create", *keys, *said, *verifier, status=1))
+
+        program = {name: "" for name in self.store.variables() if name not in ("OS_AUTH_URL", "OS_REGION_NAME")}
+        program |= {
+            "OS_IDENTITY_API_VERSION": "3", "OS_AUTH_TYPE": "v3oauth1", "OS_CONSUMER_KEY": consumer["id"],
+            "OS_CONSUMER_SECRET": consumer["secret"], "OS_ACCESS_KEY": access["id"], "OS_ACCESS_SECRET": access["secret"],
+        }
+        issued = self.openstack("token", "issue", **program)
+        self.assertEqual((issued["project_id"], issued["user_id"]), (project, user))
+        facts = self.store.ask("GET", "/v3/auth/tokens", self.store.token(), **{"X-Subject-Token": issued["id"]})[2]["token"]
+        self.assertEqual([role["name"] for role in facts["roles"]], ["member", "reader"])
+        self.assertEqual(facts["OS-OAUTH1"], {"access_token_id": access["id"], "consumer_id": consumer["id"]})
+        self.openstack("container", "create", "photos", **program)
+        # Whoever sees a request can't send it again.
+        client = oauth1.Client(consumer["id"], consumer["secret"], access["id"], access["secret"])
+        url = f"{self.store.variables()['OS_AUTH_URL']}/auth/tokens"
+        signed = client.sign(url, "POST")[1]
+        body = {"auth": {"identity": {"methods": ["oauth1"], "oauth1": {}}}}
+        self.assertEqual([self.store.ask("POST", "/v3/auth/tokens", body=body, **signed)[0] for _ in range(2)], [201, 401])
+        # Nor sign for another time, however far away.
+        for moment in ("-9223372036854775808", "9223372036854775807", "1"):
+            client = oauth1.Client(consumer["id"], consumer["secret"], access["id"], access["secret"], timestamp=moment)
+            self.assertEqual(self.store.ask("POST", "/v3/auth/tokens", body=body, **client.sign(url, "POST")[1])[0], 401)
+        # It can't make more of it.
+        again = {"auth": {"identity": {"methods": ["token"], "token": {"id": issued["id"]}}}}
+        self.assertEqual(self.store.ask("POST", "/v3/auth/tokens", body=again)[0], 401)
+        tokens = f"/v3/users/{user}/OS-OAUTH1/access_tokens"
+        self.assertEqual(self.store.ask("GET", tokens, issued["id"])[0], 403)
+        self.assertEqual([one["id"] for one in self.store.ask("GET", tokens, owner)[2]["access_tokens"]], [access["id"]])
+        roles = self.store.ask("GET", f"{tokens}/{access['id']}/roles", owner)[2]["roles"]
+        self.assertEqual([role["name"] for role in roles], ["member"])
+        self.assertEqual(self.store.ask("DELETE", f"{tokens}/{access['id']}", owner)[0], 204)
+        self.assertIn("401", self.openstack("container", "list", status=1, **program))
+        self.openstack("consumer", "delete", consumer["id"])
 
     def test_access_keys_sign_requests_of_s3(self):
         pair = self.openstack("ec2", "credentials", "create")

@@ -1,22 +1,45 @@
 """OpenStack's image service beside the store, as OpenStack's own clients see it."""
 
-import contextlib
 import hashlib
 import http.client
+import http.server
 import os
 import pathlib
-import sqlite3
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 
 import openstack
 from cloud_client import run_client
 from openstack import exceptions
+from ringfort import ROOT, ringfort
 from test_identity import Cloud
 
 MIB = 1 << 20
+KERNELS = sorted(pathlib.Path("/boot").glob("vmlinuz-*"))
+
+
+class Mirror(http.server.BaseHTTPRequestHandler):
+    """Another web server with one disk. It sends to it from elsewhere, and breaks off at times."""
+
+    disk = b""
+
+    def do_GET(self):
+        if self.path == "/old":
+            self.send_response(302)
+            self.send_header("Location", "/disk?new=yes")
+            return self.end_headers()
+        isThere = self.path in ("/disk?new=yes", "/half")
+        self.send_response(200 if isThere else 404)
+        self.send_header("Content-Length", str(len(self.disk)))
+        self.end_headers()
+        if isThere:
+            self.wfile.write(self.disk[: len(self.disk) // (1 if self.path != "/half" else 2)])
+
+    def log_message(self, *_):
+        pass
 
 
 def connect(store, user="admin", password=None, project="admin"):
@@ -65,20 +88,39 @@ class ImageTests(unittest.TestCase):
         self.cloud.identity.assign_project_role_to_user(project, user, role)
         return connect(self.store, name, "secret", name), project.id
 
+    def make_system(self):
+        """A disk with a file system: the kernels of this machine are on it or, where there are none, our documentation."""
+        disk = self.scratch / "system.raw"
+        with open(disk, "wb") as file:
+            file.truncate(256 * MIB if KERNELS else 16 * MIB)
+        tree = KERNELS[0].parent if KERNELS else ROOT / "Documentation"
+        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-d", tree, disk], check=True)
+        return disk
+
     def test_disks_come_back_as_they_went_in(self):
-        formats = {"raw": "raw", "qcow2": "qcow2", "vmdk": "vmdk", "vdi": "vdi", "vhdx": "vhdx", "vpc": "vhd"}
+        disk = self.make_system()
+        formats = {
+            "raw": "raw", "qcow2": "qcow2", "vmdk": "vmdk", "vdi": "vdi", "vhdx": "vhdx", "vpc": "vhd", "parallels": "ploop",
+        }
         for name, disk_format in formats.items():
             with self.subTest(name):
-                path = self.disk if name == "raw" else self.convert(name)
-                image = self.cloud.image.get_image(self.make(path, disk_format))
+                path, back = self.scratch / f"system.{name}", self.scratch / f"back.{name}"
+                if name != "raw":
+                    subprocess.run(["qemu-img", "convert", "-f", "raw", "-O", name, disk, path], check=True)
+                self.openstack(
+                    "image", "create", path.name, "--file", path, "--disk-format", disk_format, "--container-format", "bare"
+                )
+                self.openstack("image", "save", path.name, "--file", back)
                 data = path.read_bytes()
+                self.assertTrue(back.read_bytes() == data)
+                image = self.cloud.image.find_image(path.name)
                 self.assertEqual((image.status, image.size), ("active", len(data)))
                 self.assertEqual(image.hash_value, hashlib.sha512(data).hexdigest())
-                back = self.scratch / "back"
-                self.cloud.image.download_image(image, output=str(back), stream=True)
-                self.assertEqual(back.read_bytes(), data)
                 if name in ("raw", "qcow2"):
-                    self.assertEqual(image.virtual_size, self.disk.stat().st_size)
+                    self.assertEqual(image.virtual_size, disk.stat().st_size)
+                # What a machine sees that boots from it; VHD rounds the size up.
+                subprocess.run(["qemu-img", "compare", "-q", "-f", "raw", "-F", name, disk, back], check=True)
+                back.unlink()
 
     def test_a_day_with_images(self):
         back = self.scratch / "saved"
@@ -121,6 +163,69 @@ class ImageTests(unittest.TestCase):
         back = self.scratch / "staged"
         self.cloud.image.download_image(image, output=str(back), stream=True)
         self.assertEqual(back.read_bytes(), self.disk.read_bytes())
+
+    def test_images_are_imported_from_the_web(self):
+        Mirror.disk = self.disk.read_bytes()
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Mirror)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        address = f"http://127.0.0.1:{server.server_port}"
+        image = self.cloud.image.create_image("mirrored", disk_format="raw", container_format="bare")
+
+        def fetch(path):
+            before = {task.id for task in self.cloud.image.image_tasks(image)}
+            self.openstack("image", "import", "mirrored", "--method", "web-download", "--uri", address + path)
+            for _ in range(300):
+                tasks = [task for task in self.cloud.image.image_tasks(image) if task.id not in before]
+                if tasks and tasks[0].status != "processing":
+                    return tasks[0]
+                time.sleep(0.1)
+            self.fail("the import does not end")
+
+        # What only the store can reach shows nothing to its users.
+        self.assertIn("no public address", fetch("/old").message)
+        ringfort("settings", "set", "--data", self.store.data, "images.networks", "127.0.0.0/8")
+        for path, problem in (("/half", "broke off"), ("/none", "404")):
+            self.assertIn(problem, fetch(path).message)
+            self.wait(self.cloud, image, "queued")
+        task = fetch("/old")
+        self.assertEqual((task.status, task.message), ("success", ""))
+        self.assertEqual(self.cloud.image.download_image(image).content, Mirror.disk)
+        self.assertIn(task.id, self.openstack("image", "task", "list"))
+        self.assertIn("success", self.openstack("image", "task", "show", task.id))
+        # Another region with the same tokens: this one, here.
+        self.cloud.image.create_image("copied", disk_format="iso", container_format="bare")
+        self.openstack(
+            "image", "import", "copied", "--method", "glance-download", "--remote-region", "RegionOne", "--remote-image", image.id,
+            # The client says nothing of the others without it.
+            "--remote-service-interface", "public",
+        )
+        copied = self.cloud.image.find_image("copied")
+        self.wait(self.cloud, copied, "active")
+        self.assertEqual(self.cloud.image.get_image(copied).disk_format, "raw")
+        self.assertEqual(self.cloud.image.download_image(copied).content, Mirror.disk)
+        located = self.cloud.image.create_image("located", disk_format="raw", container_format="bare")
+        self.cloud.image.add_image_location(located, address + "/old")
+        self.wait(self.cloud, located, "active")
+        self.assertEqual([location.url for location in self.cloud.image.image_locations(located)], [
+            f"http://127.0.0.1:{self.store.cloud_port}/image/v2/images/{located.id}/file"
+        ])
+
+    def test_projects_have_limits(self):
+        jane, project = self.user("limited")
+        service = self.cloud.identity.find_service("glance")
+        limit = self.cloud.identity.create_registered_limit(
+            service_id=service.id, resource_name="image_size_total", default_limit=1000
+        )
+        self.addCleanup(self.cloud.identity.delete_registered_limit, limit)
+        own = self.cloud.identity.create_limit(
+            service_id=service.id, resource_name="image_size_total", project_id=project, resource_limit=5
+        )
+        self.addCleanup(self.cloud.identity.delete_limit, own)
+        with self.assertRaises(exceptions.SDKException) as refused:
+            jane.image.create_image("large", filename=str(self.disk), disk_format="raw", container_format="bare")
+        self.assertIn("5242880", str(refused.exception))
 
     def test_disks_that_read_files_of_others_are_refused(self):
         overlay = self.scratch / "overlay"
@@ -184,13 +289,9 @@ class ImageTests(unittest.TestCase):
             time.sleep(0.1)
         self.fail(f"the image is {cloud.image.get_image(image).status}, and not {status}")
 
-    def left_over(self, store):
-        with contextlib.closing(sqlite3.connect(store.data / "cloud/images.db")) as database:
-            return database.execute("SELECT count(*) FROM leftover").fetchone()[0]
-
     def wait_for_nothing_left(self, store):
         for _ in range(600):
-            if self.left_over(store) == 0:
+            if store.count("images", "leftover") == 0:
                 return
             time.sleep(0.1)
         self.fail("bytes that no image has are still in the store")
@@ -216,7 +317,7 @@ class ImageTests(unittest.TestCase):
         cloud = connect(store)
         whole = cloud.image.create_image("whole", filename=str(self.disk), disk_format="raw", container_format="bare")
         image, connection = self.begin(store, cloud, 20 * MIB)
-        self.assertEqual(self.left_over(store), 1)
+        self.assertEqual(store.count("images", "leftover"), 1)
         store.kill()
         connection.close()
         store.start()

@@ -4,12 +4,15 @@ import json
 import pathlib
 import re
 import shutil
+import signal
+import socket
+import subprocess
 import tempfile
 import threading
 import time
 import unittest
 
-from ringfort import Client, Process, Store, call, free_port, ringfort, ringfort_json
+from ringfort import BINARY, Client, Process, Store, call, free_port, ringfort, ringfort_json
 
 PATIENCE = 20
 
@@ -248,12 +251,13 @@ class RoleTests(JoinTestCase):
         listed = ringfort_json("device", "list", "--data", storage.data)["devices"]
         self.assertNotIn("c", [device["name"] for device in listed])
         self.assertNotIn("compactor-c", self.workers(storage))
-        # A device that can't be opened keeps no other from its work.
+        # Nobody is given a device that can't be used.
         (self.scratch / "disks" / "file").write_text("no folder")
-        ringfort("device", "add", "--data", storage.data, self.scratch / "disks" / "file" / "e")
-        eventually(lambda: "can't be served" in storage.log.read_text(), "the device is reported")
-        self.assertNotIn("stopped", self.workers(storage).values())
-        self.assertIn("replicator", " ".join(self.workers(storage)))
+        for path, reason in (("file/e", "no folder"), ("missing/e", "is the disk mounted?"), ("file", "Not a directory")):
+            refused = ringfort("device", "add", "--data", storage.data, self.scratch / "disks" / path, check=False)
+            self.assertIn(reason, refused.stderr)
+        self.assertEqual(len(self.nodes[0].status()["devices"]), 6)
+        self.a_node_without_one_of_its_disks(storage, disks[0])
 
         # A node that leaves is known to nobody afterwards.
         proxy.stop()
@@ -261,11 +265,61 @@ class RoleTests(JoinTestCase):
         eventually(lambda: len(self.nodes[0].status()["nodes"]) == 2, "the node is gone")
         self.assert_left(proxy)
 
+    def a_node_without_one_of_its_disks(self, storage, disk):
+        """It serves the others, says what is missing, and takes the disk again when it is back."""
+        storage.stop()
+        away = disk.with_name("away")
+        disk.rename(away)
+        disk.write_text("no folder")
+        storage.again("up")
+        self.assertIn("the node goes on without it", storage.log.read_text())
+        self.assertNotIn("stopped", self.workers(storage).values())
+        status = self.nodes[0].status()
+        self.assertEqual(len(status["devices"]), 5)
+        self.assertIn(f"device store/{disk.name}", " ".join(status["warnings"]))
+        storage.stop()
+        disk.unlink()
+        away.rename(disk)
+        storage.again("up")
+        eventually(lambda: len(self.nodes[0].status()["devices"]) == 6, "the disk is served again")
+        self.assertEqual(self.nodes[0].status()["warnings"], [])
+
+    def test_a_join_that_fails_leaves_nothing_behind(self):
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            token = self.nodes[0].token()
+            for options in (("--port", taken.getsockname()[1]), ("--device", "/proc/disk")):
+                with self.assertRaisesRegex(AssertionError, "can't listen on|can't make the directory"):
+                    self.node("late").join(token, *options)
+                self.assertEqual([node["name"] for node in self.nodes[0].status()["nodes"]], ["one"])
+        # The token is still good.
+        self.nodes.append(self.node("late").join(token))
+        self.agree()
+
+
+class InterruptedCommandTests(JoinTestCase):
+    def test_commands_end_when_they_are_asked_to(self):
+        # Held, so that there is something to wait for.
+        ringfort("rebalance", "pause", "--data", self.nodes[0].data)
+        self.grow("two")
+        command = [str(BINARY), "rebalance", "status", "--data", str(self.nodes[0].data), "--watch"]
+        watching = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        self.assertIn("paused", watching.stdout.readline())
+        watching.send_signal(signal.SIGINT)
+        self.assertEqual(watching.wait(5), -signal.SIGINT)
+        watching.stdout.close()
+        # `ringfort rebalance status --watch | head -1`
+        watching = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        watching.stdout.readline()
+        watching.stdout.close()
+        self.assertIsNotNone(watching.wait(10))
+
 
 class ChangeTests(JoinTestCase):
     def test_nodes_move_fail_and_leave(self):
         self.grow("two", "three")
         two, three = self.nodes[1:]
+        # What the second one got rests until it is there; only then there is something for the third.
+        ringfort("node", "rebalance", "--data", two.data, "--settled")
         # A node comes back at another address.
         two.stop()
         port = free_port()

@@ -35,6 +35,8 @@ class OperationsTests(unittest.TestCase):
     def setUp(self):
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-operations-"))
         self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
+        # Where disks are mounted.
+        (self.scratch / "disks").mkdir()
         self.nodes, self.token = {}, None
 
     def test_the_page(self):

@@ -1,19 +1,25 @@
-"""The AWS CLI, rclone, s3cmd and restic on the S3 API, as people use them: files go there and come back the same."""
+"""The AWS CLI, boto3, rclone, s3cmd, s3fs, restic and duplicity on the S3 API, as people use them: files go there and come back the same."""
 
+import concurrent.futures
 import filecmp
+import os
 import random
 import subprocess
 import unittest
 import urllib.request
 
 from ringfort import CLIENT
-from s3 import S3TestCase, environment
+from s3 import S3TestCase, connect, environment
+from test_join import eventually
 
 # Where pip puts clients.
 BIN = CLIENT.parent
 # The AWS CLI sends files in parts from 8 MiB on, s3cmd from 15 MiB on.
 LARGE = (17 << 20) + 5
-MANY = 300
+MANY = 5000
+# One that most programs send in hundreds of parts.
+HUGE = 5 << 30
+PART = 5 << 20
 
 
 class S3ClientTests(S3TestCase):
@@ -42,7 +48,7 @@ class S3ClientTests(S3TestCase):
 
     def run_tool(self, *command):
         done = subprocess.run(
-            list(map(str, command)), env=self.environment, cwd=self.work, capture_output=True, text=True, timeout=120
+            list(map(str, command)), env=self.environment, cwd=self.work, capture_output=True, text=True, timeout=600
         )
         self.assertEqual(done.returncode, 0, f"{command}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
         return done.stdout + done.stderr
@@ -81,6 +87,98 @@ class AWSTests(S3ClientTests):
         self.assertEqual(self.s3.list_objects_v2(Bucket=other[5:])["KeyCount"], 3)
         self.aws("rb", "--force", other)
         self.assertRefused("404", self.s3.head_bucket, Bucket=other[5:])
+
+    def test_many_files(self):
+        self.make_files([self.seeded.randrange(2000) for _ in range(MANY)])
+        self.aws("cp", "--recursive", "--only-show-errors", "files", f"s3://{self.name}")
+        self.aws("cp", "--recursive", "--only-show-errors", f"s3://{self.name}", "back")
+        self.assert_same(self.work / "back")
+
+    def test_a_huge_file(self):
+        """Random bytes here and there, so that no part is like another one, and nothing between them."""
+        sent, back = self.work / "sent", self.work / "back"
+        with open(sent, "wb") as file:
+            for place in range(0, HUGE, PART):
+                file.seek(place + self.seeded.randrange(PART - 100))
+                file.write(self.seeded.randbytes(100))
+            file.truncate(HUGE)
+        self.aws("cp", "--only-show-errors", sent, f"s3://{self.name}/huge")
+        self.aws("cp", "--only-show-errors", f"s3://{self.name}/huge", back)
+        self.assertTrue(filecmp.cmp(sent, back, shallow=False))
+
+
+class UploadTests(S3ClientTests):
+    def test_a_hundred_parts_at_once(self):
+        parts = [self.seeded.randbytes(PART) for _ in range(100)]
+        s3 = connect(self.store, max_pool_connections=len(parts))
+        self.addCleanup(s3.close)
+        upload = {"Bucket": self.name, "Key": "large"}
+        upload["UploadId"] = s3.create_multipart_upload(**upload)["UploadId"]
+        with concurrent.futures.ThreadPoolExecutor(len(parts)) as pool:
+            answers = pool.map(
+                lambda number: s3.upload_part(**upload, PartNumber=number, Body=parts[number - 1]),
+                range(1, len(parts) + 1),
+            )
+            tags = [{"PartNumber": number, "ETag": answer["ETag"]} for number, answer in enumerate(answers, 1)]
+        s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": tags})
+        body = self.bucket.get_object(Key="large")["Body"]
+        for number, part in enumerate(parts, 1):
+            self.assertEqual(body.read(PART), part, f"part {number}")
+        self.assertEqual(body.read(), b"")
+
+
+@unittest.skipUnless(os.access("/dev/fuse", os.R_OK | os.W_OK), "needs /dev/fuse")
+class S3fsTests(S3ClientTests):
+    """A bucket as a folder, through FUSE."""
+
+    def setUp(self):
+        super().setUp()
+        self.folder = self.work / "bucket"
+        self.folder.mkdir()
+        self.mount = ("s3fs", self.name, self.folder, "-o", f"url={self.s3.meta.endpoint_url}")
+        self.mount += ("-o", "use_path_request_style")
+
+    def unmount(self):
+        if os.path.ismount(self.folder):
+            self.run_tool("umount", self.folder)
+
+    def test_files(self):
+        self.make_files()
+        self.run_tool(*self.mount)
+        self.addCleanup(self.unmount)
+        self.run_tool("cp", "-r", f"{self.files}/.", self.folder)
+        self.assert_same(self.folder)
+        (self.folder / "file +0").rename(self.folder / "renamed")
+        with open(self.folder / "renamed", "a") as file:
+            file.write("more")
+        # A client that knows nothing of it.
+        self.unmount()
+        self.assertEqual(self.get("renamed"), b"more")
+        self.run_tool(*self.mount)
+        self.assertEqual((self.folder / "renamed").read_text(), "more")
+        self.run_tool("rm", "-r", self.folder / "sub dir", self.folder / "renamed", self.folder / "file +2")
+        self.assertEqual(self.keys(), [])
+
+
+class DuplicityTests(S3ClientTests):
+    def end_agent(self):
+        """GnuPG leaves an agent, which deletes its sockets when it notices that their folder is going: it must be first."""
+        self.run_tool("/usr/bin/gpgconf", "--kill", "gpg-agent")
+        eventually(lambda: not list((self.work / ".gnupg").glob("S.*")), "the agent of GnuPG ends")
+
+    def test_backup(self):
+        self.addCleanup(self.end_agent)
+        self.make_files()
+        self.environment["PASSPHRASE"] = "secret"
+        remote = f"boto3+s3://{self.name}/backup"
+        duplicity = ("/usr/bin/duplicity", "--s3-endpoint-url", self.s3.meta.endpoint_url)
+        duplicity += ("--archive-dir", self.work / "cache")
+        self.run_tool(*duplicity, "full", self.files, remote)
+        (self.files / "file +2").write_text("another")
+        self.run_tool(*duplicity, "incremental", self.files, remote)
+        self.run_tool(*duplicity, "verify", "--compare-data", remote, self.files)
+        self.run_tool(*duplicity, "restore", remote, self.work / "back")
+        self.assert_same(self.work / "back")
 
 
 class RcloneTests(S3ClientTests):

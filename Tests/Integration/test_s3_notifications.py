@@ -3,13 +3,11 @@
 import datetime
 import http.server
 import json
-import os
-import signal
-import subprocess
 import threading
 import unittest
 
 from botocore.exceptions import ClientError
+from broker import Broker
 from ringfort import free_port, ringfort, ringfort_json
 from s3 import S3TestCase
 from test_join import eventually
@@ -50,50 +48,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
-
-
-class Broker:
-    """RabbitMQ as Debian has it, with a port and a directory of its own."""
-
-    def __init__(self, directory, port):
-        self.url = f"amqp://127.0.0.1:{port}/"
-        home = directory / "broker"
-        home.mkdir(exist_ok=True)
-        self.environment = os.environ | {
-            "HOME": str(home),
-            "ERL_EPMD_ADDRESS": "127.0.0.1",
-            "RABBITMQ_NODENAME": f"ringfort{port}@localhost",
-            "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1",
-            "RABBITMQ_NODE_PORT": str(port),
-            "RABBITMQ_MNESIA_BASE": str(home / "data"),
-            "RABBITMQ_LOG_BASE": str(home / "log"),
-            "RABBITMQ_ENABLED_PLUGINS_FILE": str(home / "plugins"),
-            "RABBITMQ_CONFIG_FILE": str(home / "rabbitmq"),
-        }
-        self.start()
-
-    def start(self):
-        self.process = subprocess.Popen(
-            ["/usr/lib/rabbitmq/bin/rabbitmq-server"],
-            env=self.environment,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-            start_new_session=True,
-        )
-        eventually(lambda: self.run("declare-queue", "--queue", "ready").returncode == 0, "the broker is there", 90)
-
-    def stop(self):
-        if self.process.poll() is None:
-            os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
-
-    def run(self, action, *arguments):
-        return subprocess.run([f"amqp-{action}", "--url", self.url, *arguments], capture_output=True, timeout=30)
-
-    def take(self, queue):
-        """The next message of a queue; None when it is empty."""
-        done = self.run("get", "--queue", queue)
-        return json.loads(done.stdout) if done.returncode == 0 and done.stdout else None
 
 
 class NotificationTests(S3TestCase):
@@ -228,10 +182,6 @@ class NotificationTests(S3TestCase):
         configuration = self.bucket.get_bucket_notification_configuration()
         self.assertNotIn("TopicConfigurations", configuration)
 
-
-if __name__ == "__main__":
-    unittest.main()
-
     def test_a_message_broker_hears_of_it_also_after_it_was_away(self):
         broker = Broker(self.store.scratch, free_port())
         self.addCleanup(broker.stop)
@@ -240,7 +190,7 @@ if __name__ == "__main__":
         # No queue takes it yet: that is said at once, and not lost.
         with self.assertRaises(ClientError) as refused:
             self.subscribe("s3:ObjectCreated:*", target="mq")
-        self.assertIn("no queue takes it", str(refused.exception))
+        self.assertIn("no queue takes it", str(refused.exception.response))
         self.assertEqual(broker.run("declare-queue", "--queue", "events", "--durable").returncode, 0)
         self.subscribe("s3:ObjectCreated:*", target="mq")
         self.assertEqual(broker.take("events")["Event"], "s3:TestEvent")
@@ -254,4 +204,9 @@ if __name__ == "__main__":
         broker.stop()
         self.put("second")
         broker.start()
-        self.assertEqual(eventually(told, "what waited arrives", 60), "second")
+        # A broker that is killed may bring back what was taken.
+        eventually(lambda: told() == "second", "what waited arrives", 60)
+
+
+if __name__ == "__main__":
+    unittest.main()

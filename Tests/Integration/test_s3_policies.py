@@ -48,8 +48,12 @@ class PolicyTests(PolicyTestCase):
         principal = {"AWS": "arn:aws:iam::AUTH_other:user/bob"}
         actions = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:GetObjectTagging"]
         self.allow(self.statement(actions, "/in/*", principal=principal))
-        other.put_object(Key="in/new", Body=b"y", Tagging="a=b")
+        # Tags and the like of a new object need rights of their own.
+        for more in ({"Tagging": "a=b"}, {"ACL": "public-read"}):
+            self.assertRefused("AccessDenied", other.put_object, Key="in/new", Body=b"y", **more)
+        other.put_object(Key="in/new", Body=b"y")
         self.assertEqual(self.get("in/new"), b"y")
+        self.bucket.put_object_tagging(Key="in/new", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
         self.assertEqual(other.get_object_tagging(Key="in/new")["TagSet"], [{"Key": "a", "Value": "b"}])
         self.assertRefused("AccessDenied", other.put_object, Key="out", Body=b"y")
         self.assertRefused("AccessDenied", other.put_object_tagging, Key="in/o", Tagging={"TagSet": []})

@@ -59,8 +59,9 @@ class ReplicationTests(S3TestCase):
         self.assertCopied(*bodies)
         eventually(lambda: self.keys() == sorted(bodies), "all names lead to them")
         for key, body in bodies.items():
-            copy = self.copies.get_object(Key=key)
-            self.assertEqual((copy["Body"].read(), copy["ReplicationStatus"]), (body, "REPLICA"))
+            # A version is there a moment before the name leads to it.
+            eventually(lambda: self.copies.get_object(Key=key)["Body"].read() == body, f"{key} is the newest version")
+            self.assertEqual(self.copies.head_object(Key=key)["ReplicationStatus"], "REPLICA")
             eventually(lambda: self.bucket.head_object(Key=key)["ReplicationStatus"] == "COMPLETED", "it is noted")
         self.assertEqual(self.copies.get_object(Key="a-parts", PartNumber=2)["Body"].read(), b"end")
         self.assertEqual(self.copies.get_object_tagging(Key="a-large")["TagSet"], [{"Key": "t", "Value": "1"}])

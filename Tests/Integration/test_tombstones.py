@@ -37,7 +37,8 @@ class TombstoneTests(JoinTestCase):
         self.put(names)
         self.delete(names[::2])
         eventually(lambda: self.counts("tombstones") == 0, "no mark is left")
-        self.assertEqual(self.counts("objects"), OBJECTS // 2 * 3)
+        # What was written by an older ring is given away a little later.
+        eventually(lambda: self.counts("objects") == OBJECTS // 2 * 3, "of the others there are three copies each")
         self.assertEqual(self.client.names("/c"), names[1::2])
         # What is deleted can come again, and go again.
         self.put(names[:10:2])

@@ -68,11 +68,16 @@ struct RestartRepairTests {
             #expect(try log.version(of: overtaken).timestamp == (device == 1 ? 25 : 30), "device \(device)")
             #expect(try log.version(of: large).timestamp == 50, "device \(device)")
         }
-        // There are no containers here: what they are to be told waits in the log of who told it.
-        let told = try #require(try logs[1]?.pendingUpdates(limit: 100)).compactMap {
-            try? PendingUpdate(decoding: $0.payload).putRow
+        // There are no containers here: what they are to be told waits in the log of who told it, a moment after the object is there.
+        var told: Set<UInt16> = []
+        for _ in 0..<1000 where told.count < 3 {
+            told = Set(
+                try #require(try logs[1]?.pendingUpdates(limit: 100)).compactMap {
+                    try? PendingUpdate(decoding: $0.payload).putRow
+                }.filter { $0.row.timestamp.rawValue == 50 }.map { $0.table.device })
+            if told.count < 3 { try await Task.sleep(for: .milliseconds(10)) }
         }
-        #expect(Set(told.filter { $0.row.timestamp.rawValue == 50 }.map { $0.table.device }) == [0, 1, 2])
+        #expect(told == [0, 1, 2])
         replicator.stop()
         updater.stop()
         for log in logs.values { log.close() }

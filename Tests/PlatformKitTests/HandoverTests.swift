@@ -49,6 +49,16 @@ final class HandoverTests: Sendable {
         #expect(resumed.load(ordering: .relaxed) <= pauses + 1)
     }
 
+    @Test func nothingIsNoChunk() throws {
+        let inbox = Inbox {}
+        #expect(!inbox.push(ByteBuffer()))
+        _ = inbox.push(ByteBuffer(bytes: [1]))
+        _ = inbox.push(ByteBuffer())
+        inbox.end()
+        #expect(try inbox.next() == ByteBuffer(bytes: [1]))
+        #expect(try inbox.next() == nil)
+    }
+
     @Test func whatIsFullPauses() throws {
         let resumed = Atomic(0)
         let inbox = Inbox { resumed.wrappingAdd(1, ordering: .relaxed) }

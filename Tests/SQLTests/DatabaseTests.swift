@@ -1,23 +1,11 @@
-import Glibc
 import SQL
+import TestDatabases
 import Testing
 
-/// A file of its own for each test.
+/// What holds of SQLite and PostgreSQL.
 final class DatabaseTests {
-    private let directory: String
-
-    init() {
-        var name = Array("/tmp/ringfort-sql-XXXXXX".utf8CString)
-        mkdtemp(&name)
-        directory = String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
-
-    deinit {
-        for suffix in ["", "-wal", "-shm"] { unlink(path + suffix) }
-        rmdir(directory)
-    }
-
-    private var path: String { directory + "/rows.db" }
+    private let place = TestDatabase()
+    private var path: String { place.path }
     private static let tables = "CREATE TABLE a (id TEXT PRIMARY KEY, n INTEGER, b BLOB)"
 
     @Test func valuesComeBackAsTheyWere() throws {
@@ -99,5 +87,111 @@ final class DatabaseTests {
             try await group.waitForAll()
         }
         #expect(try database.read { try $0.row("SELECT n FROM a") }?.integer("n") == 100)
+    }
+
+    // MARK: What is written for one and holds on the other
+
+    @Test func namesAreComparedWithoutCase() throws {
+        let database = try Database(
+            path: path,
+            migrations: [
+                """
+                -- It's reserved by one of them; and this; is no statement.
+                CREATE TABLE user (id TEXT PRIMARY KEY, name TEXT NOT NULL COLLATE NOCASE, domain_id TEXT, UNIQUE (domain_id, name));
+                CREATE UNIQUE INDEX user_name ON user(ifnull(domain_id, ''), name);
+                INSERT INTO user VALUES ('a', 'Jane', 'x'), ('B', 'it''s', 'x');
+                """,
+                "ALTER TABLE user ADD COLUMN options TEXT NOT NULL DEFAULT '{}'",
+            ])
+        #expect(throws: SQLFailure.self) {
+            try database.write { try $0.run("INSERT INTO user (id, name, domain_id) VALUES ('c', 'JANE', 'x')") }
+        }
+        let rows = try database.read { rows in
+            try rows.rows("SELECT user.id, options FROM user WHERE name = ? OR name = ? ORDER BY id", ["jaNE", "IT'S"])
+        }
+        // Bytes, and not words as people sort them.
+        #expect(rows.map { $0["id"] } == ["B", "a"])
+        #expect(rows[0]["options"] == "{}")
+        for (pattern, isFound) in [("J%E", true), ("%AN%", true), ("j_ne", true), ("J\\%E", false), ("an", false)] {
+            let found = try database.read {
+                try $0.rows("SELECT id FROM user WHERE (name LIKE ? ESCAPE '\\') AND id = 'a'", [.text(pattern)])
+            }
+            #expect(found.isEmpty != isFound, "\(pattern)")
+        }
+    }
+
+    @Test func conflictsAreSettled() throws {
+        let database = try Database(path: path, migrations: [Self.tables])
+        try database.write { rows in
+            #expect(try rows.run("INSERT OR IGNORE INTO a (id, n) VALUES ('x', 1)") == 1)
+            #expect(try rows.run("INSERT OR IGNORE INTO a (id, n) VALUES ('x', 2)") == 0)
+            #expect(try rows.row("SELECT n FROM a")?["n"] == 1)
+            try rows.run("INSERT OR REPLACE INTO a VALUES (?, ?, ?)", ["x", 3, .blob([1])])
+            try rows.run("INSERT OR REPLACE INTO a (id, n) VALUES (?, ?)", ["x", 4])
+        }
+        let rows = try database.read { try $0.rows("SELECT * FROM a") }
+        #expect(rows.count == 1 && rows[0]["n"] == 4 && rows[0]["b"] == nil)
+    }
+
+    @Test func expressionsMeanTheSame() throws {
+        let database = try Database(
+            path: path, migrations: [Self.tables, "INSERT INTO a (id, n) VALUES ('x', 1), ('y', 2), ('z', NULL)"])
+        let cases: [(String, [SQLValue], SQLValue)] = [
+            ("count(*)", [], 3), ("sum(iif(n = 1, 10, n))", [], 12), ("count(iif(n = 1, 1, NULL))", [], 1),
+            ("length(group_concat(id, char(10)))", [], 5), ("sum(length(CAST(id || ? AS BLOB)))", ["\\x\u{E9}"], 15),
+            ("ifnull(max(n), 0)", [], 2),
+        ]
+        for (sql, values, expected) in cases {
+            let row = try database.read { try $0.row("SELECT \(sql) AS x FROM a", values) }
+            #expect(row?["x"] == expected, "\(sql)")
+        }
+        let conditions: [(String, [SQLValue], Int)] = [
+            ("1", [], 3), ("n IS ?", [nil], 1), ("n IS ?", [1], 1), ("n IS NOT ?", [1], 2), ("n IS NOT NULL", [], 2),
+            ("id IN ()", [], 0), ("id NOT IN ()", [], 3), ("?1 IS NULL OR id = ?1", [nil], 3),
+            ("?1 IS NULL OR id = ?1", ["x"], 1), ("n = ?", ["1"], 1), ("n = ?", ["yes"], 0), ("id = ?", [1], 0),
+            ("? OR n = 1", [0], 1), ("? OR n = 1", [1], 3), ("(?1 AND n = 1) OR ?2", [1, 0], 1),
+            ("n = 1 OR NOT ?", [0], 3),
+            ("(n, id) < (?, ?)", [2, "a"], 1), ("id = ?2 AND n = ?1", [2, "y"], 1), ("id LIKE '_'", [], 3),
+        ]
+        for (sql, values, count) in conditions {
+            #expect(try database.read { try $0.rows("SELECT id FROM a WHERE \(sql)", values) }.count == count, "\(sql)")
+        }
+    }
+
+    @Test func recursionsAndOrdersAreTheSame() throws {
+        let database = try Database(
+            path: path,
+            migrations: [
+                "CREATE TABLE a (id TEXT PRIMARY KEY, above TEXT); INSERT INTO a VALUES ('a', 'b'), ('b', 'c'), ('c', NULL)"
+            ])
+        let ids = try database.read { rows in
+            try rows.rows(
+                """
+                WITH RECURSIVE way(id, kind, distance) AS (
+                    SELECT ?, 'x', 0 UNION SELECT above, kind, distance + 1 FROM a JOIN way ON a.id = way.id WHERE distance < 9)
+                SELECT id FROM way ORDER BY distance DESC
+                """, ["a"])
+        }
+        #expect(ids.map { $0["id"] } == [nil, "c", "b", "a"])
+        for (order, expected) in [("above", "c"), ("a.above ASC", "c"), ("above DESC", "b")] {
+            #expect(
+                try database.read { try $0.row("SELECT id FROM a ORDER BY \(order) LIMIT 1") }?["id"] == .text(expected)
+            )
+        }
+    }
+
+    @Test func aSwallowedFailureIsNoSuccess() throws {
+        let database = try Database(path: path, migrations: [Self.tables])
+        let isWritten: Bool
+        do {
+            try database.write { rows in
+                try rows.run("INSERT INTO a (id) VALUES ('x')")
+                _ = try? rows.run("INSERT INTO a (id) VALUES ('x')")
+            }
+            isWritten = true
+        } catch { isWritten = false }
+        #expect(try (database.read { try $0.row("SELECT id FROM a") } != nil) == isWritten)
+        // And it goes on.
+        try database.write { try $0.run("INSERT INTO a (id) VALUES ('y')") }
     }
 }

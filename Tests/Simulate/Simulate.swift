@@ -29,8 +29,8 @@ import Simulation
     /// Who started this process: without it nobody waits for what it finds.
     @Option(help: .hidden) var parent: pid_t?
 
-    /// Seeds of one process are followed by those of the next one.
-    private static let share: UInt64 = 10_000
+    /// Seeds of one process are followed by those of the next one. More than any has time for.
+    private static let share: UInt64 = 10_000_000
     /// Seeds after which a process begins anew: simulated ones that were killed free nothing.
     private static let seedsAtOnce = 50
 

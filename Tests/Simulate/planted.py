@@ -19,10 +19,10 @@ BUGS = [
     ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try file.sync()", "_ = try file.length()"),
     ("answered after one replica", "Proxy/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = 1"),
     (
-        "rows of absent container replicas are forgotten",
-        "ObjectServer/Handlers/ObjectServer+Write.swift",
-        "log.submit(.pending(payload: PendingUpdate(putRow).encoded()), completion: self)",
-        "log.submit(.pendingDone(id: UInt64(putRow.table.device) * 0), completion: self)",
+        "rows that containers did not take count as written",
+        "Proxy/Quorum/WriteQuorum.swift",
+        "if row || isEventual {",
+        "if row || index >= 0 {",
     ),
     (
         "digests ignore deletes",
@@ -87,12 +87,6 @@ BUGS = [
         "Proxy/Objects/ReplicatedWrite.swift",
         "if shape.isEventual { handOff(primary) } else",
         "if primary >= 0 { handOff(primary) } else",
-    ),
-    (
-        "proxies use new rings before others know them",
-        "Storage/Retirement.swift",
-        "patience = TimeAmount.seconds(3)",
-        "patience = TimeAmount.seconds(0)",
     ),
     (
         "reserved objects are written by others",

@@ -17,6 +17,8 @@ final class Network {
     private var delays: [Way: UInt64] = [:]
     /// Whether messages go through the bytes of the wire, as between processes.
     var encodes = false
+    /// Whether requests come more than once.
+    var repeats = false
     private var links: [Way: Link] = [:]
 
     struct Way: Hashable {
@@ -185,6 +187,20 @@ final class Network {
         do { return try decode(bytes) } catch { preconditionFailure("a message that was sent can't be read: \(error)") }
     }
 
+    /// Has a request arrive once more before its deadline, as over another connection, from somebody who believes that it was lost. Nobody hears the answer.
+    fileprivate func repeatLater(_ request: StorageRequest, _ way: Way, within allowance: UInt64) {
+        guard repeats, world.chance(0.05) else { return }
+        let pause = world.microseconds(Self.latency)
+        let longest = max(pause, world.chance(0.5) ? min(allowance, 10 * pause) : allowance)
+        world.after(UInt64.random(in: pause...longest, using: &world.random), in: life) { [self] in
+            guard isReachable(way), let host = nodes[way.to], request.minimumVersion <= version(of: way) else { return }
+            let deadline = world.now + allowance
+            let end = ServingEnd(host.loop, deadline: .uptimeNanoseconds(deadline), mayContinue: false) { _, _ in }
+            world.goOn(in: host.loop.life, on: host.loop) { end.take(request, deadline: deadline, host.handler) }
+            world.at(deadline, in: host.loop.life, on: host.loop) { end.drop(host.handler) }
+        }
+    }
+
     private func arrive(_ link: Link, _ way: Way, at loop: SimulatedLoop, _ deliver: @escaping () -> Void) {
         guard !link.isBroken else { return }
         if cuts.contains(way) || !link[way].held.isEmpty {
@@ -315,6 +331,9 @@ private final class SimulatedCall: StorageCall, @unchecked Sendable {
         let request = network.travelled(request)
         network.carry(link, link.way, to: link.server.loop) {
             server.take(request, deadline: deadline, link.server.handler)
+        }
+        if !mayContinue {
+            network.repeatLater(request, link.way, within: UInt64(max(0, allowance.nanoseconds)))
         }
     }
 

@@ -14,6 +14,8 @@ extension Simulation {
         var seconds: Int
         var kills: Bool
         var powerLosses: Bool
+        /// All nodes lose their power at once.
+        var blackouts: Bool
         var crashes: Bool
         var pauses: Bool
         var partitions: Bool
@@ -31,6 +33,8 @@ extension Simulation {
         var slowLinks: Bool
         /// Messages go through the bytes of the wire.
         var encodes: Bool
+        /// Some requests arrive twice.
+        var repeats: Bool
         /// Some nodes begin with a program of before, and get the one of today when they start again.
         var upgrades: Bool
         /// It goes on until deletions are forgotten.
@@ -56,6 +60,7 @@ extension Simulation {
             seconds = Int.random(in: 5...25, using: &random)
             kills = Bool.random(using: &random)
             powerLosses = Bool.random(using: &random)
+            blackouts = Bool.random(using: &random)
             crashes = Bool.random(using: &random)
             pauses = Bool.random(using: &random)
             partitions = Bool.random(using: &random)
@@ -68,6 +73,7 @@ extension Simulation {
             audits = Bool.random(using: &random)
             slowLinks = Bool.random(using: &random)
             encodes = Int.random(in: 0..<4, using: &random) == 0
+            repeats = Bool.random(using: &random)
             skew = Bool.random(using: &random) ? 0 : 100_000 * Int64.random(in: 1...60, using: &random)
             joins = nodes > 3 && Bool.random(using: &random)
             isSparing = Int.random(in: 0..<4, using: &random) == 0
@@ -75,6 +81,7 @@ extension Simulation {
             forgets = Int.random(in: 0..<4, using: &random) == 0
             containers = max(0, Int.random(in: -1...2, using: &random))
             guard isSparing else { return }
+            blackouts = false
             // These don't end by themselves.
             crashes = false
             failingSyncs = false

@@ -23,6 +23,8 @@ final class SimulatedNode: @unchecked Sendable {
     var isOld: Bool { version < WireVersion.spoken.upperBound }
     /// Those in which its devices are placed.
     private(set) var rings: ClusterRings
+    /// Those on its disk: written when the devices that lose partitions with them have said that they know, as by a member. A start goes on from there.
+    private var noted: ClusterRings
     private let times: ReplicationTimes
     private let logger: Logger
     /// Told when the machine has stopped in the middle of something.
@@ -100,6 +102,7 @@ final class SimulatedNode: @unchecked Sendable {
         self.network = network
         self.skew = skew
         self.rings = rings
+        noted = rings
         self.times = times
         self.logger = logger
         disks = devices.map { Disk(id: $0, files: FaultyFileSystem(seed: world.random.next())) }
@@ -110,6 +113,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// It is about to start for the first time, in a cluster that has data.
     func join(_ rings: ClusterRings) {
         self.rings = rings
+        noted = rings
         isExpected = false
         hasStarted = true
     }
@@ -126,7 +130,7 @@ final class SimulatedNode: @unchecked Sendable {
         }
         var logs: [UInt16: DeviceLog] = [:]
         for disk in disks { logs[disk.id] = try open(disk) }
-        let last = rings
+        let last = noted
         let newest = newestRings(of: nodes)
         try newest.place(logs, after: hasStarted ? last : nil)
         rings = newest
@@ -160,7 +164,8 @@ final class SimulatedNode: @unchecked Sendable {
         network.started(number, Network.Host(loop: loop, handler: services.handler, version: version, start: world.now))
         let tieBreak = tieBreak(isOfWorkers: false)
         let retirement = Retirement(from: last, to: rings)
-        services.start().flatMap { retirement.wait(for: table, on: loop) }.whenSuccess {
+        services.start().flatMap { retirement.wait(for: table, on: loop) }.whenSuccess { [self, rings] in
+            noted = rings
             running.proxy = ProxyLoop(
                 eventLoop: loop, cluster: running.cluster,
                 timestamps: TimestampSource(tieBreak: tieBreak) { clock.ticks }, workers: workers,
@@ -226,7 +231,8 @@ final class SimulatedNode: @unchecked Sendable {
             rings = new
             logger.info("node \(number) has rings \(new.version)")
             running.loop.execute {
-                retirement.wait(for: running.table, on: running.loop).whenSuccess {
+                retirement.wait(for: running.table, on: running.loop).whenSuccess { [self] in
+                    noted = new
                     let cluster = new.cluster(running.table)
                     running.rings.add(cluster, version: new.version)
                     running.cluster = cluster
@@ -340,7 +346,12 @@ final class SimulatedNode: @unchecked Sendable {
         }
         guard !files.isEmpty else { return nil }
         let file = world.pick(files)
-        let offset = Int.random(in: 0..<file.length, using: &world.random)
+        var offset = 0
+        // Most of a log is room that nothing was written to yet.
+        for _ in 0..<20 {
+            offset = Int.random(in: 0..<file.length, using: &world.random)
+            if disk.files.byte(file.path, at: offset) ?? 0 != 0 { break }
+        }
         guard disk.files.flipBit(file.path, at: offset, bit: Int.random(in: 0..<8, using: &world.random)) else {
             return nil
         }

@@ -17,6 +17,7 @@ extension Simulation {
         let kinds: [(Bool, () -> Void)] = [
             (shape.kills, { [self] in restart(node, after: time, losesPower: false) }),
             (shape.powerLosses, { [self] in restart(node, after: time, losesPower: true) }),
+            (shape.blackouts, { [self] in blackOut(for: time) }),
             (shape.crashes, { node.planCrash(within: 60) }),
             (shape.pauses, { [self] in pause(node, for: time) }),
             (shape.partitions, { [self] in cut(node, other, for: time) }),
@@ -132,6 +133,11 @@ extension Simulation {
         guard node.running != nil else { return }
         timeline.add("node \(node.number) \(losesPower ? "loses power" : "is killed")")
         end(node, losesPower: losesPower, for: time)
+    }
+
+    /// What was not synced is gone on all disks; whatever was acknowledged has to be there afterwards.
+    private func blackOut(for time: UInt64) {
+        for node in nodes { restart(node, after: time + world.microseconds(1_000...2_000_000), losesPower: true) }
     }
 
     func end(_ node: SimulatedNode, losesPower: Bool, for time: UInt64? = nil) {

@@ -101,6 +101,7 @@ package final class Simulation {
         accountLines = containers
         timeline = Timeline(world, report)
         network.encodes = shape.encodes
+        network.repeats = shape.repeats
         timeline.add("\(shape)")
         builders = try Self.builders(devices: shape.nodes, withoutLast: shape.joins)
         rings = Self.rings(builders, version: 1)
@@ -117,7 +118,7 @@ package final class Simulation {
             nodes.last?.audits = shape.audits
             if shape.skew != 0 { nodes.last?.drift = Int64.random(in: -10_000...10_000, using: &world.random) }
             if shape.upgrades {
-                nodes.last?.version = world.pick([.version2, .version3, .version4, .version5, .version6])
+                nodes.last?.version = world.pick([.version2, .version3, .version4, .version5, .version6, .version7])
             }
         }
     }

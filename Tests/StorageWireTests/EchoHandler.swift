@@ -41,6 +41,7 @@ final class EchoHandler: StorageHandler {
         case .putRow: call.reply(.stored(rowStored: true))
         case .updateTable(let message): call.reply(.tableStored(created: message.creates))
         case .restoreTable: call.reply(.tableStored(created: false))
+        case .identity(let question): call.reply(.identity(question))
         case .deleteTable(let message):
             let time = TimeAmount.milliseconds(Int64(message.timestamp.rawValue))
             call.eventLoop.scheduleTask(in: time) { call.reply(.notEmpty) }

@@ -97,6 +97,7 @@ struct RandomMessages {
                     head: TableHead(
                         account: bytes(256), container: bytes(256), policy: integer(), created: timestamp(),
                         put: timestamp())))
+        case 42: .identity(buffer(500))
         case 35: .deleteAccount(DeleteAccount(table: table(), timestamp: timestamp(), account: bytes(256)))
         default: .replication(replication(kind))
         }
@@ -232,6 +233,7 @@ struct RandomMessages {
         case 27: .mapStanding(standing())
         case 28: flag() ? .map(standing(), buffer(70_000)) : .mapChanged(buffer(500))
         case 30: .program(program())
+        case 34: .identity(buffer(500))
         case 33: .users(UserPage(lines: buffer(70_000), isWhole: flag()))
         default:
             .failed(StorageFailure(StorageFailure.Reason.allCases.randomElement(using: &generator)!, text()))

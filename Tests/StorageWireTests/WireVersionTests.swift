@@ -112,6 +112,7 @@ struct WireVersionTests {
             }
         }
         #expect(StorageRequest.program.minimumVersion == .version3)
+        #expect(StorageRequest.identity(ByteBuffer()).minimumVersion == .version7)
         #expect(StorageRequest.users(UserQuery(node: [], digests: [], after: [])).minimumVersion == .version3)
         let object = ObjectAddress(device: 0, policy: 0, hash: PathHash(high: 1, low: 2))
         let reserve = ReserveObject(address: object, timestamp: Timestamp(rawValue: 1), isHeld: true)

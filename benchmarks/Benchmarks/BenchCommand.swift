@@ -80,5 +80,5 @@ struct BenchCommand: ParsableCommand {
 
     private static let allBenchmarks =
         RingBenchmarks.all + DeviceLogBenchmarks.all + StorageWireBenchmarks.all + HTTPServerBenchmarks.all
-        + ProxyBenchmarks.all + AccessBenchmarks.all
+        + ProxyBenchmarks.all + AccessBenchmarks.all + IdentityBenchmarks.all
 }

@@ -10,7 +10,7 @@ import time
 
 from generators import FILL_SLICE, SIZE, check, fill, generator, load, result, walk
 from healing import FIRST_PASS, put_large
-from nodes import again, cluster, put, workers
+from nodes import SETTLE_SECONDS, again, cluster, put, workers
 from ringfort import call, ringfort
 
 # Between two passes of replicators and expirer, and what an object is left alone after its time: the default.
@@ -34,8 +34,8 @@ OVERWRITES = 1.1
 # Bodies as files, for the auditor.
 LARGE = 4
 EXPIRING = 9_000
-# Only some containers have a replica on the node that is away.
-CONTAINERS, MISSED = 16, 3_000
+# Only some containers have a replica on the node that is away: of the weight that others have, its device has so many percent.
+CONTAINERS, MISSED, LIGHT = 16, 3_000, 30
 # The page cache writes out, indexes are merged.
 SETTLE = 10
 LOOK = 2
@@ -168,6 +168,9 @@ def spread(figures, unit=" ms"):
 
 def measure(options, figures):
     with cluster("one", "two") as (nodes, _):
+        ringfort("device", "set-weight", "--data", nodes[0].data, "two/d1", LIGHT)
+        settled = ("rebalance", "status", "--data", nodes[0].data, "--watch", "--timeout", SETTLE_SECONDS)
+        ringfort(*settled, timeout=SETTLE_SECONDS + 10)
         for node in nodes:
             again(node, replicate_every=INTERVAL)
         bench = Bench(nodes, nodes[0].client(), options)

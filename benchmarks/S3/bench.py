@@ -20,6 +20,8 @@ from s3 import connect
 SIZE = 4096
 KEYS = 2_000
 CLIENTS = 32
+# Seconds before anything counts: what was written before is tidied up meanwhile.
+WARM_UP = 5
 # What S3 may cost more.
 PROMISED = 1.25
 
@@ -85,8 +87,8 @@ def run(store, requests, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=int, default=8, help="of each run (8)")
-    parser.add_argument("--runs", type=int, default=5, help="of each kind, in turn; the medians count (5)")
+    parser.add_argument("--seconds", type=int, default=2, help="of each run (2)")
+    parser.add_argument("--runs", type=int, default=20, help="of each kind; each is compared with its neighbour (20)")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     store = Store(tempfile.mkdtemp(prefix="ringfort-bench-s3-", dir="/var/tmp")).start()
@@ -111,23 +113,28 @@ def main():
                 paths[api, kind] = store.scratch / f"{api}-{kind}"
                 write(paths[api, kind], requests)
         times = {key: [] for key in paths}
-        run(store, paths["Swift", "PUT"], 2)
-        # In turn, so that whatever else the machine does hits all of them.
-        for _ in range(options.runs):
-            for key, path in paths.items():
-                times[key].append(run(store, path, options.seconds))
+        for kind in ("PUT", "GET"):
+            run(store, paths["Swift", kind], WARM_UP)
+            # One right after the other, first this and then that: whatever else the machine does hits both.
+            for number in range(options.runs):
+                for api in ("Swift", "S3") if number % 2 else ("S3", "Swift"):
+                    times[api, kind].append(run(store, paths[api, kind], options.seconds))
     finally:
         store.remove()
-    middle = {key: statistics.median(values) for key, values in times.items()}
     if options.json:
         return print(json.dumps({f"{api} {kind}": times[api, kind] for api, kind in times}))
-    print(f"CPU time of the server for {SIZE} bytes, in µs: median (range); S3 may cost {PROMISED} times as much")
+    print(f"CPU time of the server for {SIZE} bytes, in µs: median (quartiles); S3 may cost {PROMISED} times as much")
     for kind in ("PUT", "GET"):
         for api in ("Swift", "S3"):
-            values = times[api, kind]
-            print(f"  {kind} {api:5} {middle[api, kind]:6.1f}  ({min(values):.1f} to {max(values):.1f})")
-        ratio = middle["S3", kind] / middle["Swift", kind]
-        print(f"  {kind}: {ratio:.2f} times{'' if ratio <= PROMISED else ', MORE THAN PROMISED'}")
+            print(f"  {kind} {api:5} {spread(times[api, kind], 1)}")
+        ratios = [s3 / swift for s3, swift in zip(times["S3", kind], times["Swift", kind])]
+        kept = statistics.median(ratios) <= PROMISED
+        print(f"  {kind} ratio {spread(ratios, 2)}{'' if kept else ', MORE THAN PROMISED'}")
+
+
+def spread(values, digits):
+    low, middle, high = statistics.quantiles(values, n=4)
+    return f"{middle:.{digits}f} ({low:.{digits}f} to {high:.{digits}f})"
 
 
 if __name__ == "__main__":

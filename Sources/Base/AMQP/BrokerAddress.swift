@@ -35,7 +35,8 @@ package struct BrokerAddress: Hashable, Sendable {
         self.host = String(cString: host)
         port = Int(parts.port)
         isEncrypted = parts.ssl != 0
-        self.virtualHost = String(cString: virtualHost)
+        // A slash at the end stands for nothing, as people write it; the specification means a virtual host with an empty name, which there is nowhere.
+        self.virtualHost = virtualHost.pointee == 0 ? "/" : String(cString: virtualHost)
         self.user = String(cString: user)
         self.password = String(cString: password)
     }

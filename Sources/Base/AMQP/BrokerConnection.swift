@@ -3,7 +3,9 @@ internal import CSSL
 internal import Glibc
 
 /// A connection to a message broker (AMQP 0-9-1), over which messages go one by one, each confirmed. Its calls block. For one thread at a time.
-package final class BrokerConnection {
+package final class BrokerConnection: @unchecked Sendable {
+    // Unchecked: whoever has it hands it on before another thread uses it.
+
     package enum Failure: Error, Equatable {
         /// This message is not taken, whatever becomes of others.
         case refused(String)
@@ -11,25 +13,38 @@ package final class BrokerConnection {
         case broken(String)
     }
 
-    private static let channel: amqp_channel_t = 1
+    static let channel: amqp_channel_t = 1
 
-    private let state: amqp_connection_state_t
-    private let seconds: Int
+    let state: amqp_connection_state_t
+    private var patience: timeval
+    /// Exchanges that were found or made over this connection, and don't go by themselves.
+    var known: Set<String> = []
 
-    /// - Parameter seconds: that any answer may take.
-    package init(_ address: BrokerAddress, seconds: Int) throws(Failure) {
+    /// - Parameters:
+    ///   - patience: what any answer may take.
+    ///   - heartbeat: after twice so many seconds without a sign of life the connection is broken. Only for those who `receive` all the time.
+    package init(_ address: BrokerAddress, patience: Duration, heartbeat: Int = 0) throws(Failure) {
         guard let state = amqp_new_connection() else { throw .broken("there is no memory") }
         self.state = state
-        self.seconds = seconds
+        self.patience = Self.time(patience)
         // Where that fails, `deinit` cleans up.
-        try open(address)
+        try open(address, heartbeat)
     }
 
     deinit { amqp_destroy_connection(state) }
 
-    private var patience: timeval { timeval(tv_sec: seconds, tv_usec: 0) }
+    /// Any answer may take so long from now on.
+    package func wait(atMost patience: Duration) {
+        self.patience = Self.time(patience)
+        amqp_set_rpc_timeout(state, &self.patience)
+    }
 
-    private func open(_ address: BrokerAddress) throws(Failure) {
+    private static func time(_ duration: Duration) -> timeval {
+        let (seconds, fraction) = duration.components
+        return timeval(tv_sec: Int(seconds), tv_usec: Int(fraction / 1_000_000_000_000))
+    }
+
+    private func open(_ address: BrokerAddress, _ heartbeat: Int) throws(Failure) {
         guard let socket = address.isEncrypted ? amqp_ssl_socket_new(state) : amqp_tcp_socket_new(state) else {
             throw .broken("there is no memory")
         }
@@ -40,15 +55,18 @@ package final class BrokerConnection {
             amqp_ssl_socket_set_verify_peer(socket, 1)
             amqp_ssl_socket_set_verify_hostname(socket, 1)
         }
-        var patience = patience
         amqp_set_handshake_timeout(state, &patience)
         amqp_set_rpc_timeout(state, &patience)
-        try check(amqp_socket_open_noblock(socket, address.host, Int32(address.port), &patience))
-        try check(amqp_log_in(state, address.virtualHost, address.user, address.password))
+        try Self.check(amqp_socket_open_noblock(socket, address.host, Int32(address.port), &patience))
+        try Self.check(amqp_log_in(state, address.virtualHost, Int32(heartbeat), address.user, address.password))
+        try openChannel()
+    }
+
+    func openChannel() throws(Failure) {
         amqp_channel_open(state, Self.channel)
-        try check(amqp_get_rpc_reply(state))
+        try Self.check(amqp_get_rpc_reply(state))
         amqp_confirm_select(state, Self.channel)
-        try check(amqp_get_rpc_reply(state))
+        try Self.check(amqp_get_rpc_reply(state))
     }
 
     /// Has the broker keep a message, on disk where its queues are durable, before this returns.
@@ -56,33 +74,57 @@ package final class BrokerConnection {
     /// - Parameters:
     ///   - exchange: empty for the one that has all queues by their names.
     ///   - key: by which the exchange finds queues.
+    ///   - lifetime: the broker forgets it when nobody has taken it by then; nil: never.
     /// - Throws: `.refused` when no queue takes it.
-    package func publish(_ body: [UInt8], type: StaticString, exchange: String, key: String) throws(Failure) {
-        var status: Int32 = 0
-        var (body, exchange, key) = (body, Array(exchange.utf8), Array(key.utf8))
-        exchange.withBytes { exchange in
-            key.withBytes { key in
-                body.withBytes { body in
-                    var properties = amqp_basic_properties_t()
-                    properties._flags = amqp_flags_t(AMQP_BASIC_CONTENT_TYPE_FLAG | AMQP_BASIC_DELIVERY_MODE_FLAG)
-                    properties.content_type = amqp_bytes_t(
-                        len: type.utf8CodeUnitCount, bytes: UnsafeMutableRawPointer(mutating: type.utf8Start))
-                    properties.delivery_mode = UInt8(AMQP_DELIVERY_PERSISTENT.rawValue)
-                    status = amqp_basic_publish(state, Self.channel, exchange, key, 1, 0, &properties, body)
+    package func publish(
+        _ body: [UInt8], type: StaticString, exchange: String, key: String, lifetime: Duration? = nil
+    ) throws(Failure) {
+        var (status, body) = (Int32(0), body)
+        let expiration = lifetime.map { String(max(1, Int64($0 / .milliseconds(1)))) }
+        try withNames([exchange, key, expiration ?? ""]) { names in
+            body.withUnsafeMutableBytes { body in
+                var properties = amqp_basic_properties_t()
+                properties._flags = amqp_flags_t(
+                    AMQP_BASIC_CONTENT_TYPE_FLAG | AMQP_BASIC_CONTENT_ENCODING_FLAG | AMQP_BASIC_DELIVERY_MODE_FLAG)
+                properties.content_type = Self.bytes(type)
+                properties.content_encoding = Self.bytes("utf-8")
+                properties.delivery_mode = UInt8(AMQP_DELIVERY_PERSISTENT.rawValue)
+                if expiration != nil {
+                    properties._flags |= amqp_flags_t(AMQP_BASIC_EXPIRATION_FLAG)
+                    properties.expiration = names[2]
                 }
+                status = amqp_basic_publish(
+                    state, Self.channel, names[0], names[1], 1, 0, &properties,
+                    amqp_bytes_t(len: body.count, bytes: body.baseAddress))
             }
         }
-        try check(status)
+        try Self.check(status)
         try awaitAnswer()
+    }
+
+    /// Hands over names as the library takes them: short strings of the protocol.
+    func withNames(_ names: [String], _ body: ([amqp_bytes_t]) -> Void) throws(Failure) {
+        guard names.allSatisfy({ $0.utf8.count <= 255 }) else { throw .refused("a name has more than 255 bytes") }
+        var bytes = names.flatMap { Array($0.utf8) }
+        bytes.withUnsafeMutableBytes { bytes in
+            var offset = 0
+            body(
+                names.map { name in
+                    defer { offset += name.utf8.count }
+                    return amqp_bytes_t(len: name.utf8.count, bytes: bytes.baseAddress.map { $0 + offset })
+                })
+        }
+    }
+
+    static func bytes(_ text: StaticString) -> amqp_bytes_t {
+        amqp_bytes_t(len: text.utf8CodeUnitCount, bytes: UnsafeMutableRawPointer(mutating: text.utf8Start))
     }
 
     private func awaitAnswer() throws(Failure) {
         var isReturned = false
         defer { amqp_maybe_release_buffers(state) }
         while true {
-            var frame = amqp_frame_t()
-            var patience = patience
-            try check(amqp_simple_wait_frame_noblock(state, &frame, &patience))
+            let frame = try nextFrame()
             guard frame.frame_type == AMQP_FRAME_METHOD else { continue }
             let method = frame.payload.method
             switch method.id {
@@ -94,7 +136,7 @@ package final class BrokerConnection {
                 // It comes back before it is confirmed.
                 isReturned = true
                 var message = amqp_message_t()
-                try check(amqp_read_message(state, Self.channel, &message, 0))
+                try Self.check(amqp_read_message(state, Self.channel, &message, 0))
                 amqp_destroy_message(&message)
             case amqp_method_channel_closed, amqp_method_connection_closed: throw .broken(Self.reason(method))
             default: break
@@ -102,21 +144,28 @@ package final class BrokerConnection {
         }
     }
 
-    private func check(_ status: Int32) throws(Failure) {
+    func nextFrame() throws(Failure) -> amqp_frame_t {
+        var frame = amqp_frame_t()
+        try Self.check(amqp_simple_wait_frame_noblock(state, &frame, &patience))
+        return frame
+    }
+
+    static func check(_ status: Int32) throws(Failure) {
         guard status != AMQP_STATUS_OK.rawValue else { return }
         throw .broken(String(cString: amqp_error_string2(status)))
     }
 
-    private func check(_ reply: amqp_rpc_reply_t) throws(Failure) {
+    static func check(_ reply: amqp_rpc_reply_t) throws(Failure) {
         switch reply.reply_type {
         case AMQP_RESPONSE_NORMAL: return
         case AMQP_RESPONSE_SERVER_EXCEPTION: throw .broken(Self.reason(reply.reply))
+        case AMQP_RESPONSE_NONE: throw .broken("the broker has not answered")
         default: try check(reply.library_error)
         }
     }
 
     /// Why the broker closes a channel or a connection, in its words.
-    private static func reason(_ method: amqp_method_t) -> String {
+    static func reason(_ method: amqp_method_t) -> String {
         let text: amqp_bytes_t? =
             switch method.id {
             case amqp_method_channel_closed: method.decoded?.load(as: amqp_channel_close_t.self).reply_text
@@ -125,11 +174,5 @@ package final class BrokerConnection {
             }
         guard let text else { return "the broker has closed the connection" }
         return String(decoding: UnsafeRawBufferPointer(start: text.bytes, count: text.len), as: UTF8.self)
-    }
-}
-
-extension [UInt8] {
-    fileprivate mutating func withBytes(_ body: (amqp_bytes_t) -> Void) {
-        withUnsafeMutableBytes { body(amqp_bytes_t(len: $0.count, bytes: $0.baseAddress)) }
     }
 }

@@ -22,6 +22,9 @@ package struct AddressRange: Equatable, Sendable {
         guard (length..<address.count * 8).allSatisfy({ !Self.bit($0, of: address) }) else { return nil }
     }
 
+    /// Whether it has so many addresses that it is no certain place any more.
+    package var isVast: Bool { length < (address.count == 4 ? 8 : 32) }
+
     package func contains(_ text: String) -> Bool {
         guard let other = Self.bytes(text), other.count == address.count else { return false }
         return (0..<length).allSatisfy { Self.bit($0, of: address) == Self.bit($0, of: other) }

@@ -5,16 +5,33 @@ package enum ByteText {
 
     /// Lower-case hexadecimal digits, two for each byte.
     package static func hex(_ bytes: [UInt8]) -> [UInt8] {
-        [UInt8](count: bytes.count * 2) { text in
-            for (index, byte) in bytes.enumerated() {
-                text[index * 2] = hexDigit(byte >> 4)
-                text[index * 2 + 1] = hexDigit(byte & 15)
-            }
+        [UInt8](count: bytes.count * 2) { text in bytes.withUnsafeBytes { write(hex: $0, to: text) } }
+    }
+
+    /// Writes the digits to where there is room for them: `text` is twice as long as `bytes`.
+    package static func write(hex bytes: UnsafeRawBufferPointer, to text: UnsafeMutableRawBufferPointer) {
+        precondition(text.count == bytes.count * 2, "Each byte has two digits")
+        var index = 0
+        while index + 4 <= bytes.count {
+            let digits = hexDigits(bytes.loadUnaligned(fromByteOffset: index, as: UInt32.self))
+            text.storeBytes(of: digits, toByteOffset: index * 2, as: UInt64.self)
+            index += 4
+        }
+        while index < bytes.count {
+            let digits = hexDigits(UInt32(bytes[index]))
+            text.storeBytes(of: UInt16(truncatingIfNeeded: digits), toByteOffset: index * 2, as: UInt16.self)
+            index += 1
         }
     }
 
-    private static func hexDigit(_ value: UInt8) -> UInt8 {
-        value + (value < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
+    /// The digits of four bytes at once. The first is the lowest of both numbers, as memory has them.
+    private static func hexDigits(_ bytes: UInt32) -> UInt64 {
+        var halves = UInt64(bytes)
+        halves = (halves | halves << 16) & 0x0000_FFFF_0000_FFFF
+        halves = (halves | halves << 8) & 0x00FF_00FF_00FF_00FF
+        halves = (halves >> 4 | halves << 8) & 0x0F0F_0F0F_0F0F_0F0F
+        let letters = (halves + 0x0606_0606_0606_0606) >> 4 & 0x0101_0101_0101_0101
+        return halves + 0x3030_3030_3030_3030 + letters * 39
     }
 
     /// The bytes of hexadecimal `text` in either case; nil for an odd length or another character.
@@ -47,10 +64,13 @@ package enum ByteText {
         }
     }
 
+    // Of any collection nothing is known here, and each step in it would be a call: so arrays have functions of their own.
+
     /// base64url digits without padding.
-    package static func base64URL(_ bytes: some Collection<UInt8>) -> [UInt8] {
-        // Of any collection nothing is known here, and each step in it would be a call.
-        let bytes = Array(bytes)
+    package static func base64URL(_ bytes: some Collection<UInt8>) -> [UInt8] { base64URL(Array(bytes)) }
+
+    /// base64url digits without padding.
+    package static func base64URL(_ bytes: [UInt8]) -> [UInt8] {
         var text = [UInt8]()
         text.reserveCapacity((bytes.count * 4 + 2) / 3)
         var pending: UInt32 = 0
@@ -71,8 +91,10 @@ package enum ByteText {
 
     /// The bytes of unpadded base64url `text`; nil for a foreign character, an impossible length or stray low bits,
     /// so that every byte string has exactly one accepted spelling.
-    package static func bytes(base64URL text: some Collection<UInt8>) -> [UInt8]? {
-        let text = Array(text)
+    package static func bytes(base64URL text: some Collection<UInt8>) -> [UInt8]? { bytes(base64URL: Array(text)) }
+
+    /// As above.
+    package static func bytes(base64URL text: [UInt8]) -> [UInt8]? {
         guard text.count % 4 != 1 else { return nil }
         var bytes = [UInt8]()
         bytes.reserveCapacity(text.count * 3 / 4)
@@ -91,7 +113,10 @@ package enum ByteText {
     }
 
     /// base64 digits with padding.
-    package static func base64(_ bytes: some Collection<UInt8>) -> [UInt8] {
+    package static func base64(_ bytes: some Collection<UInt8>) -> [UInt8] { base64(Array(bytes)) }
+
+    /// base64 digits with padding.
+    package static func base64(_ bytes: [UInt8]) -> [UInt8] {
         var text = base64URL(bytes)
         for index in text.indices {
             if text[index] == UInt8(ascii: "-") { text[index] = UInt8(ascii: "+") }
@@ -102,8 +127,11 @@ package enum ByteText {
     }
 
     /// The bytes of base64 `text`, whose padding may be short or too long; nil for a foreign character or an impossible length.
-    package static func bytes(base64 text: some BidirectionalCollection<UInt8>) -> [UInt8]? {
-        var digits = Array(text)
+    package static func bytes(base64 text: some Collection<UInt8>) -> [UInt8]? { bytes(base64: Array(text)) }
+
+    /// As above.
+    package static func bytes(base64 text: [UInt8]) -> [UInt8]? {
+        var digits = text
         while digits.last == padding { digits.removeLast() }
         for index in digits.indices {
             switch digits[index] {

@@ -26,10 +26,12 @@ package struct Identity: Sendable, Hashable {
     package var isResellerAdmin: Bool
     /// May be the second party (`X-Service-Token`) of a composite request.
     package var isService: Bool
+    /// The only requests that he may make, whatever his rights are; `nil`: all.
+    package var allowedRequests: [RequestRule]?
 
     package init(
         user: [UInt8], ownedAccounts: [[UInt8]], groups: [[UInt8]], memberships: [Membership],
-        isResellerAdmin: Bool, isService: Bool
+        isResellerAdmin: Bool, isService: Bool, allowedRequests: [RequestRule]? = nil
     ) {
         self.user = user
         self.ownedAccounts = ownedAccounts
@@ -37,6 +39,7 @@ package struct Identity: Sendable, Hashable {
         self.memberships = memberships
         self.isResellerAdmin = isResellerAdmin
         self.isService = isService
+        self.allowedRequests = allowedRequests
     }
 }
 
@@ -53,7 +56,10 @@ package protocol IdentityProvider: TokenVerifier {
     var revision: UInt64 { get }
 
     /// Who signs requests of the S3 API with an access key, and with which secret.
-    func signer(_ accessKey: [UInt8]) -> (identity: Identity, secret: [UInt8])?
+    func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])?
+
+    /// When a token ends that was just verified, in seconds since 1970.
+    func expiry(of token: [UInt8]) -> UInt64
 }
 
 extension TokenVerifier {

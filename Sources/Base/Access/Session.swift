@@ -63,7 +63,7 @@ package struct Session: Equatable, Sendable {
 }
 
 /// Who signs a request, and with which secret.
-package struct Signer: Sendable {
+package final class Signer: Sendable {
     package let secret: [UInt8]
     package let identity: Identity
     package let roles: UserRoles
@@ -71,6 +71,8 @@ package struct Signer: Sendable {
     package let policies: [NamedPolicy]
     /// `nil` where he signs with a key that is good for ever.
     package let session: Session?
+    /// It is OpenStack's identity service that knows him.
+    package let isOfIdentityService: Bool
 
     /// Why nobody is known to sign so.
     package enum Failure: Error, Equatable {
@@ -87,11 +89,13 @@ package struct Signer: Sendable {
         roles = []
         policies = []
         session = nil
+        isOfIdentityService = true
     }
 
     init(_ user: UserFile.User, secret: [UInt8], session: Session?) {
         self.secret = secret
         self.session = session
+        isOfIdentityService = false
         identity = user.identity
         roles = user.roles
         policies = user.policies

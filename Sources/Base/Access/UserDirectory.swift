@@ -57,6 +57,9 @@ package final class UserDirectory: TokenVerifier {
     private let lifetime: UInt64
     private let state: Mutex<State>
     private let identityService = Mutex<(any IdentityProvider)?>(nil)
+    private let distant = Mutex<(any DistantIdentityProvider)?>(nil)
+    /// Whether there is one: every request asks that.
+    private let isDistant = Atomic(false)
 
     /// Reads the users file, which may be absent.
     /// - Parameters:
@@ -112,7 +115,7 @@ package final class UserDirectory: TokenVerifier {
             if let (user, secret) = users(now: now, { $0.signer(id) }) {
                 return Signer(user, secret: secret, session: nil)
             }
-            guard let known = identityService.withLock({ $0 })?.signer(id) else { throw .unknownKey }
+            guard let known = identityService.withLock({ $0 })?.signer(id, now: now) else { throw .unknownKey }
             return Signer(known.identity, secret: known.secret)
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
@@ -179,8 +182,27 @@ package final class UserDirectory: TokenVerifier {
     /// What all tokens of OpenStack's identity service begin with: the version of Fernet, and a time before 2106.
     private static let fernet = Array("gAAAAA".utf8)
 
+    /// They have some 250 bytes, and 27 for each group that an identity provider has named: up to 100.
+    private static let longestFernet = 4096
+
     /// Has OpenStack's identity service verify its tokens, and tell the secrets of its access keys.
-    package func trust(_ provider: any IdentityProvider) { identityService.withLock { $0 = provider } }
+    package func trust(_ provider: any IdentityProvider) {
+        identityService.withLock { $0 = provider }
+        let provider = provider as? any DistantIdentityProvider
+        distant.withLock { $0 = provider }
+        isDistant.store(provider != nil, ordering: .releasing)
+    }
+
+    /// The identity service, where it has to be asked before a request begins.
+    package var distantIdentity: (any DistantIdentityProvider)? {
+        guard isDistant.load(ordering: .acquiring) else { return nil }
+        return distant.withLock { $0 }
+    }
+
+    /// Whether a token looks like one of the identity service.
+    package static func isOfIdentityService(_ token: UnsafeRawBufferPointer) -> Bool {
+        token.first == UInt8(ascii: "g") && token.count <= longestFernet && token.starts(with: fernet)
+    }
 
     package func verify(_ token: UnsafeRawBufferPointer, now: UInt64) -> Identity? {
         if token.starts(with: Self.fernet), let verifier = identityService.withLock({ $0 }) {

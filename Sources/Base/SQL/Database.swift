@@ -1,93 +1,116 @@
 import Synchronization
 
-/// The rows of a service, in a file (SQLite). Calls block: they are for worker threads.
+/// The rows of a service, in a file (SQLite) or on a server (PostgreSQL). Calls block: they are for worker threads.
 ///
 ///     let database = try Database(path: path, migrations: ["CREATE TABLE region (id TEXT PRIMARY KEY)"])
 ///     try database.write { try $0.run("INSERT INTO region VALUES (?)", ["RegionOne"]) }
+///
+/// Statements and migrations are written once, for SQLite. `PostgreSQLStatement` translates what is different there: question marks (also numbered
+/// ones), types, `COLLATE NOCASE`, `LIKE`, `IS ?`, `INSERT OR IGNORE`, `INSERT OR REPLACE`, `ifnull`, `iif`, `group_concat`, `char`, `CAST(... AS BLOB)`, and names that are
+/// reserved, such as `user`. What it can't know has to be written so that both understand it:
+/// - Keywords and types are in capitals. Each column has one of the types `TEXT`, `INTEGER` and `BLOB`, and gets values of that type.
+/// - A column with a number is no condition: `is_domain = 1 AND ...`. A value can be one.
+/// - There is no `rowid`, `GLOB`, `PRAGMA`, JSON, `min` or `max` of several values, and no function of dates.
+/// - Where something else than a column is sorted by, it is not NULL, or `NULLS FIRST` stands behind it.
+/// - What an index has of a row is shorter than 2,000 bytes: of longer texts it has the beginning, `substr(value, 1, 200)`.
+/// - After a statement has failed, its transaction changes nothing any more: throw, and look for duplicates before or use `INSERT OR IGNORE`.
+///
+/// The tests of the services run on both.
 package final class Database: Sendable {
     /// Unchecked: the connection is used under the lock only.
     private final class Place: @unchecked Sendable {
         private let lock = Mutex(())
-        private let connection: SQLConnection
+        private let engine: any SQLEngine
+        private let isUrgent: Bool
+        private var connection: SQLConnection?
 
-        init(_ path: String) throws(SQLFailure) { connection = try SQLConnection(path: path) }
-
-        func use<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
-            try lock.withLock { _ in try body(connection) }
+        init(_ engine: any SQLEngine, isUrgent: Bool = false) {
+            self.engine = engine
+            self.isUrgent = isUrgent
         }
-    }
 
-    private let writer: Place
-    private let readers: [Place]
-    private let urgent: Place
-    private let turn = Atomic<UInt64>(0)
-    private let changes = Atomic<UInt64>(0)
+        func open() throws { try use(.read) { _ in } }
 
-    private static let readerCount = 4
-
-    /// Another number after each change: until then everything stays true that was read.
-    package var revision: UInt64 { changes.load(ordering: .acquiring) }
-
-    /// - Parameter migrations: scripts that make the tables, in order. Each runs once in the life of a file; changes are added behind the others.
-    package init(path: String, migrations: [String]) throws {
-        writer = try Place(path)
-        try Self.migrate(writer, migrations)
-        var readers: [Place] = []
-        for _ in 0..<Self.readerCount { readers.append(try Place(path)) }
-        self.readers = readers
-        urgent = try Place(path)
-    }
-
-    private static func migrate(_ place: Place, _ migrations: [String]) throws {
-        try place.use { connection in
-            let done = Int(try connection.row("PRAGMA user_version")?.integer("user_version") ?? 0)
-            guard done <= migrations.count else {
-                throw SQLFailure(kind: .other, message: "the database is of a later version of Ringfort")
-            }
-            for (number, script) in migrations.enumerated().dropFirst(done) {
+        func use<Result: Sendable>(
+            _ purpose: SQLPurpose, changed: () -> Void = {}, _ body: (SQLConnection) throws -> Result
+        ) throws -> Result {
+            try lock.withLock { _ in
+                let connection = try begin(purpose)
+                let before = connection.engine.changes
                 do {
-                    try connection.runScript("BEGIN IMMEDIATE; \(script); PRAGMA user_version = \(number + 1); COMMIT")
+                    let result = try body(connection)
+                    // Also where no answer comes: it may have happened.
+                    defer { if connection.engine.changes != before { changed() } }
+                    try connection.engine.commit()
+                    return result
                 } catch {
-                    try? connection.runScript("ROLLBACK")
+                    connection.engine.rollback()
                     throw error
                 }
             }
         }
+
+        /// Begins a transaction, with a new connection if the last one has ended since.
+        private func begin(_ purpose: SQLPurpose) throws(SQLFailure) -> SQLConnection {
+            try engine.expectAnswers()
+            if let connection, connection.engine.isOpen {
+                do {
+                    try connection.engine.begin(purpose)
+                    return connection
+                } catch {
+                    guard !connection.engine.isOpen else { throw error }
+                }
+            }
+            connection = nil
+            try engine.expectAnswers()
+            let new = SQLConnection(try engine.connect(isUrgent: isUrgent))
+            try new.engine.begin(purpose)
+            connection = new
+            return new
+        }
+    }
+
+    private let engine: any SQLEngine
+    private let writer: Place
+    private let readers: [Place]
+    private let urgent: Place
+    private let turn = Atomic<UInt64>(0)
+
+    private static let readerCount = 4
+
+    /// Another number after each change: until then everything stays true that was read.
+    package var revision: UInt64 { engine.revision }
+
+    /// - Parameters:
+    ///   - path: of a file, or `postgresql://user:password@host/name#schema`: the tables are in a schema of their own there, which is made.
+    ///   - migrations: scripts that make the tables, in order. Each runs once in the life of a database; changes are added behind the others.
+    package init(path: String, migrations: [String]) throws {
+        let engine: any SQLEngine =
+            if let address = try PostgreSQLAddress(path) { PostgreSQLServer(address) } else { SQLiteFile(path: path) }
+        try engine.migrate(migrations)
+        self.engine = engine
+        writer = Place(engine)
+        readers = (0..<Self.readerCount).map { _ in Place(engine) }
+        urgent = Place(engine, isUrgent: true)
+        for place in readers + [writer, urgent] { try place.open() }
     }
 
     /// Looks at the rows as they are at one moment.
     package func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
         let place = readers[Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt64(readers.count))]
-        return try place.use { try Self.run("BEGIN", body, on: $0) }
+        return try place.use(.read, body)
     }
 
     /// The same for short questions that others wait for, on event loops: long ones are never before them.
     package func lookUp<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
-        try urgent.use { try Self.run("BEGIN", body, on: $0) }
+        try urgent.use(.read, body)
     }
 
     /// Changes rows: all of it happens, or nothing where `body` throws. One at a time.
+    ///
+    /// `SQLFailure.Kind.unreachable` can also mean that it has happened, and nobody could say so.
     @discardableResult
     package func write<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
-        try writer.use { connection in
-            let before = connection.changes
-            let result = try Self.run("BEGIN IMMEDIATE", body, on: connection)
-            if connection.changes != before { changes.wrappingAdd(1, ordering: .acquiringAndReleasing) }
-            return result
-        }
-    }
-
-    private static func run<Result: Sendable>(
-        _ begin: String, _ body: (SQLConnection) throws -> Result, on connection: SQLConnection
-    ) throws -> Result {
-        try connection.run(begin)
-        do {
-            let result = try body(connection)
-            try connection.run("COMMIT")
-            return result
-        } catch {
-            _ = try? connection.run("ROLLBACK")
-            throw error
-        }
+        try writer.use(.write, changed: engine.noteChange, body)
     }
 }

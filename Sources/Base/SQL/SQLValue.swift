@@ -23,11 +23,12 @@ extension SQLValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Exp
 
 /// A row of an answer.
 package struct SQLRow: Sendable {
-    let names: [String: Int]
+    /// Of the columns; where two have the same the last one counts.
+    let names: [String]
     let values: [SQLValue]
 
     /// The value of a column; NULL for one that is not there.
-    package subscript(name: String) -> SQLValue { names[name].map { values[$0] } ?? .null }
+    package subscript(name: String) -> SQLValue { names.lastIndex(of: name).map { values[$0] } ?? .null }
 
     package func text(_ name: String) -> String? { self[name].text }
     package func integer(_ name: String) -> Int64? { self[name].integer }
@@ -44,6 +45,10 @@ package struct SQLFailure: Error, CustomStringConvertible {
         case reference
         /// Others have worked with the database for too long.
         case busy
+        /// The database can't be reached, or has gone away. It may be back in a moment.
+        case unreachable
+        /// A value is longer than what an index takes.
+        case tooLong
         case other
     }
 
@@ -51,4 +56,6 @@ package struct SQLFailure: Error, CustomStringConvertible {
     package let message: String
 
     package var description: String { message }
+
+    static let laterVersion = SQLFailure(kind: .other, message: "the database is of a later version of Ringfort")
 }

@@ -7,16 +7,25 @@
 
 // What librabbitmq has in forms that Swift does not see: arguments of any number, and macros with types.
 
-/// Shows who we are to a broker; frames as large as usual, and no heartbeats: who sends nothing for long connects again.
+/// Shows who we are to a broker; frames as large as usual. `heartbeat` in seconds: 0 for those who send, and connect again when they have sent nothing for
+/// long.
 static inline amqp_rpc_reply_t amqp_log_in(
-    amqp_connection_state_t state, const char *virtual_host, const char *user, const char *password) {
+    amqp_connection_state_t state, const char *virtual_host, int heartbeat, const char *user, const char *password) {
     return amqp_login(
-        state, virtual_host, 0, AMQP_DEFAULT_FRAME_SIZE, 0, AMQP_SASL_METHOD_PLAIN, user, password);
+        state, virtual_host, 0, AMQP_DEFAULT_FRAME_SIZE, heartbeat, AMQP_SASL_METHOD_PLAIN, user, password);
+}
+
+/// Agrees that the broker has closed the channel, after which it can be opened again.
+static inline int amqp_agree_to_close_channel(amqp_connection_state_t state, amqp_channel_t channel) {
+    amqp_channel_close_ok_t agreed = {0};
+    return amqp_send_method(state, channel, AMQP_CHANNEL_CLOSE_OK_METHOD, &agreed);
 }
 
 static const amqp_method_number_t amqp_method_acknowledged = AMQP_BASIC_ACK_METHOD;
 static const amqp_method_number_t amqp_method_refused = AMQP_BASIC_NACK_METHOD;
 static const amqp_method_number_t amqp_method_returned = AMQP_BASIC_RETURN_METHOD;
+static const amqp_method_number_t amqp_method_delivered = AMQP_BASIC_DELIVER_METHOD;
+static const amqp_method_number_t amqp_method_cancelled = AMQP_BASIC_CANCEL_METHOD;
 static const amqp_method_number_t amqp_method_channel_closed = AMQP_CHANNEL_CLOSE_METHOD;
 static const amqp_method_number_t amqp_method_connection_closed = AMQP_CONNECTION_CLOSE_METHOD;
 

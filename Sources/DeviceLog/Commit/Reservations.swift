@@ -9,6 +9,16 @@ struct Reservations {
     /// Those of before, until there are as many new ones.
     private var olderFloors: [ObjectKey: UInt64] = [:]
 
+    private struct Released: Hashable {
+        let key: ObjectKey
+        let timestamp: UInt64
+    }
+
+    /// Those that are over: whoever asks for one again, or only now, over a connection that was replaced, has nobody who would let go of it.
+    private var released: Set<Released> = []
+    /// Those of before, until there are as many new ones.
+    private var olderReleased: Set<Released> = []
+
     /// Of the batch that is being made.
     private var fulfilled: [(ObjectKey, UInt64)] = []
 
@@ -24,6 +34,10 @@ struct Reservations {
         if let held = times[key], held != timestamp { return .conditionFailed(newest: held) }
         let floor = max(newest, floor(of: key))
         guard timestamp > floor else { return .superseded(newest: floor) }
+        let reservation = Released(key: key, timestamp: timestamp)
+        guard !released.contains(reservation), !olderReleased.contains(reservation) else {
+            return .superseded(newest: timestamp)
+        }
         guard times.count < Self.most else { return .failed(.busy) }
         times[key] = timestamp
         return .missing
@@ -35,6 +49,8 @@ struct Reservations {
     /// The write will not come, and was sent to nobody.
     mutating func release(_ key: ObjectKey, for timestamp: UInt64) {
         if holds(key, for: timestamp) { times[key] = nil }
+        if released.count >= Self.most { (olderReleased, released) = (released, []) }
+        released.insert(Released(key: key, timestamp: timestamp))
     }
 
     /// The write has come, and is in the batch that is being made.

@@ -148,6 +148,8 @@ extension DeviceLog {
             case .failed(.corrupt):
                 guard header.kind == .put || header.kind == .metadata else { continue }
                 _ = perform(.quarantine(header.objectKey, header.location))
+                // Unless something newer has come, which the damage is no matter of.
+                if try catalog.object(header.objectKey)?.kind == .quarantined { tellOfDamage(header.objectKey) }
             case .failed(.busy): continue
             case .failed(let error): throw error
             case .stored, .listed, .superseded, .replaced, .missing, .baseMismatch, .conditionFailed, .refused,

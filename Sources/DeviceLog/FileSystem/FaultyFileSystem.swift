@@ -120,6 +120,14 @@ package final class FaultyFileSystem: FileSystem {
         }
     }
 
+    /// A byte as it is read now; `nil` where there is none.
+    package func byte(_ path: String, at offset: Int) -> UInt8? {
+        state.withLock { state in
+            guard let id = state.names[path], let live = state.inodes[id]?.live, offset < live.count else { return nil }
+            return live[offset]
+        }
+    }
+
     /// All files and their lengths.
     package func contents() -> [(path: String, length: Int)] {
         state.withLock { state in

@@ -35,6 +35,8 @@ struct Replay {
     private(set) var oldestUnconfirmed: LogPosition?
     /// Whether the last segment that was read says where it ends: then its last batch was synced too.
     private var isSealed = true
+    /// Behind the last record of a segment that does not say where it ends.
+    private var openEnd: LogPosition?
 
     init(catalog: Catalog, state: IndexState, configuration: Configuration) {
         self.catalog = catalog
@@ -84,6 +86,8 @@ struct Replay {
             case .end:
                 if isSealed {
                     settleDamage(before: LogPosition(segment: scanner.segment + 1, offset: 0))
+                } else {
+                    openEnd = LogPosition(segment: scanner.segment, offset: scanner.offset)
                 }
                 return
             }
@@ -130,18 +134,42 @@ struct Replay {
             guard try isIntact(held[count]) else { break }
             count += 1
         }
+        var end = openEnd
+        if count < held.count {
+            end = min(held[count].header.position, heldDamage ?? held[count].header.position)
+        }
+        if let end, try hasChangedBit(at: end) {
+            // That write was whole, and somebody may have been told so.
+            count = held.count
+            if end >= covered { losses += 1 }
+        }
         try applyHeld(to: count)
         catalog.memory.withLock { $0.counters.unidentifiedLosses += losses }
     }
 
     private func isIntact(_ record: Held) throws(DeviceLogError) -> Bool {
-        guard record.content != nil, let files else { return false }
+        guard record.content != nil else { return false }
+        return try look(at: record.header.position) { (scanner) throws(FileError) in
+            try scanner.content(of: record.header) != nil
+        }
+    }
+
+    private func hasChangedBit(at place: LogPosition) throws(DeviceLogError) -> Bool {
+        try look(at: place) { (scanner) throws(FileError) in
+            scanner.minimumBatch = highestBatch
+            return try scanner.hasChangedBit(at: place.offset)
+        }
+    }
+
+    private func look(
+        at place: LogPosition, _ body: (SegmentScanner) throws(FileError) -> Bool
+    ) throws(DeviceLogError) -> Bool {
+        guard let files else { return false }
         do throws(FileError) {
-            let header = record.header
-            let scanner = try SegmentScanner(
-                segment: header.segment, file: files.file(header.segment), from: header.offset, end: nil,
-                minimumBatch: 0)
-            return try scanner.content(of: header) != nil
+            return try body(
+                SegmentScanner(
+                    segment: place.segment, file: files.file(place.segment), from: place.offset, end: nil,
+                    minimumBatch: 0))
         } catch {
             throw DeviceLogError(error)
         }

@@ -77,6 +77,33 @@ final class SegmentScanner {
         return bytes
     }
 
+    /// Whether a record was written here of which one bit has changed since. A write that was cut off lacks whole sectors, and looks different.
+    func hasChangedBit(at offset: UInt32) throws(FileError) -> Bool {
+        guard let header = try header(at: offset) else {
+            guard var block = try window.bytes(at: Int(offset), count: RecordHeader.size).map({ [UInt8]($0) }) else {
+                return false
+            }
+            return block.withUnsafeMutableBytes { block in
+                let summed = UnsafeRawBufferPointer(block).part(0, RecordHeader.size - 4)
+                let checksum = UnsafeRawPointer(block.baseAddress!).get(UInt32.self, at: summed.count)
+                guard let bit = CRC32C.changedBit(in: summed, checksum: checksum) else { return false }
+                block[bit / 8] ^= 1 << UInt8(bit % 8)
+                // It may be what the file held before.
+                guard let header = RecordHeader(block.baseAddress!, segment: segment, offset: offset) else {
+                    return false
+                }
+                return header.batch >= minimumBatch
+            }
+        }
+        let metadata = Int(header.metadataLength)
+        let body = Int(header.bodyLength)
+        guard let bytes = try window.bytes(at: Int(offset) + RecordHeader.size, count: metadata + body) else {
+            return false
+        }
+        return CRC32C.changedBit(in: bytes.part(0, metadata), checksum: header.metadataChecksum) != nil
+            || CRC32C.changedBit(in: bytes.part(metadata, body), checksum: header.bodyChecksum) != nil
+    }
+
     private func header(at offset: UInt32) throws(FileError) -> RecordHeader? {
         guard let bytes = try window.bytes(at: Int(offset), count: RecordHeader.size),
             let header = RecordHeader(bytes.baseAddress!, segment: segment, offset: offset),

@@ -15,4 +15,22 @@ enum CRC32C {
         }
         return ~crc
     }
+
+    /// The one bit that has changed in `bytes`, counted from the lowest of the first byte, or in their checksum, as if that came behind them. `nil`
+    /// where more is damaged, or nothing.
+    ///
+    /// A changed bit changes the checksum by what depends on its distance from the end alone. Takes about a nanosecond for each bit.
+    static func changedBit(in bytes: UnsafeRawBufferPointer, checksum: UInt32) -> Int? {
+        let difference = self.checksum(bytes) ^ checksum
+        guard difference != 0 else { return nil }
+        if difference.nonzeroBitCount == 1 { return bytes.count * 8 + difference.trailingZeroBitCount }
+        var effect: UInt32 = 1
+        for bit in (0..<bytes.count * 8).reversed() {
+            effect = effect >> 1 ^ (effect & 1 == 0 ? 0 : reversedPolynomial)
+            if effect == difference { return bit }
+        }
+        return nil
+    }
+
+    private static let reversedPolynomial: UInt32 = 0x82F6_3B78
 }

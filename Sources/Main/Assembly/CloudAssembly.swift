@@ -13,7 +13,13 @@ import Synchronization
 /// The services of OpenStack that run beside the store, on a port of their own. They keep what they know in `DIR/cloud`.
 final class CloudAssembly: Sendable {
     private let identity: IdentityService
+    /// What the store asks about tokens.
+    let tokens: any IdentityProvider
     private let images: ImagesService
+    private let pages: ServicePages
+    /// For imports.
+    private let turns: Turns
+    private let events: EventPost
     private let listener: HTTPListener
     private let workers: WorkerPool
     private let movers: WorkerPool
@@ -32,21 +38,29 @@ final class CloudAssembly: Sendable {
     /// - Parameters:
     ///   - proxy: has the bytes of images.
     ///   - port: 0 takes any that is free.
+    ///   - database: the address of a PostgreSQL server; `nil`: the tables are in files.
     init(
         beside proxy: ProxyAssembly,
-        directory: ClusterDirectory, places: MemberOptions.Places, port: Int, certificates: ClientCertificates?,
+        directory: ClusterDirectory, places: MemberOptions.Places, port: Int, database: String?,
+        certificates: ClientCertificates?,
         group: MultiThreadedEventLoopGroup, logger: Logger
     ) throws {
         let own = Self.directory(directory)
         try ClusterDirectory.makeDirectory(own)
         chmod(own, 0o700)
         let keys = try FernetKeys(directory: Self.keys(directory))
-        let secrets = try FernetKeys(directory: "\(own)/credential-keys")
-        identity = try IdentityService(path: Self.users(directory), keys: keys, secrets: secrets) {
-            WallClock.system.seconds
-        }
+        let secrets = try FernetKeys(directory: Self.secrets(directory))
+        let pages = try proxy.pages()
+        self.pages = pages
+        if let database { try Self.moveTables(directory, to: database) }
+        let identity = try IdentityService(
+            path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
+            ask: { [pages] in try pages.ask($0) }
+        ) { WallClock.system.seconds }
+        self.identity = identity
         workers = WorkerPool(
             named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads)
+        tokens = database == nil ? identity.tokens : AskedTokens(identity.tokens, workers: workers)
         try workers.start()
         self.logger = logger
         self.group = group
@@ -55,31 +69,97 @@ final class CloudAssembly: Sendable {
         movers = WorkerPool(named: "mover", threads: Transfers.most)
         try movers.start()
         let service = identity.service
-        images = try ImagesService(
-            path: "\(own)/images.db", store: try proxy.objects(in: "images"), caller: service.caller
-        ) { WallClock.system.seconds }
+        let turns = try Turns(named: "import")
+        self.turns = turns
+        let events = try EventPost(host: places.host, logger: logger) { [weak proxy] in
+            proxy?.cloudBroker
+        }
+        self.events = events
+        do {
+            let protections = try Self.protections("\(own)/property-protections.conf")
+            images = try ImagesService(
+                path: Self.database(of: "images", directory, server: database), stores: proxy.stores(in: "images"),
+                pages: pages, work: { turns.submit(for: $0, $1) },
+                services: { [identity] in try identity.url(of: "image", $1, in: $0) },
+                cache: ImageCacheConfiguration(
+                    directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
+                    report: { image, reason in
+                        logger.error(
+                            "An image can't be cached", metadata: ["image": "\(image)", "reason": "\(reason)"])
+                    }),
+                protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
+                tell: events.tell,
+                caller: service.caller
+            ) { WallClock.system.seconds }
+        } catch {
+            // The database has gone away meanwhile: all of this begins anew.
+            turns.close()
+            events.close()
+            movers.close()
+            workers.close()
+            throw error
+        }
         var configuration = HTTPConfiguration()
         if let certificates { configuration.encryption = { certificates.handler() } }
         let application = ServiceApplication(
             [service, images.service], isEncrypted: certificates != nil, workers: workers, movers: movers,
-            logger: logger)
+            logger: logger, tell: events.tell)
         do {
             listener = try HTTPListener.bind(
                 host: places.listen, port: port, group: group, application: application, configuration: configuration,
                 logger: logger
             ).wait()
         } catch {
+            turns.close()
+            events.close()
+            movers.close()
+            workers.close()
             throw CommandError("can't listen on \(places.listen):\(port): \(error). Try another --cloud-port.")
         }
     }
 
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
 
-    /// The database of the identity service.
-    static func users(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/identity.db" }
+    /// Who may do what with which properties of images; `nil` where there is no such file.
+    private static func protections(_ path: String) throws -> PropertyProtections? {
+        guard let text = try AtomicFile.read(path, limit: 1 << 20) else { return nil }
+        do { return try PropertyProtections(String(decoding: text, as: UTF8.self)) } catch {
+            throw CommandError("\(path) is not understood, \(error)")
+        }
+    }
+
+    /// Where the tables of a service are: in a file, or in a schema of their own on a server.
+    static func database(of service: String, _ directory: ClusterDirectory, server: String?) -> String {
+        server.map { "\($0)#\(service)" } ?? "\(Self.directory(directory))/\(service).db"
+    }
+
+    /// The same for a command that changes something in it, whether the store runs or not.
+    static func identityDatabase(of data: String) throws -> String {
+        let directory = ClusterDirectory(data)
+        let isMember = access(directory.file("member.json"), F_OK) == 0
+        let server = isMember ? try MemberFile.openOrCreate(directory).cloudDatabase : nil
+        let path = database(of: "identity", directory, server: server)
+        guard server != nil || access(path, F_OK) == 0 else {
+            throw CommandError(
+                "\(data) has no identity service. Start it with `ringfort up --data \(data) --cloud-port 5000`.")
+        }
+        // Or they would be missing for good: whoever opens a database first makes its tables.
+        if let server { try moveTables(directory, to: server) }
+        return path
+    }
+
+    /// Takes over what files have, the first time that a server is used.
+    private static func moveTables(_ directory: ClusterDirectory, to server: String) throws {
+        func place(_ service: String, _ server: String?) -> String { database(of: service, directory, server: server) }
+        try IdentityService.move(from: place("identity", nil), to: place("identity", server))
+        try ImagesService.move(from: place("images", nil), to: place("images", server))
+    }
 
     /// Where the keys of tokens are.
     static func keys(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/fernet-keys" }
+
+    /// Where the keys are that secrets are sealed with in the database.
+    static func secrets(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/credential-keys" }
 
     /// Where clients sign in.
     private var url: String { "\(origin)/identity" }
@@ -98,7 +178,7 @@ final class CloudAssembly: Sendable {
                 .init(type: "object-store", name: "swift", url: store),
                 .init(type: "image", name: "glance", url: "\(origin)/image"),
             ])
-        proxy.users.trust(identity.tokens)
+        proxy.users.trust(tokens)
         sweep(wasWell: true)
         let authority = encryption == .own ? ClientCertificates.authorityFile(directory) : nil
         try AtomicFile.write(
@@ -167,6 +247,9 @@ final class CloudAssembly: Sendable {
     func close() {
         isClosing.store(true, ordering: .relaxed)
         try? listener.drain(within: .seconds(10)).wait()
+        pages.close()
+        turns.close()
+        events.close()
         movers.close()
         workers.close()
     }

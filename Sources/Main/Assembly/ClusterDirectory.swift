@@ -88,7 +88,9 @@ struct ClusterDirectory {
     /// The identity of a cluster that must be there.
     func open() throws -> ClusterIdentity {
         guard let identity = try load() else {
-            throw CommandError("there is no cluster in \(path): `ringfort up --data \(path)` makes one")
+            throw CommandError(
+                "\(path) is not the data directory of a node. Name the one that `ringfort up` or `ringfort join` was started with"
+            )
         }
         return identity
     }
@@ -117,6 +119,18 @@ struct ClusterDirectory {
             throw CommandError("there is no ring \(path): `ringfort ring create` and `rebalance` make one")
         }
         do { return try RingFile.decode(bytes) } catch { throw CommandError("\(path): \(error)") }
+    }
+
+    /// Throws where a device can't be in a folder, which is made if it is missing.
+    static func expectUsable(_ folder: String) throws {
+        try makeDirectory(folder)
+        let probe = "\(folder)/.ringfort-probe"
+        let descriptor = Glibc.open(probe, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else {
+            throw CommandError("nothing can be written to \(folder): \(String(cString: strerror(errno)))")
+        }
+        close(descriptor)
+        unlink(probe)
     }
 
     static func makeDirectory(_ path: String) throws {

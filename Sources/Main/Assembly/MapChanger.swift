@@ -26,6 +26,7 @@ struct MapChanger {
         let began = MonotonicClock.system.nanoseconds
         let end = began + UInt64(Self.patience * 1e9)
         if case .addNode(let node, _, _) = change { try checkReachable(node) }
+        try checkFolder(change)
         if case .forgetNodes(let names) = change { return try forget(names, id) }
         var result: ChangeResult?
         var above: UInt64 = 0
@@ -70,6 +71,23 @@ struct MapChanger {
         throw MapRefusal(
             "other changes of the cluster are under way; this one may still be made: look at `ringfort status` before trying "
                 + "again")
+    }
+
+    /// Refuses a device of this node that could not be served. A folder is made, but nothing above it: that would be on another disk than somebody means.
+    private func checkFolder(_ change: MapChange) throws {
+        let folder: String
+        switch change {
+        case .addDevice(let node, let device) where node == service.nodeID: folder = device.path
+        case .replaceDevice(let id, let path)
+        where service.map?.devices.first(where: { $0.id == id })?.node == service.nodeID: folder = path
+        default: return
+        }
+        let parent = folder.split(separator: "/").dropLast().reduce("") { "\($0)/\($1)" }
+        var facts = stat()
+        guard stat(parent.isEmpty ? "/" : parent, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR else {
+            throw MapRefusal("there is no folder \(parent): is the disk mounted?")
+        }
+        do { try ClusterDirectory.expectUsable(folder) } catch { throw MapRefusal("\(error)") }
     }
 
     /// Two nodes that compete don't wake up together.

@@ -193,7 +193,7 @@ final class MapService: Sendable {
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers,
-            .setWorker, .verifyObject, .program, .users:
+            .setWorker, .verifyObject, .program, .users, .identity:
             call.reply(.failed(StorageFailure(.malformed, "not about the cluster map")))
         }
     }

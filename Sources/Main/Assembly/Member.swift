@@ -78,6 +78,14 @@ final class Member: Sendable {
 
     var proxy: ProxyAssembly? { running.withLock { $0?.proxy } }
 
+    /// Lets the proxies of all nodes know what an identity service knows that runs here.
+    ///
+    /// - Parameter provider: `nil`: there is none here.
+    func share(_ provider: (any IdentityProvider)?) {
+        let envelope = IdentityEnvelope(clusterKey: identity.accessKey)
+        door.open(provider.map { MemberDoor.IdentityDesk(provider: $0, envelope: envelope) })
+    }
+
     /// The node of the map that this is.
     func node() throws -> MapNode {
         guard let node = map.map?.node(map.nodeID) else {
@@ -272,6 +280,55 @@ final class MemberDoor: StorageHandler {
         var users: UserService
     }
 
+    /// Where OpenStack's identity service runs.
+    struct IdentityDesk: Sendable {
+        let provider: any IdentityProvider
+        let envelope: IdentityEnvelope
+
+        /// - Parameter then: is called on any thread; `nil` for what no node of the cluster has asked, and while the database can't be reached.
+        func answer(_ sealed: [UInt8], then: @escaping @Sendable ([UInt8]?) -> Void) {
+            guard let question = envelope.question(sealed) else { return then(nil) }
+            let now = UInt64(clamping: WallClock.system.seconds)
+            guard let asked = provider as? any DistantIdentityProvider, !asked.knows(question, now: now) else {
+                return then(known(question, now))
+            }
+            asked.ask(question, now: now) { isAnswered in then(isAnswered ? known(question, now) : nil) }
+        }
+
+        private func known(_ question: IdentityQuestion, _ now: UInt64) -> [UInt8]? {
+            let answer: IdentityAnswer
+            switch question {
+            case .token(let token):
+                let identity = provider.verify(token, now: now)
+                answer = IdentityAnswer(identity: identity, expiry: provider.expiry(of: token))
+            case .accessKey(let key):
+                let signer = provider.signer(key, now: now)
+                answer = IdentityAnswer(identity: signer?.identity, secret: signer?.secret ?? [])
+            }
+            return try? envelope.seal(answer)
+        }
+    }
+
+    /// `nil` as long as it is not known whether there is one here.
+    private let desk = Mutex<IdentityDesk??>(nil)
+
+    /// Answers what other nodes want to know of tokens and access keys.
+    ///
+    /// - Parameter desk: `nil` where the service does not run.
+    func open(_ desk: IdentityDesk?) { self.desk.withLock { $0 = .some(desk) } }
+
+    private func tell(_ sealed: ByteBuffer, _ call: ServerCall) {
+        guard let known = desk.withLock({ $0 }) else { return refuse(call) }
+        guard let desk = known else { return call.reply(.identity(ByteBuffer())) }
+        desk.answer(Array(sealed.readableBytesView)) { answer in
+            let reply: StorageReply =
+                answer.map { .identity(ByteBuffer(bytes: $0)) }
+                ?? .failed(
+                    StorageFailure(.refused, "the question was not sealed by this cluster, or nobody can say now"))
+            call.eventLoop.execute { call.reply(reply) }
+        }
+    }
+
     init(map: MapService) { self.map = map }
 
     func open(_ devices: NodeHandler, users: UserService) {
@@ -292,6 +349,7 @@ final class MemberDoor: StorageHandler {
         case .users(let query):
             guard let users = inside.withLock({ $0?.users }) else { return refuse(call) }
             users.handle(query, call: call)
+        case .identity(let question): tell(question, call)
         }
     }
 

@@ -12,6 +12,8 @@ struct MemberFile: Equatable {
     var storagePort: Int?
     /// Of the services of OpenStack; `nil`: none run here.
     var cloudPort: Int?
+    /// The address of a PostgreSQL server with their tables; there may be a password in it. `nil`: they are in files.
+    var cloudDatabase: String?
     var encryption: ClientEncryption
 
     private static let maximumFile = 1 << 16
@@ -29,7 +31,7 @@ struct MemberFile: Equatable {
             return MemberFile(
                 node: node, listen: json["listen"]?.string, advertise: json["advertise"]?.string,
                 port: json["port"]?.integer, storagePort: json["storage_port"]?.integer,
-                cloudPort: json["cloud_port"]?.integer,
+                cloudPort: json["cloud_port"]?.integer, cloudDatabase: json["cloud_database"]?.string,
                 encryption: ClientEncryption(json: json["tls"]))
         }
         let file = MemberFile(node: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
@@ -39,7 +41,7 @@ struct MemberFile: Equatable {
 
     private init(
         node: String, listen: String? = nil, advertise: String? = nil, port: Int? = nil, storagePort: Int? = nil,
-        cloudPort: Int? = nil,
+        cloudPort: Int? = nil, cloudDatabase: String? = nil,
         encryption: ClientEncryption = .none
     ) {
         self.node = node
@@ -48,7 +50,16 @@ struct MemberFile: Equatable {
         self.port = port
         self.storagePort = storagePort
         self.cloudPort = cloudPort
+        self.cloudDatabase = cloudDatabase
         self.encryption = encryption
+    }
+
+    /// Remembers where the tables of OpenStack's services are, once they have been there.
+    static func note(cloudDatabase: String?, in directory: ClusterDirectory) throws {
+        var file = try openOrCreate(directory)
+        guard file.cloudDatabase != cloudDatabase else { return }
+        file.cloudDatabase = cloudDatabase
+        try file.write(to: directory)
     }
 
     func write(to directory: ClusterDirectory) throws {
@@ -58,6 +69,7 @@ struct MemberFile: Equatable {
         if let port { members.append(JSONMember("port", .integer(port))) }
         if let storagePort { members.append(JSONMember("storage_port", .integer(storagePort))) }
         if let cloudPort { members.append(JSONMember("cloud_port", .integer(cloudPort))) }
+        if let cloudDatabase { members.append(JSONMember("cloud_database", .string(cloudDatabase))) }
         if let encryption = encryption.json { members.append(JSONMember("tls", encryption)) }
         try AtomicFile.write(JSONValue.object(members).encoded, to: directory.file("member.json"), mode: 0o600)
     }

@@ -1,3 +1,4 @@
+import Access
 import Glibc
 import HTTPServer
 import Logging
@@ -13,6 +14,10 @@ struct MemberRun {
     let replication: ReplicationTimes
     /// Where the services of OpenStack listen, if they run here.
     var cloudPort: Int?
+    /// The server with their tables, if these are not in files.
+    var cloudDatabase: String?
+    /// Whether that server has had them before: then the store does not wait for it.
+    var isDatabaseKnown = false
 
     /// Blocks until the end.
     ///
@@ -25,7 +30,7 @@ struct MemberRun {
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort
         ).write(to: member.directory)
-        var cloud: CloudAssembly?
+        var cloud: CloudStart?
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
@@ -34,6 +39,7 @@ struct MemberRun {
             cloud = try openCloud(beside: proxy)
             ready.print(json: json)
         } else {
+            member.share(nil)
             ReadyAddress(kind: "storage", address: "\(places.host):\(member.storagePort)").print(json: json)
         }
         try process.waitForStop()
@@ -43,18 +49,39 @@ struct MemberRun {
         process.end()
     }
 
-    private func openCloud(beside proxy: ProxyAssembly) throws -> CloudAssembly? {
-        guard let cloudPort else { return nil }
-        let cloud = try CloudAssembly(
-            beside: proxy, directory: member.directory, places: places, port: cloudPort,
-            certificates: member.certificates,
-            group: process.group, logger: process.logger)
+    /// Has another node asked about tokens of OpenStack's identity service, once there is one.
+    private func trustOthers(_ proxy: ProxyAssembly) {
+        let map = member.map
+        let service = DistantIdentityService(map: map, clusterKey: member.identity.accessKey)
+        let trust = { @Sendable in if !map.peers.isEmpty { proxy.users.trust(service) } }
+        map.onChange(trust)
+        trust()
+    }
+
+    private func openCloud(beside proxy: ProxyAssembly) throws -> CloudStart? {
+        guard let cloudPort else {
+            member.share(nil)
+            trustOthers(proxy)
+            return nil
+        }
         guard let password = try ReadyLine.firstKey(in: member.directory) else {
             throw CommandError(
                 "\(member.directory.file("credentials.env")) is missing: the first user of the cloud gets the key in it"
             )
         }
-        try cloud.open(for: proxy, directory: member.directory, password: password)
-        return cloud
+        proxy.users.trust(AwaitedIdentity())
+        return try CloudStart(waits: isDatabaseKnown, logger: process.logger) {
+            [member, places, cloudDatabase, group = process.group, logger = process.logger] in
+            let cloud = try CloudAssembly(
+                beside: proxy, directory: member.directory, places: places, port: cloudPort, database: cloudDatabase,
+                certificates: member.certificates, group: group, logger: logger)
+            do { try cloud.open(for: proxy, directory: member.directory, password: password) } catch {
+                cloud.close()
+                throw error
+            }
+            member.share(cloud.tokens)
+            try MemberFile.note(cloudDatabase: cloudDatabase, in: member.directory)
+            return cloud
+        }
     }
 }

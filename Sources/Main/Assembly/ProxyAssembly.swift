@@ -1,3 +1,4 @@
+import AMQP
 import Access
 import Daemon
 import Glibc
@@ -18,6 +19,7 @@ final class ProxyAssembly: Sendable {
     private let inUse: RingsInUse
     private let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
+    private let policies: Mutex<[StoragePolicy]>
     private let api: SwiftAPI
     private let logger: Logger
 
@@ -38,6 +40,7 @@ final class ProxyAssembly: Sendable {
         let clock = WallClock.system
         let cluster = rings.cluster(nodes)
         inUse = RingsInUse(cluster, version: rings.version)
+        policies = Mutex(cluster.policies)
         users = try UserDirectory(
             store: directory.users(identity), clusterKey: identity.accessKey, now: UInt64(clock.seconds))
         let timestamps = TimestampSource(tieBreak: tieBreak) { clock.ticks }
@@ -102,6 +105,7 @@ final class ProxyAssembly: Sendable {
         }
         let cluster = rings.cluster(nodes)
         inUse.add(cluster, version: rings.version)
+        policies.withLock { $0 = cluster.policies }
         for loop in loops {
             try? loop.eventLoop.submit {
                 loop.proxy.value.settings = settings
@@ -111,8 +115,21 @@ final class ProxyAssembly: Sendable {
     }
 
     /// Objects of the store itself, for a service.
-    func objects(in container: String) throws -> ServiceObjects {
-        try loops[0].eventLoop.submit { [loops] in try ServiceObjects(loops[0].proxy, container: container) }.wait()
+    func stores(in container: String) -> ServiceStores {
+        ServiceStores(loops[0].proxy, eventLoop: loops[0].eventLoop, container: container) { [weak self] in
+            self?.policies.withLock { $0 } ?? []
+        }
+    }
+
+    /// Who hears what OpenStack's services do.
+    var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
+
+    /// How many bytes of images a node keeps in front of the store.
+    var imageCacheBytes: Int64 { settings.withLock { $0.settings?.imageCacheBytes ?? 0 } }
+
+    /// What other web servers have, for services.
+    func pages() throws -> ServicePages {
+        try loops[0].eventLoop.submit { [loops] in ServicePages(loops[0].proxy) }.wait()
     }
 
     /// The version of the oldest rings that an operation under way began with, or of the newest.

@@ -8,12 +8,13 @@ final class ServiceObjects: BulkStore {
     private let eventLoop: any EventLoop
     private let objects: NIOLoopBound<OwnObjects>
 
-    init(_ loop: NIOLoopBound<ProxyLoop>, container: String) throws {
+    /// - Parameter policy: the storage policy that they have.
+    init(_ loop: NIOLoopBound<ProxyLoop>, container: String, policy: UInt8) {
         eventLoop = loop.value.eventLoop
-        objects = NIOLoopBound(OwnObjects(loop.value, container: container), eventLoop: eventLoop)
+        objects = NIOLoopBound(OwnObjects(loop.value, container: container, policy: policy), eventLoop: eventLoop)
     }
 
-    private static func fault(_ failure: StorageFailure) -> Fault {
+    static func fault(_ failure: StorageFailure) -> Fault {
         Fault(503, "The store can't be reached.", detail: "\(failure.reason) \(failure.detail)")
     }
 

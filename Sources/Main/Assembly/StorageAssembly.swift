@@ -38,7 +38,7 @@ final class StorageAssembly: Sendable {
     private struct Opened {
         var logs: [UInt16: DeviceLog] = [:]
         var compactors: [UInt16: WorkerControl] = [:]
-        var failure: CommandError?
+        var failures: [UInt16: CommandError] = [:]
     }
 
     struct Device: Equatable, Sendable {
@@ -49,7 +49,7 @@ final class StorageAssembly: Sendable {
         var isEmpty: Bool { access(directory + "/device.json", F_OK) != 0 }
     }
 
-    /// Opens all devices at once: each recovers on a thread of its own.
+    /// Opens all devices at once: each recovers on a thread of its own. A node goes on without those that can't be opened, unless that is all.
     ///
     /// - Parameters:
     ///   - directory: of this process; what operators change about its workers is kept there.
@@ -64,6 +64,12 @@ final class StorageAssembly: Sendable {
         Self.warnOfEmpty(devices, logger)
         registry = try WorkerSettingsFile(directory).registry()
         let opened = try Self.open(devices, clusterID: clusterID, isFounding: isFounding, registry, logger: logger)
+        let devices = devices.filter { opened.logs[$0.id] != nil }
+        for failure in opened.failures.values {
+            logger.error(
+                "A device can't be served; the node goes on without it, and tries it again at its next start",
+                metadata: ["error": "\(failure)"])
+        }
         let logs = opened.logs
         try rings.now.place(logs, after: before)
         self.clusterID = clusterID
@@ -221,21 +227,34 @@ final class StorageAssembly: Sendable {
                             isNewcomer: !isFounding, configuration: steered, logger: logger)
                         opened.withLock { $0.logs[device.id] = log }
                     } catch {
-                        let reason = if case DeviceLogError.refused(let reason) = error { reason } else { "\(error)" }
                         opened.withLock {
-                            $0.failure = CommandError("device \(device.name) (\(device.directory)): \(reason)")
+                            $0.failures[device.id] = CommandError(
+                                "device \(device.name) (\(device.directory)): \(Self.reason(error))")
                         }
                     }
                 })
         }
         for thread in threads { thread.join() }
         return try opened.withLock { state in
-            if let failure = state.failure {
-                for compactor in state.compactors.values { registry.remove(compactor) }
+            // A new cluster begins with all that it was given.
+            let isOver = state.logs.isEmpty || isFounding
+            for (id, compactor) in state.compactors where isOver || state.failures[id] != nil {
+                registry.remove(compactor)
+                state.compactors[id] = nil
+            }
+            if isOver, let failure = state.failures.values.first {
                 for log in state.logs.values { log.close() }
                 throw failure
             }
             return state
+        }
+    }
+
+    private static func reason(_ error: any Error) -> String {
+        switch error {
+        case DeviceLogError.refused(let reason): reason
+        case DeviceLogError.io(let errno): "\(String(cString: strerror(errno))). Is its disk mounted?"
+        default: "\(error)"
         }
     }
 }

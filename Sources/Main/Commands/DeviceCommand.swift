@@ -113,12 +113,18 @@ struct DeviceCommand: ParsableCommand {
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "An absolute path.") var path: String
-        @Option(help: "How much it holds compared with others.") var weight = 100.0
+        @Option(
+            help: "How much it holds compared with others; as much as the usual device of the cluster if you don't say."
+        )
+        var weight: Double?
 
         func run() throws {
-            let device = try NewDevice(folder: path, weight: try DeviceCommand.checked(weight))
+            let given = try weight.map { try DeviceCommand.checked($0) }
+            // What is wrong with the path is said before anybody is asked.
+            var device = try NewDevice(folder: path, weight: given ?? 0)
             let result = try options.ask { client in
                 let node = try MemberFile.openOrCreate(ClusterDirectory(options.data)).node
+                if given == nil { device.weight = try client.map().usualWeight(on: node) }
                 return try client.change(.addDevice(node: node, device))
             }
             result.print("\(device.name) is added", json: options.json)

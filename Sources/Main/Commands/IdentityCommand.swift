@@ -7,7 +7,7 @@ import Ring
 struct IdentityCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "identity", abstract: "Look after OpenStack's identity service.",
-        subcommands: [RotateKeysCommand.self, PasswordsCommand.self])
+        subcommands: [RotateKeysCommand.self, PasswordsCommand.self, OpenIDCommand.self])
 }
 
 /// `ringfort identity rotate-keys`
@@ -16,8 +16,8 @@ struct RotateKeysCommand: ParsableCommand {
         commandName: "rotate-keys", abstract: "Seal new tokens with another key.",
         discussion: """
             The key that was made for it at the last rotation takes over, and the next one is made. A running server notices within a
-            second. Tokens that are out stay good: they last an hour, and a key opens them until two rotations later. So rotate at
-            most once an hour.
+            second. Tokens that are out stay good: they last an hour, and a key opens them until two rotations later. It is refused
+            when a token would end before its time.
 
             Example:
               ringfort identity rotate-keys --data /srv/ringfort
@@ -26,12 +26,15 @@ struct RotateKeysCommand: ParsableCommand {
     @Option(help: "The data directory of the node that the service runs on.")
     var data: String
 
+    @Flag(help: "Also where tokens end before their time: when a key is known to somebody.")
+    var force = false
+
     @Flag(help: "Print the result as JSON.")
     var json = false
 
     func run() throws {
         let directory = CloudAssembly.keys(ClusterDirectory(data))
-        do { try FernetKeys.rotate(directory: directory) } catch { throw CommandError("\(error)") }
+        do { try FernetKeys.rotate(directory: directory, endsTokens: force) } catch { throw CommandError("\(error)") }
         let done = JSONValue.object([JSONMember("rotated", .bool(true)), JSONMember("directory", .string(directory))])
         print(json ? done.text : "New tokens are sealed with another key from now on.")
     }
@@ -87,11 +90,7 @@ struct PasswordsCommand: ParsableCommand {
     }
 
     func run() throws {
-        let path = CloudAssembly.users(ClusterDirectory(data))
-        guard access(path, F_OK) == 0 else {
-            throw CommandError(
-                "\(data) has no identity service. Start it with `ringfort up --data \(data) --cloud-port 5000`.")
-        }
+        let path = try CloudAssembly.identityDatabase(of: data)
         let rules: PasswordRules
         do {
             rules = try PasswordRules.use(path: path) { rules in

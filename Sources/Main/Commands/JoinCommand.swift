@@ -3,11 +3,12 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import NIOCore
+import NIOPosix
 import Ring
 import StorageWire
 
 /// `ringfort join`: a further node of a running cluster.
-struct JoinCommand: ParsableCommand {
+struct JoinCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
         abstract: "Join a running cluster as a further node, and serve it.",
@@ -62,6 +63,9 @@ struct JoinCommand: ParsableCommand {
                 directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
         } else {
             let token = try parsedToken()
+            // What would keep the node from serving is found out before the others count on it.
+            for device in devices { try ClusterDirectory.expectUsable(device) }
+            if token.claim.role != NodeRole.storage.tokenCode { try expectFree(places, process) }
             let answer = try askIn(token, node: file.node)
             member = try Member(
                 directory: directory, identity: answer.identity, nodeID: file.node, places: places, process: process)
@@ -81,6 +85,16 @@ struct JoinCommand: ParsableCommand {
             member: member, places: places, process: process, replication: replication.times
         ).run(
             isFounding: false, firstKey: nil, data: data, json: server.json)
+    }
+
+    /// Throws where clients could not be listened to.
+    private func expectFree(_ places: MemberOptions.Places, _ process: ServerProcess) throws {
+        do {
+            try ServerBootstrap(group: process.group).serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+                .bind(host: places.listen, port: places.port).flatMap { $0.close() }.wait()
+        } catch {
+            throw CommandError("can't listen on \(places.listen):\(places.port): \(error). Try another --port")
+        }
     }
 
     private func parsedToken() throws -> JoinToken {
@@ -116,19 +130,24 @@ struct JoinCommand: ParsableCommand {
         guard let role = NodeRole(tokenCode: token.claim.role) else {
             throw CommandError("the token is for a role that this version does not know")
         }
-        let change = MapChange.addNode(
-            MapNode(
-                id: member.map.nodeID, name: name ?? MemberOptions.machineName + "-" + member.map.nodeID.prefix(6),
-                host: places.host, storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
-                region: region, zone: zone ?? 0),
-            devices: role.hasDevices ? try newDevices() : [],
-            token: UsedToken(
-                id: String(decoding: ByteText.hex(token.claim.id), as: UTF8.self), expiry: Int(token.claim.expiry),
-                node: member.map.nodeID))
+        let node = MapNode(
+            id: member.map.nodeID, name: name ?? MemberOptions.machineName + "-" + member.map.nodeID.prefix(6),
+            host: places.host, storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
+            region: region, zone: zone ?? 0)
+        let used = UsedToken(
+            id: String(decoding: ByteText.hex(token.claim.id), as: UTF8.self), expiry: Int(token.claim.expiry),
+            node: member.map.nodeID)
         var problem = "it has no members"
         for known in answer.members.prefix(5) {
             let client = try NodeClient(identity: answer.identity)
             defer { client.close() }
+            guard case .map(_, let present) = try client.ask(.readMap(newerThan: 0), host: known.host, port: known.port)
+            else {
+                problem = "\(known.host):\(known.port) does not answer"
+                continue
+            }
+            let map = try ClusterMap(decoding: Array(present.readableBytesView))
+            let change = MapChange.addNode(node, devices: role.hasDevices ? try newDevices(in: map) : [], token: used)
             let reply = try client.ask(
                 .changeMap(ByteBuffer(bytes: change.json.encoded)), host: known.host, port: known.port,
                 timeout: NodeClient.changeTimeout)
@@ -150,9 +169,10 @@ struct JoinCommand: ParsableCommand {
         throw CommandError("no member of the cluster can be asked for other nodes: \(problem)")
     }
 
-    private func newDevices() throws -> [NewDevice] {
-        guard !devices.isEmpty else { return [NewDevice(name: "d1", path: "devices/d1", weight: 100)] }
-        return try devices.map { try NewDevice(folder: $0, weight: 100) }
+    private func newDevices(in map: ClusterMap) throws -> [NewDevice] {
+        let weight = map.usualWeight(ofNewDevices: max(1, devices.count))
+        guard !devices.isEmpty else { return [NewDevice(name: "d1", path: "devices/d1", weight: weight)] }
+        return try devices.map { try NewDevice(folder: $0, weight: weight) }
     }
 }
 

@@ -24,6 +24,9 @@ struct RebalanceReport {
     /// Nodes whose replicators an operator holds.
     let paused: [String]
 
+    /// Whether all replicators rest between two passes.
+    private let isResting: Bool
+
     static let workers = ["object-replicator", "table-replicator"]
 
     init(_ map: ClusterMap, statuses: [String: NodeStatus], workers: [String: [WorkerReport]]) {
@@ -34,6 +37,7 @@ struct RebalanceReport {
         let rates = replicators.mapValues { $0.reduce(0) { $0 + $1.rate } }
         rate = rates.values.reduce(0, +)
         paused = map.nodes.filter { replicators[$0.id]?.contains { $0.state == "paused" } ?? false }.map(\.name)
+        isResting = replicators.values.allSatisfy { $0.allSatisfy { $0.state == "idle" } }
         // The devices of a node take turns: each is done when all before it are.
         var before: [String: Int64] = [:]
         devices = settling.devices.map { device in
@@ -65,6 +69,8 @@ struct RebalanceReport {
             state = "settled for these rings, what rested moves next"
         } else if devices.allSatisfy({ $0.left == 0 && $0.settling.status?.behindPartitions == 0 }) {
             state = "the replicators have a last look"
+        } else if isResting, secondsLeft == nil {
+            state = "the replicators rest until their next pass"
         } else {
             state = "\(rate)/s, " + (secondsLeft.map { "about \(WorkerReport.duration($0)) left" } ?? "time not known")
         }

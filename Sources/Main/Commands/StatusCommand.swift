@@ -102,14 +102,24 @@ struct StatusCommand: ParsableCommand {
                     "\(device.behindPartitions)".padded(7), "\(device.misplacedObjects)")
             }
         }
-        for warning in warnings(nodes) { print("\nWarning: \(warning)") }
+        for warning in warnings(map, nodes) { print("\nWarning: \(warning)") }
     }
 
-    private func warnings(_ nodes: [NodeView]) -> [String] {
+    private func warnings(_ map: ClusterMap, _ nodes: [NodeView]) -> [String] {
         let programs = nodes.filter { $0.standing != nil }.map { "\($0.node.name) runs \($0.programText)" }
         let isMixed = Set(nodes.filter { $0.standing != nil }.map(\.programText)).count > 1
         let mixture = isMixed ? ["the nodes run different programs: \(programs.joined(separator: ", "))"] : []
-        return mixture
+        let unserved = nodes.flatMap { view in
+            let served = Set((view.status?.devices ?? []).map { Int($0.device) })
+            return map.devices(of: view.node.id).filter { view.status != nil && !served.contains($0.id) }.map {
+                device in
+                let name = "\(view.node.name)/\(device.name)"
+                return
+                    "device \(name) (\(device.path)) is not served, and the log of its node says why: mount its disk and start the "
+                    + "node again, or put another one in its place (`ringfort device replace \(name) --with PATH`)"
+            }
+        }
+        return mixture + unserved
             + nodes.compactMap { view in
                 guard view.standing != nil else { return "node \(view.node.name) can't be reached" }
                 guard view.hasWrongClock else { return nil }
@@ -134,7 +144,7 @@ struct StatusCommand: ParsableCommand {
             JSONMember("encryption", .string(map.encryptsLinks ? "on" : "off")),
             JSONMember("nodes", .array(nodes.map(\.json))),
             JSONMember("devices", .array(devices)),
-            JSONMember("warnings", .array(warnings(nodes).map { .string($0) })),
+            JSONMember("warnings", .array(warnings(map, nodes).map { .string($0) })),
         ])
         print(value.text)
     }

@@ -9,7 +9,7 @@ import Storage
 import StorageWire
 
 /// `ringfort storage`: the devices of one node, served to proxies.
-struct StorageCommand: ParsableCommand {
+struct StorageCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "storage",
         abstract: "Serve the devices of this node to proxies and other nodes.",
@@ -83,7 +83,7 @@ struct StorageCommand: ParsableCommand {
 }
 
 /// `ringfort proxy`: the API, on devices that other processes serve.
-struct ProxyCommand: ParsableCommand {
+struct ProxyCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "proxy",
         abstract: "Serve the Swift API on devices that `ringfort storage` processes have.",

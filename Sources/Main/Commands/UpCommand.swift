@@ -10,7 +10,7 @@ import Ring
 import StorageWire
 
 /// `ringfort up`: a whole store in one process.
-struct UpCommand: ParsableCommand {
+struct UpCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "up",
         abstract: "Start a store: proxy, object, container and account servers in one process.",
@@ -64,11 +64,28 @@ struct UpCommand: ParsableCommand {
                 """))
     var cloudPort: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "Keep the tables of these services on a PostgreSQL server: postgresql://user:password@host/name.",
+            discussion: """
+                The password can also be in a file (postgresql://user@host/name?passfile=/etc/ringfort/pgpass) or in PGPASSWORD. The address is \
+                that of the last start if it is not given again. What the files in DIR/cloud have is taken over once; "sqlite" goes back to them \
+                as they were.
+                """))
+    var cloudDatabase: String?
+
     @Option(help: "The name of the node in a new store (that of the machine).")
     var name: String?
 
     func validate() throws {
         if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
+        if let cloudDatabase, cloudDatabase != Self.files {
+            let isAddress = ["postgresql://", "postgres://"].contains { cloudDatabase.hasPrefix($0) }
+            guard isAddress, !cloudDatabase.contains("#") else {
+                throw ValidationError(
+                    "--cloud-database is sqlite, or postgresql://user:password@host/name with %23 for a # in it")
+            }
+        }
         if let name, !MapNode.isName(name) {
             throw ValidationError("--name has 1 to 64 letters, digits, dots, dashes and underscores")
         }
@@ -77,7 +94,16 @@ struct UpCommand: ParsableCommand {
         }
         guard (1...1_000).contains(devices ?? 4) else { throw ValidationError("--devices is a number from 1 to 1000") }
         guard (1...16).contains(replicas ?? 3) else { throw ValidationError("--replicas is a number from 1 to 16") }
+        // Of a store that is there `checkShape` knows more.
+        guard (devices ?? 4) >= (replicas ?? 3) || access(ClusterDirectory(data).file("cluster.json"), F_OK) == 0 else {
+            throw ValidationError(
+                "each of \(replicas ?? 3) copies needs a device of its own: add --replicas \(devices ?? 4), or --devices \(replicas ?? 3)"
+            )
+        }
     }
+
+    /// What `--cloud-database` calls files.
+    private static let files = "sqlite"
 
     func run() throws {
         let directory = ClusterDirectory(data)
@@ -89,13 +115,18 @@ struct UpCommand: ParsableCommand {
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
         file.storagePort = member.storagePort
         file.cloudPort = cloudPort ?? file.cloudPort
+        let database = cloudDatabase.map { $0 == Self.files ? nil : $0 } ?? file.cloudDatabase
+        guard file.cloudPort != nil || cloudDatabase == nil else {
+            throw CommandError("--cloud-database is for the services that --cloud-port starts: give that too")
+        }
         let isFounding = member.map.map == nil
         if isFounding { try found(member, places) }
         try checkShape(member)
         let firstKey = try addFirstUser(member)
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, replication: replication.times, cloudPort: file.cloudPort
+            member: member, places: places, process: process, replication: replication.times, cloudPort: file.cloudPort,
+            cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
         ).run(
             isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)
     }

@@ -35,7 +35,7 @@ struct VerifyCommand: ParsableCommand {
         let questions = try ReplicaQuestions(ClusterDirectory(data))
         defer { questions.close() }
         let verification = Verification(
-            questions: questions, report: VerifyReport(json: json))
+            questions: questions, report: VerifyReport(json: json) { questions.name(of: $0) })
         let isKnown: Bool
         switch (path.container, path.object) {
         case (nil, _): isKnown = try verification.account(path.account)

@@ -16,6 +16,7 @@ final class ReplicaQuestions {
     private let directory: ClusterDirectory
     private let client: NodeClient
     private var known: (stamps: RingStamps, rings: ClusterRings)?
+    private var names: [Int: String]?
 
     init(_ directory: ClusterDirectory) throws {
         self.directory = directory
@@ -32,6 +33,18 @@ final class ReplicaQuestions {
         let rings = try ClusterRings(directory, hasher: identity.hasher)
         known = (stamps, rings)
         return rings
+    }
+
+    /// What a device is called elsewhere: with its node where the cluster has a map, or else with its address.
+    func name(of device: RingDevice) -> String {
+        if names == nil { names = (try? readNames()) ?? [:] }
+        return names?[device.id] ?? "\(device.ip):\(device.port)/\(device.device)"
+    }
+
+    private func readNames() throws -> [Int: String] {
+        let node = try NodeFile.read(from: directory)
+        let map = try ClusterClient(client: client, node: node).map()
+        return Dictionary(map.devices.map { ($0.id, "\(map.node($0.node)?.name ?? "")/\($0.name)") }) { $1 }
     }
 
     /// The storage policy of a container, as the newest of its replicas that answer has it; the first one when none does.

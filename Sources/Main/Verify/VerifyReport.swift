@@ -12,8 +12,12 @@ final class VerifyReport {
     private var isFirst = true
     private var spoke = MonotonicClock.system.nanoseconds
 
-    init(json: Bool) {
+    private let name: (RingDevice) -> String
+
+    /// - Parameter name: what a device is called.
+    init(json: Bool, name: @escaping (RingDevice) -> String) {
         self.json = json
+        self.name = name
     }
 
     func add(_ name: String, _ devices: [RingDevice], _ verdicts: [CopyVerdict]) {
@@ -21,7 +25,7 @@ final class VerifyReport {
         if json {
             let copies = zip(devices, verdicts).map { device, verdict in
                 JSONValue.object([
-                    JSONMember("device", .string(device.device)), JSONMember("id", .integer(device.id)),
+                    JSONMember("device", .string(self.name(device))), JSONMember("id", .integer(device.id)),
                     JSONMember("state", .string(verdict.rawValue)),
                 ])
             }
@@ -30,7 +34,7 @@ final class VerifyReport {
             print(value.text, terminator: "")
         } else {
             for (device, verdict) in zip(devices, verdicts) where verdict != .ok {
-                print(verdict.rawValue.padded(12), device.device.padded(8), name)
+                print(verdict.rawValue.padded(12), self.name(device).padded(20), name)
             }
         }
         progress(name)
@@ -39,7 +43,7 @@ final class VerifyReport {
     /// A replica of a listing that could not be read: names that only it knows were not looked at.
     func addUnread(listing name: String, _ device: RingDevice, _ verdict: CopyVerdict) {
         sums.unreadListings += 1
-        complain("the listing of \(name) on \(device.device) is \(verdict.rawValue)")
+        complain("the listing of \(name) on \(self.name(device)) is \(verdict.rawValue)")
     }
 
     func finish() {

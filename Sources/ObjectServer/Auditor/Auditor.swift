@@ -188,28 +188,30 @@ package final class Auditor: Sendable {
     }
 }
 
-/// How far a pass is. Log and index have a known size; bodies come to it as they are met, so the whole is estimated. For one thread.
+/// How far a pass is. Log and index have a known size; bodies come to it as they are met, about as many as in the pass before. In the first one nobody knows. For one thread.
 private final class AuditProgress {
     private let control: WorkerControl
     private var known: Int64 = 0
     private var readOfKnown: Int64 = 0
     private var read: Int64 = 0
+    private var bodiesBefore: Int64?
 
     init(_ control: WorkerControl) { self.control = control }
 
     func begin(_ size: Int64) {
+        if readOfKnown > 0 { bodiesBefore = read - readOfKnown }
         known = size
         readOfKnown = 0
         read = 0
-        control.beginPass(total: size)
+        control.beginPass(total: size + (bodiesBefore ?? 0))
     }
 
     func advance(_ count: Int, _ part: DeviceAudit.Part, slowness: Double) -> Bool {
         read += Int64(count)
         if part == .log { readOfKnown += Int64(count) }
-        if readOfKnown > 0, read > readOfKnown {
-            let share = min(1, Double(readOfKnown) / Double(max(known, 1)))
-            control.note(total: max(read, Int64(Double(read) / share)))
+        let bodies = read - readOfKnown
+        if bodies > bodiesBefore ?? 0 {
+            control.note(total: bodiesBefore.map { _ in max(known, readOfKnown) + bodies })
         }
         return control.advance(Int64(count), slowness: slowness)
     }

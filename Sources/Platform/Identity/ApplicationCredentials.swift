@@ -43,6 +43,8 @@ struct ApplicationCredentials: Sendable {
         let expires: Int64?
         /// Whether its tokens may make others like it.
         let isUnrestricted: Bool
+        /// What it is good for; `nil`: everything.
+        let rules: [RequestRule]?
 
         /// `nil` when it is not there any more, or its time is over.
         init?(_ id: String, _ rows: SQLConnection, now: Int64) throws {
@@ -58,6 +60,19 @@ struct ApplicationCredentials: Sendable {
             let given = try rows.rows(
                 "SELECT role_id FROM application_credential_role WHERE credential_id = ?", [.text(id)])
             roles = Set(given.compactMap { $0.text("role_id") })
+            rules = try AccessRules.rules(of: id, rows)
+        }
+    }
+
+    /// Deletes those of a user in projects where he has no role any more: they don't come back with one.
+    static func removeUseless(of user: String, _ rows: SQLConnection, now: Int64) throws {
+        let projects = try rows.rows(
+            "SELECT DISTINCT project_id FROM application_credential WHERE user_id = ?", [.text(user)])
+        for project in projects.compactMap({ $0.text("project_id") })
+        where try Grants.roles(of: user, in: .project(project), rows, now: now).isEmpty {
+            try rows.run(
+                "DELETE FROM application_credential WHERE user_id = ? AND project_id = ?",
+                [.text(user), .text(project)])
         }
     }
 
@@ -94,10 +109,8 @@ struct ApplicationCredentials: Sendable {
         guard let name = wanted["name"]?.string, (1...255).contains(name.count) else {
             throw Fault.invalid("Invalid input: 'name' is a required property")
         }
-        guard wanted["access_rules"]?.array?.isEmpty ?? true else {
-            throw Fault.invalid("Access rules are not supported: the credential would be good for more than it says.")
-        }
         let expiry = try Self.expiry(wanted["expires_at"])
+        guard expiry.map({ $0.seconds > now() }) ?? true else { throw Fault.invalid("expires_at is over already.") }
         let secret =
             try wanted["secret"]?.string ?? String(decoding: ByteText.base64URL(RandomBytes.make(64)), as: UTF8.self)
         guard secret.utf8.count <= Password.longest else { throw Fault.invalid("The secret is too long.") }
@@ -127,6 +140,7 @@ struct ApplicationCredentials: Sendable {
                 try rows.run(
                     "INSERT OR IGNORE INTO application_credential_role VALUES (?, ?)", [.text(id), .text(role)])
             }
+            try AccessRules.set(wanted["access_rules"], of: id, caller.user.id, rows)
             let row = try rows.row("SELECT * FROM application_credential WHERE id = ?", [.text(id)])
             let credential = try row.map { try view($0, call, rows) } ?? [:]
             return Reply(201, ["application_credential": credential.with([JSONMember("secret", .string(secret))])])
@@ -137,7 +151,7 @@ struct ApplicationCredentials: Sendable {
     private func roles(
         _ json: JSONValue?, of caller: Caller, in project: String, _ rows: SQLConnection
     ) throws -> [String] {
-        let own = try Grants.roles(of: caller.user.id, in: .project(project), rows).filter {
+        let own = try Grants.roles(of: caller.user.id, in: .project(project), rows, now: now()).filter {
             caller.roles.contains($0.name)
         }
         guard let wanted = json?.array, !wanted.isEmpty else { return own.map(\.id) }
@@ -165,7 +179,7 @@ struct ApplicationCredentials: Sendable {
             SELECT role.id, role.name, role.domain_id FROM role JOIN application_credential_role ON role_id = role.id
             WHERE credential_id = ? ORDER BY role.name
             """, [.text(id)])
-        return [
+        let credential: JSONValue = [
             "id": .string(id), "name": JSONValue(row.text("name")), "description": JSONValue(row.text("description")),
             "project_id": JSONValue(row.text("project_id")), "user_id": JSONValue(row.text("user_id")), "system": nil,
             "expires_at": JSONValue(row.text("expires_at")), "unrestricted": .bool(row.bool("unrestricted")),
@@ -178,5 +192,7 @@ struct ApplicationCredentials: Sendable {
                 }),
             "links": ["self": .string("\(call.base)/v3/users/\(call["user"])/application_credentials/\(id)")],
         ]
+        return try AccessRules.view(of: id, rows).map { credential.with([JSONMember("access_rules", $0)]) }
+            ?? credential
     }
 }

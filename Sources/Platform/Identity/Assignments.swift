@@ -5,6 +5,8 @@ import SQL
 /// Roles that users and groups have for projects, domains and the system.
 struct Assignments: Sendable {
     let database: Database
+    /// Seconds since 1970.
+    let now: @Sendable () -> Int64
 
     /// `/v3/projects/{target}/users/{actor}/roles/{role}` and its eleven sisters.
     var routes: [Route] {
@@ -124,6 +126,11 @@ struct Assignments: Sendable {
                 "DELETE FROM assignment WHERE \(Self.isGrant) AND role_id = ?",
                 grant.values(call) + [.text(call["role"])])
             guard removed > 0 else { throw Fault.missing("role assignment", call["role"]) }
+            let members = "SELECT user_id FROM membership WHERE group_id = ?"
+            let users =
+                try grant.actor == "user"
+                ? [call["actor"]] : rows.rows(members, [.text(call["actor"])]).compactMap { $0.text("user_id") }
+            for user in users { try ApplicationCredentials.removeUseless(of: user, rows, now: now()) }
             return .done
         }
     }
@@ -132,42 +139,58 @@ struct Assignments: Sendable {
 
     private static let filters = [
         ("user.id", "actor_kind = 'user' AND actor_id = ?"), ("group.id", "actor_kind = 'group' AND actor_id = ?"),
-        ("role.id", "role_id = ?"), ("scope.project.id", "target_kind = 'project' AND target_id = ?"),
-        ("scope.domain.id", "target_kind = 'domain' AND target_id = ?"),
+        ("role.id", "role_id = ?"), ("scope.domain.id", "target_kind = 'domain' AND target_id = ?"),
     ]
 
     /// What tokens would say: of users instead of their groups, in the projects below, with the roles that others imply. Roles of a domain are only there for what
-    /// they imply.
+    /// they imply. The time is to be given.
     private static let effective = """
         WITH RECURSIVE
+        member(user_id, group_id) AS (
+            SELECT user_id, group_id FROM membership
+            UNION SELECT user_id, group_id FROM expiring_membership WHERE until > ?),
         below(top, id) AS (
             SELECT parent_id, id FROM project WHERE parent_id IS NOT NULL
             UNION SELECT below.top, project.id FROM project JOIN below ON project.parent_id = below.id),
         given(user_id, target_kind, target_id, role_id) AS (
-            SELECT ifnull(membership.user_id, actor_id), target_kind, target_id, role_id FROM assignment
-                LEFT JOIN membership ON actor_kind = 'group' AND group_id = actor_id
-                WHERE is_inherited = 0 AND (actor_kind = 'user' OR membership.user_id IS NOT NULL)
-            UNION SELECT ifnull(membership.user_id, actor_id), 'project', below.id, role_id FROM assignment
-                JOIN below ON below.top = target_id LEFT JOIN membership ON actor_kind = 'group' AND group_id = actor_id
-                WHERE is_inherited = 1 AND (actor_kind = 'user' OR membership.user_id IS NOT NULL)
+            SELECT ifnull(member.user_id, actor_id), target_kind, target_id, role_id FROM assignment
+                LEFT JOIN member ON actor_kind = 'group' AND group_id = actor_id
+                WHERE is_inherited = 0 AND (actor_kind = 'user' OR member.user_id IS NOT NULL)
+            UNION SELECT ifnull(member.user_id, actor_id), 'project', below.id, role_id FROM assignment
+                JOIN below ON below.top = target_id LEFT JOIN member ON actor_kind = 'group' AND group_id = actor_id
+                WHERE is_inherited = 1 AND (actor_kind = 'user' OR member.user_id IS NOT NULL)
             UNION SELECT user_id, target_kind, target_id, implied FROM implied_role JOIN given ON prior = role_id)
         SELECT 'user' AS actor_kind, user_id AS actor_id, target_kind, target_id, role_id, 0 AS is_inherited
         FROM given JOIN role AS shown ON shown.id = role_id WHERE shown.domain_id IS NULL
         """
 
-    /// Whether a user has a role for a project or domain: its kind and his id are to be given.
+    /// Whether a user has a role for a project or domain: the time, its kind and his id are to be given.
     static let isReachable =
         "id IN (SELECT target_id FROM (\(effective)) AS given WHERE target_kind = ? AND actor_id = ?)"
 
     private func assignments(_ call: Call) throws -> Reply {
-        let source = call.isWanted("effective") ? "(\(Self.effective))" : "assignment"
-        var (conditions, values) = (["1 = 1"], [SQLValue]())
+        let isEffective = call.isWanted("effective")
+        let source = isEffective ? "(\(Self.effective))" : "assignment"
+        var (conditions, values) = (["1 = 1"], isEffective ? [SQLValue.integer(now())] : [])
         for (name, condition) in Self.filters {
             guard let value = call.query(name) else { continue }
             conditions.append(condition)
             values.append(.text(value))
         }
+        if let project = call.query("scope.project.id") {
+            let isTree = call.isWanted("include_subtree")
+            conditions.append("target_kind = 'project' AND (\(isTree ? ProjectTree.isInTree : "target_id = ?"))")
+            values += Array(repeating: .text(project), count: isTree ? 2 : 1)
+        } else if call.isWanted("include_subtree") {
+            throw Fault.invalid("scope.project.id must be specified if include_subtree is also specified")
+        }
         if call.isWanted("scope.system") { conditions.append("target_kind = 'system'") }
+        if call.query("scope.OS-INHERIT:inherited_to") == "projects" { conditions.append("is_inherited = 1") }
+        // Whoever looks after a domain sees what is in it.
+        if let caller = call.caller, !caller.mayRead, case .domain(let own) = caller.scope {
+            conditions.append("target_id IN (SELECT id FROM project WHERE id = ? OR domain_id = ?)")
+            values += [.text(own.id), .text(own.id)]
+        }
         let rows = try database.read {
             try $0.rows(
                 """
@@ -240,6 +263,10 @@ struct Assignments: Sendable {
             guard call["prior"] != call["implied"] else { throw Fault.invalid("A role can't imply itself.") }
             let domains = try ["prior", "implied"].map {
                 try rows.row("SELECT domain_id FROM role WHERE id = ?", [.text(call[$0])])?.text("domain_id")
+            }
+            // Whoever has the other one would have the whole cloud.
+            guard domains[1] != nil || implied["name"]?.string?.lowercased() != "admin" else {
+                throw Fault(403, "The role admin cannot be an implied role.")
             }
             guard domains[0] != nil || domains[1] == nil else {
                 throw Fault(403, "A role of a domain can't be implied by one that is in none.")

@@ -9,11 +9,26 @@ struct Authentication: Sendable {
     let database: Database
     let keys: FernetKeys
     let passwords: Passwords
+    let oauth: OAuthTokens
+    private let known = KnownTokens()
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
+    init(
+        database: Database, keys: FernetKeys, passwords: Passwords, oauth: OAuthTokens,
+        now: @escaping @Sendable () -> Int64
+    ) {
+        self.database = database
+        self.keys = keys
+        self.passwords = passwords
+        self.oauth = oauth
+        self.now = now
+    }
+
     /// Seconds for which a token is good.
-    private static let lifetime: Int64 = 3600
+    static let lifetime: Int64 = 3600
+    /// Seconds for which services can still ask about it behind that.
+    private static let window: Int64 = 172_800
     /// Somebody unknown costs as much time as a wrong password.
     private static let nobody = try? Password.hash("")
 
@@ -27,6 +42,13 @@ struct Authentication: Sendable {
             Route("GET", "/v3/auth/projects", .anybody("identity:get_auth_projects")) { try reach($0, .project) },
             Route("GET", "/v3/auth/domains", .anybody("identity:get_auth_domains")) { try reach($0, .domain) },
             Route("GET", "/v3/auth/system", .anybody("identity:get_auth_system"), system),
+            // As older clients ask for them.
+            Route("GET", "/v3/OS-FEDERATION/projects", .anybody("identity:get_auth_projects")) {
+                try reach($0, .project)
+            },
+            Route("GET", "/v3/OS-FEDERATION/domains", .anybody("identity:get_auth_domains")) {
+                try reach($0, .domain)
+            },
         ]
     }
 
@@ -38,7 +60,9 @@ struct Authentication: Sendable {
         let now = now()
         guard let token = Token(text.utf8, keys, now: now) else { return nil }
         func facts(_ rows: SQLConnection) throws -> TokenFacts? { try TokenFacts(token, rows, now: now) }
-        return try isUrgent ? database.lookUp(facts) : database.read(facts)
+        return try known.facts(of: text, revision: database.revision, now: now) {
+            try isUrgent ? database.lookUp(facts) : database.read(facts)
+        }
     }
 
     // MARK: Signing in
@@ -49,9 +73,11 @@ struct Authentication: Sendable {
         var methods: Set<Token.Method>
         /// The password that was right, as it is stored.
         var password: String?
-        /// Of the token that it was proved with.
+        /// The token that it was proved with.
         var source: Token?
+        var sourceText: String?
         var applicationCredential: ApplicationCredentials.Facts?
+        var accessToken: OAuthTokens.Facts?
     }
 
     private func issue(_ call: Call) throws -> Reply {
@@ -68,13 +94,16 @@ struct Authentication: Sendable {
                 case .token: try proveToken(identity["token"] ?? .null)
                 case .applicationCredential: try proveCredential(identity["application_credential"] ?? .null)
                 case .totp: try proveCode(identity["totp"] ?? .null)
-                case .external, .oauth1, .mapped, nil: throw Fault.unauthorized
+                case .oauth1: try proveAccess(call)
+                case .external, .mapped, nil: throw Fault.unauthorized
                 }
             guard proof == nil || proof?.user == next.user else { throw Fault.unauthorized }
             proof = Proof(
                 user: next.user, methods: next.methods.union(proof?.methods ?? []),
                 password: next.password ?? proof?.password, source: next.source ?? proof?.source,
-                applicationCredential: next.applicationCredential ?? proof?.applicationCredential)
+                sourceText: next.sourceText ?? proof?.sourceText,
+                applicationCredential: next.applicationCredential ?? proof?.applicationCredential,
+                accessToken: next.accessToken ?? proof?.accessToken)
         }
         guard var proof else { throw Fault.unauthorized }
         if let receipt = call.header("openstack-auth-receipt") {
@@ -91,27 +120,31 @@ struct Authentication: Sendable {
         guard credential == nil || auth["scope"] == nil else {
             throw Fault.unauthorized
         }
-        let trust = auth["scope"]?["OS-TRUST:trust"]
+        let access = proof.accessToken
+        guard credential == nil || access == nil else { throw Fault.unauthorized }
+        // An access token says itself what it is for.
+        let trust = access == nil ? auth["scope"]?["OS-TRUST:trust"] : nil
         guard trust == nil || auth["scope"]?.members?.count == 1 else {
             throw Fault.invalid("Invalid input: one scope is expected")
         }
         let lent = try trust.flatMap { trust in
             try database.read { try Trusts.Facts(trust["id"]?.string ?? "", $0, now: now()) }
         }
-        for user in Set([proof.user, lent?.trustor ?? proof.user]) { try waitForTokens(of: user) }
+        for user in (lent?.people ?? []).union([proof.user]) { try waitForTokens(of: user) }
         let issued = now()
         func make(_ rows: SQLConnection, with trust: Trusts.Facts? = nil) throws -> (TokenFacts, String) {
             guard try isStillTrue(proof, rows, now: issued) else { throw Fault.unauthorized }
             let token = Token(
                 user: trust?.user ?? proof.user, methods: proof.methods,
-                scope: try (trust?.project ?? credential?.project).map { .project($0) }
+                scope: try (trust?.project ?? credential?.project ?? access?.project).map { .project($0) }
                     ?? scope(auth["scope"], of: proof.user, rows),
                 issued: issued,
                 expires: min(
                     issued + Self.lifetime, proof.source?.expires ?? .max, credential?.expires ?? .max,
-                    trust?.expires ?? .max),
+                    trust?.expires ?? .max, access?.expires ?? .max),
                 auditIDs: [try RandomBytes.make(Token.auditIDLength)] + (proof.source?.auditIDs.suffix(1) ?? []),
-                applicationCredential: credential?.id, trust: trust?.id)
+                applicationCredential: credential?.id, trust: trust?.id, accessToken: access?.id,
+                federation: proof.source?.federation)
             guard let facts = try TokenFacts(token, rows, now: issued) else { throw Fault.unauthorized }
             return (facts, try token.sealed(by: keys))
         }
@@ -123,13 +156,25 @@ struct Authentication: Sendable {
         return Reply(201, try document(facts, call), headers: [("X-Subject-Token", text)])
     }
 
+    /// The answer to somebody of whom an identity provider has said who he is.
+    ///
+    /// - Parameter federation: `nil` for a user of this service.
+    func issue(to user: String, from federation: Token.Federation?, _ call: Call) throws -> Reply {
+        if let reply = try askForMore(Proof(user: user, methods: [.mapped])) { return reply }
+        let (token, document) = try issue(to: user, by: [.mapped], in: .nothing, from: federation, call)
+        return Reply(201, document, headers: [("X-Subject-Token", token)])
+    }
+
     /// A token for somebody who has shown in another way who he is.
-    func issue(to user: String, in project: String, _ call: Call) throws -> (token: String, JSONValue) {
+    func issue(
+        to user: String, by methods: Set<Token.Method> = [], in scope: Token.Scope,
+        from federation: Token.Federation? = nil, _ call: Call
+    ) throws -> (token: String, JSONValue) {
         try waitForTokens(of: user)
         let issued = now()
         let token = Token(
-            user: user, methods: [], scope: .project(project), issued: issued, expires: issued + Self.lifetime,
-            auditIDs: [try RandomBytes.make(Token.auditIDLength)])
+            user: user, methods: methods, scope: scope, issued: issued, expires: issued + Self.lifetime,
+            auditIDs: [try RandomBytes.make(Token.auditIDLength)], federation: federation)
         guard let facts = try database.read({ try TokenFacts(token, $0, now: issued) }) else {
             throw Fault.unauthorized
         }
@@ -138,7 +183,7 @@ struct Authentication: Sendable {
 
     /// The answer to who has to show more of himself. Programs have credentials of their own, which nobody makes without a token.
     private func askForMore(_ proof: Proof) throws -> Reply? {
-        guard proof.applicationCredential == nil else { return nil }
+        guard proof.applicationCredential == nil, proof.accessToken == nil else { return nil }
         let row = try database.read { try $0.row("SELECT options FROM user WHERE id = ?", [.text(proof.user)]) }
         let factors = row.map { UserOptions($0).factors } ?? []
         let shown = Set(proof.methods.map(\.rawValue))
@@ -196,7 +241,10 @@ struct Authentication: Sendable {
             let present = try rows.row("SELECT password FROM user WHERE id = ?", [.text(proof.user)])
             guard present?.text("password") == password else { return false }
         }
-        return try proof.source.map { try TokenFacts($0, rows, now: now) != nil } ?? true
+        guard let token = proof.source, let text = proof.sourceText else { return true }
+        return try known.facts(of: text, revision: database.revision, now: now) {
+            try TokenFacts(token, rows, now: now)
+        } != nil
     }
 
     private func proveCredential(_ json: JSONValue) throws -> Proof {
@@ -227,13 +275,19 @@ struct Authentication: Sendable {
         return Proof(user: known.user, methods: [.applicationCredential], applicationCredential: known)
     }
 
+    /// The whole request is signed.
+    private func proveAccess(_ call: Call) throws -> Proof {
+        let access = try oauth.prove(call)
+        return Proof(user: access.user, methods: [.oauth1], accessToken: access)
+    }
+
     private func proveToken(_ json: JSONValue) throws -> Proof {
         guard let text = json["id"]?.string else { throw Fault.invalid("Invalid input: 'id' is required") }
         // What was made for one project is not to reach others.
         guard let token = try facts(text)?.token, token.applicationCredential == nil, token.trust == nil,
-            !token.methods.isEmpty
+            token.accessToken == nil, !token.methods.isEmpty
         else { throw Fault.unauthorized }
-        return Proof(user: token.user, methods: token.methods.union([.token]), source: token)
+        return Proof(user: token.user, methods: token.methods.union([.token]), source: token, sourceText: text)
     }
 
     /// Tokens of this second may have just been made void with all before.
@@ -276,14 +330,14 @@ struct Authentication: Sendable {
         let row = try rows.row("SELECT default_project_id FROM user WHERE id = ?", [.text(user)])
         guard let project = row?.text("default_project_id") else { return .nothing }
         let isThere = try rows.row("SELECT 1 FROM project WHERE id = ? AND enabled = 1", [.text(project)]) != nil
-        let isUsable = try isThere && !Grants.roles(of: user, in: .project(project), rows).isEmpty
+        let isUsable = try isThere && !Grants.roles(of: user, in: .project(project), rows, now: now()).isEmpty
         return isUsable ? .project(project) : .nothing
     }
 
     // MARK: Tokens that are there
 
     private func subject(_ call: Call) throws -> (facts: TokenFacts, text: String) {
-        guard let text = call.header("x-subject-token"), let facts = try facts(text) else {
+        guard let text = call.header("x-subject-token"), let facts = try facts(text) ?? expired(text, call) else {
             throw Fault(404, "Could not find token.")
         }
         // Those of others are for administrators and services.
@@ -294,16 +348,35 @@ struct Authentication: Sendable {
         return (facts, text)
     }
 
+    /// A service may go on with what somebody has asked for while his token was good.
+    private func expired(_ text: String, _ call: Call) throws -> TokenFacts? {
+        guard call.isWanted("allow_expired"), let caller = call.caller,
+            caller.isAdmin || caller.roles.contains("service"),
+            let token = Token(text.utf8, keys, now: now()), token.expires <= now(),
+            now() < token.expires + Self.window
+        else { return nil }
+        return try database.read { try TokenFacts(token, $0, now: token.expires - 1) }
+    }
+
     private func validate(_ call: Call) throws -> Reply {
+        let revision = database.revision
         let (facts, text) = try subject(call)
-        return Reply(200, try document(facts, call), headers: [("X-Subject-Token", text)])
+        // Whoever does not know of them would let it do everything.
+        guard facts.applicationCredential?.rules == nil || call.header("openstack-identity-access-rules") != nil else {
+            throw Fault(404, "Could not find token.")
+        }
+        let hasCatalog = call.query("nocatalog") == nil
+        let document = try known.document(of: text, hasCatalog: hasCatalog, revision: revision, now: now()) {
+            try self.document(facts, call)
+        }
+        return Reply(200, document, headers: [("X-Subject-Token", text)])
     }
 
     private func revoke(_ call: Call) throws -> Reply {
         let (facts, _) = try subject(call)
         guard let id = facts.token.auditIDs.first else { return .done }
         return try database.write { rows in
-            try rows.run("DELETE FROM revocation WHERE expires < ?", [.integer(now())])
+            try rows.run("DELETE FROM revocation WHERE expires < ?", [.integer(now() - Self.window)])
             try rows.run(
                 "INSERT OR IGNORE INTO revocation VALUES (?, ?)", [.blob(id), .integer(facts.token.expires)])
             return .done
@@ -315,17 +388,25 @@ struct Authentication: Sendable {
         func named(_ thing: Caller.Named) -> [JSONMember] {
             [JSONMember("id", .string(thing.id)), JSONMember("name", .string(thing.name))]
         }
-        let expiry = try database.read { try Passwords.expiry(of: caller.user.id, $0) }
+        let more: JSONMember
+        if let federation = token.federation {
+            more = JSONMember(
+                "OS-FEDERATION",
+                [
+                    "identity_provider": ["id": .string(federation.provider)],
+                    "protocol": ["id": .string(federation.way)],
+                    "groups": .array(federation.groups.map { ["id": .string($0)] }),
+                ])
+        } else {
+            let expiry = try database.read { try Passwords.expiry(of: caller.user.id, $0) }
+            more = JSONMember("password_expires_at", Passwords.text(expiry: expiry))
+        }
         let methods = token.methods.isEmpty ? ["ec2credential"] : token.methods.map(\.rawValue).sorted()
         var members = [
             JSONMember("methods", .array(methods.map { .string($0) })),
             JSONMember(
                 "user",
-                .object(
-                    named(caller.user) + [
-                        JSONMember("domain", .object(named(caller.domain))),
-                        JSONMember("password_expires_at", Passwords.text(expiry: expiry)),
-                    ])),
+                .object(named(caller.user) + [JSONMember("domain", .object(named(caller.domain))), more])),
             JSONMember(
                 "audit_ids",
                 .array(token.auditIDs.map { .string(String(decoding: ByteText.base64URL($0), as: UTF8.self)) })),
@@ -343,13 +424,15 @@ struct Authentication: Sendable {
         }
         members.append(JSONMember("roles", .array(facts.roles.map { .object(named($0)) })))
         if let credential = facts.applicationCredential {
+            let rules = try database.read { try AccessRules.view(of: credential.id, $0) }
             members.append(
                 JSONMember(
                     "application_credential",
-                    [
-                        "id": .string(credential.id), "name": .string(credential.name),
-                        "restricted": .bool(!credential.isUnrestricted),
-                    ]))
+                    .object(
+                        [
+                            JSONMember("id", .string(credential.id)), JSONMember("name", .string(credential.name)),
+                            JSONMember("restricted", .bool(!credential.isUnrestricted)),
+                        ] + (rules.map { [JSONMember("access_rules", $0)] } ?? []))))
         }
         if let trust = facts.trust {
             members.append(
@@ -359,6 +442,11 @@ struct Authentication: Sendable {
                         "id": .string(trust.id), "impersonation": .bool(trust.isImpersonation),
                         "trustor_user": ["id": .string(trust.trustor)], "trustee_user": ["id": .string(trust.trustee)],
                     ]))
+        }
+        if let access = facts.accessToken {
+            members.append(
+                JSONMember(
+                    "OS-OAUTH1", ["access_token_id": .string(access.id), "consumer_id": .string(access.consumer)]))
         }
         if call.query("nocatalog") == nil {
             members.append(JSONMember("catalog", try database.read { try Catalog.document(for: caller, $0) }))
@@ -384,11 +472,11 @@ struct Authentication: Sendable {
         let kind = target == .project ? Kind.project : Kind.domain
         return try Resources(kind: kind, database: database).list(
             call, where: "enabled = 1 AND \(Assignments.isReachable)",
-            [.text(target.rawValue), .text(call.caller?.user.id ?? "")])
+            [.integer(now()), .text(target.rawValue), .text(call.caller?.user.id ?? "")])
     }
 
     private func system(_ call: Call) throws -> Reply {
-        let roles = try database.read { try Grants.roles(of: call.caller?.user.id ?? "", in: .system, $0) }
+        let roles = try database.read { try Grants.roles(of: call.caller?.user.id ?? "", in: .system, $0, now: now()) }
         return Reply(
             200,
             [

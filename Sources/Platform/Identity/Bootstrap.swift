@@ -27,6 +27,7 @@ extension IdentityService {
         let hash = isNew ? try Password.hash(password) : ""
         try database.write { rows in
             if isNew { try found(hash, rows) }
+            try repair(rows)
             for place in places { try register(place, rows) }
         }
     }
@@ -40,28 +41,42 @@ extension IdentityService {
         try rows.run(
             project, [.text(Self.firstProject), "admin", "default", "default", 0, "Made with the installation"])
         try rows.run(project, [.text(try Resources.makeID()), "service", "default", "default", 0, "For services"])
-        let user = try Resources.makeID()
         try rows.run(
             """
             INSERT INTO user (id, name, domain_id, enabled, default_project_id, password, extra)
             VALUES (?, 'admin', 'default', 1, ?, ?, '{}')
-            """, [.text(user), .text(Self.firstProject), .text(password)])
+            """, [.text(try Resources.makeID()), .text(Self.firstProject), .text(password)])
+    }
+
+    /// Makes the roles that every installation has, as far as they are missing. The first user gets `admin` where nobody has it.
+    private func repair(_ rows: SQLConnection) throws {
         var prior: SQLValue?
         for name in ["admin", "manager", "member", "reader", "service"] {
-            let role = SQLValue.text(try Resources.makeID())
-            try rows.run("INSERT INTO role (id, name, extra) VALUES (?, ?, '{}')", [role, .text(name)])
-            if name == "admin" {
-                for target in [("project", Self.firstProject), ("domain", "default"), ("system", "")] {
-                    try rows.run(
-                        """
-                        INSERT INTO assignment (actor_kind, actor_id, target_kind, target_id, role_id)
-                        VALUES ('user', ?, ?, ?, ?)
-                        """, [.text(user), .text(target.0), .text(target.1), role])
+            let known = try rows.row("SELECT id FROM role WHERE name = ? AND domain_id IS NULL", [.text(name)])
+            let role = SQLValue.text(try known?.text("id") ?? Resources.makeID())
+            if known == nil {
+                try rows.run(
+                    "INSERT INTO role (id, name, immutable, extra) VALUES (?, ?, 1, '{}')", [role, .text(name)])
+                // Each includes what the next one may; `service` stands beside them.
+                if let prior, name != "service" {
+                    try rows.run("INSERT OR IGNORE INTO implied_role VALUES (?, ?)", [prior, role])
                 }
             }
-            // Each includes what the next one may; `service` stands beside them.
-            if let prior, name != "service" { try rows.run("INSERT INTO implied_role VALUES (?, ?)", [prior, role]) }
+            if name == "admin" { try appoint(role, rows) }
             prior = role
+        }
+    }
+
+    private func appoint(_ role: SQLValue, _ rows: SQLConnection) throws {
+        guard try rows.row("SELECT 1 FROM assignment WHERE role_id = ?", [role]) == nil,
+            let user = try rows.row("SELECT id FROM user WHERE name = 'admin' AND domain_id = 'default'")
+        else { return }
+        for target in [("project", Self.firstProject), ("domain", "default"), ("system", "")] {
+            try rows.run(
+                """
+                INSERT INTO assignment (actor_kind, actor_id, target_kind, target_id, role_id)
+                VALUES ('user', ?, ?, ?, ?)
+                """, [user["id"], .text(target.0), .text(target.1), role])
         }
     }
 

@@ -24,6 +24,19 @@ enum Catalog {
             })
     }
 
+    /// Where a service is; `nil`: there is none.
+    static func url(
+        of type: String, _ interface: String, in region: String, _ rows: SQLConnection
+    ) throws -> String? {
+        try rows.row(
+            """
+            SELECT endpoint.url AS url FROM endpoint JOIN service ON service.id = endpoint.service_id
+            WHERE service.type = ? AND interface = ? AND region_id = ? AND service.enabled = 1 AND endpoint.enabled = 1
+            ORDER BY endpoint.id
+            """,
+            [.text(type), .text(interface), .text(region)])?.text("url")
+    }
+
     private static func endpoint(_ row: SQLRow, for caller: Caller) -> JSONValue? {
         guard let url = expand(row.text("url") ?? "", for: caller) else { return nil }
         let region = JSONValue(row.text("region_id"))

@@ -202,7 +202,7 @@ struct Credentials: Sendable {
         }
         let (access, secret) = (try Resources.makeID(), try Resources.makeID())
         return try database.write { rows in
-            let roles = try Grants.roles(of: call["user"], in: .project(project), rows)
+            let roles = try Grants.roles(of: call["user"], in: .project(project), rows, now: now())
             guard !roles.isEmpty else { throw Fault.forbidden("identity:ec2_create_credential") }
             let blob: JSONValue = ["access": .string(access), "secret": .string(secret), "trust_id": nil]
             let id = Self.id(of: access)
@@ -238,8 +238,8 @@ struct Credentials: Sendable {
         ]
     }
 
-    /// Who signs with an access key, and with which secret. `nil` also when he may not do anything there any more.
-    func signer(_ access: String) throws -> (caller: Caller, secret: String)? {
+    /// Who signs with an access key, and with which secret. `nil` also when he may not do anything there any more. Until `end` that is so.
+    func signer(_ access: String) throws -> (caller: Caller, secret: String, end: Int64)? {
         let now = now()
         return try database.lookUp { rows in
             guard
@@ -250,7 +250,7 @@ struct Credentials: Sendable {
             else { return nil }
             let token = Token(
                 user: user, methods: [], scope: .project(project), issued: .max, expires: .max, auditIDs: [])
-            return try TokenFacts(token, rows, now: now).map { ($0.caller, secret) }
+            return try TokenFacts(token, rows, now: now).map { ($0.caller, secret, $0.end) }
         }
     }
 }

@@ -13,6 +13,8 @@ package final class FernetKeys: Sendable {
         var keys: [(number: Int, key: FernetKey)] = []
         var change = timespec()
         var lastLook: Int64 = 0
+        /// How often they were read.
+        var loads: UInt64 = 0
     }
 
     private let directory: String
@@ -34,16 +36,30 @@ package final class FernetKeys: Sendable {
 
     /// Makes the next key the one that seals, and another one the next. Servers that run notice within a second; tokens that an older key has sealed stay good until
     /// the third rotation after that.
-    package static func rotate(directory: String) throws {
+    ///
+    /// - Parameter endsTokens: whether the oldest key may go although it was in use within the last hour.
+    package static func rotate(directory: String, endsTokens: Bool = false) throws {
         let numbers = (try? numbers(in: directory)) ?? []
         guard let highest = numbers.max(), numbers.contains(0) else {
             throw Damaged(description: "\(directory) has no keys: has the identity service ever run here?")
+        }
+        let old = numbers.filter { $0 > 0 }.sorted().dropLast(most - 2)
+        if !endsTokens, let last = old.last, let next = numbers.filter({ $0 > last }).min() {
+            // The next one has taken over when it got its name.
+            var facts = stat()
+            let age = stat("\(directory)/\(next)", &facts) == 0 ? time(nil) - facts.st_ctim.tv_sec : 0
+            guard age >= Authentication.lifetime else {
+                throw Damaged(
+                    description: """
+                        tokens that are still good would end: the key that goes now was in use \(max(0, age / 60)) minutes ago, and \
+                        tokens last an hour. Try again in \(max(1, (Int(Authentication.lifetime) - age + 59) / 60)) minutes, or say --force
+                        """)
+            }
         }
         guard rename("\(directory)/0", "\(directory)/\(highest + 1)") == 0 else {
             throw Damaged(description: "\(directory)/0 can't be renamed: \(String(cString: strerror(errno)))")
         }
         try write(0, in: directory)
-        let old = numbers.filter { $0 > 0 }.sorted().dropLast(most - 2)
         for number in old { unlink("\(directory)/\(number)") }
     }
 
@@ -65,6 +81,14 @@ package final class FernetKeys: Sendable {
         return keys.reversed().lazy.compactMap { $0.key.open(text) }.first
     }
 
+    /// Another number when there are other keys.
+    func revision(now: Int64) -> UInt64 {
+        state.withLock { state in
+            refresh(&state, now)
+            return state.loads
+        }
+    }
+
     /// Looks at most once a second whether there are other keys. What can't be read leaves the known ones in force.
     private func refresh(_ state: inout State, _ now: Int64) {
         guard now != state.lastLook else { return }
@@ -84,6 +108,7 @@ package final class FernetKeys: Sendable {
             return (number, key)
         }
         state.change = facts.st_mtim
+        state.loads += 1
     }
 
     private static func numbers(in directory: String) throws -> [Int] {

@@ -7,25 +7,39 @@ package final class IdentityService: Sendable {
     let database: Database
     private let authentication: Authentication
     private let credentials: Credentials
+    /// Seal the secrets of others in the database.
+    private let secrets: FernetKeys
+    private let federation: FederatedSignIn
 
     /// - Parameters:
     ///   - path: of the database.
     ///   - keys: of tokens.
     ///   - secrets: what the secrets of users are sealed with in the database. They are lost without it.
+    ///   - ask: has identity providers answer questions.
     ///   - now: seconds since 1970.
     package init(
-        path: String, keys: FernetKeys, secrets: FernetKeys, now: @escaping @Sendable () -> Int64
+        path: String, keys: FernetKeys, secrets: FernetKeys, ask: @escaping WebQuestion.Ask,
+        now: @escaping @Sendable () -> Int64
     ) throws {
         database = try Database(path: path, migrations: Schema.migrations)
+        self.secrets = secrets
         credentials = Credentials(database: database, keys: secrets, now: now)
         authentication = Authentication(
             database: database, keys: keys,
-            passwords: Passwords(database: database, credentials: credentials, now: now), now: now)
+            passwords: Passwords(database: database, credentials: credentials, now: now),
+            oauth: OAuthTokens(database: database, secrets: secrets, now: now), now: now)
+        federation = FederatedSignIn(
+            authentication: authentication, secrets: secrets, providers: OpenIDProviders(ask: ask, now: now))
+    }
+
+    /// Brings what is in a file to a new schema on a PostgreSQL server; see `Database`.
+    package static func move(from path: String, to address: String) throws {
+        try Database.move(from: path, to: address, migrations: Schema.migrations)
     }
 
     /// What listens for requests.
     package var service: Service {
-        Service(
+        var service = Service(
             name: "identity", routes: routes, caller: { [authentication] in try authentication.caller($0) },
             challenge: { "Keystone uri=\"\($0)\"" }
         ) {
@@ -36,33 +50,78 @@ package final class IdentityService: Sendable {
                 ]
             ]
         }
+        service.events = IdentityEvents(now: authentication.now).events
+        return service
     }
 
     /// What the store asks about tokens.
     package var tokens: StoreTokens { StoreTokens(authentication, credentials) }
 
+    /// How much of a service's resource a project may have, such as `image_count_total` of `image`; `nil`: any.
+    package func limit(_ resource: String, of service: String, for project: String) throws -> Int64? {
+        try Limits(database: database).limit(resource, of: service, for: project)
+    }
+
+    /// Where a service is, such as `image` with the interface `public`; `nil`: the region has none.
+    package func url(of service: String, _ interface: String, in region: String) throws -> String? {
+        try database.read { try Catalog.url(of: service, interface, in: region, $0) }
+    }
+
     private var routes: [Route] {
+        let rights = DomainRights(database: database)
+        return allRoutes.map { rights.extend(Self.openToReaders($0)) }
+    }
+
+    /// What whoever reads the whole system does not see: answers with secrets, and what users have agreed with programs.
+    private static let secrets: Set<String> = [
+        "identity:ec2_list_credentials", "identity:ec2_get_credential", "identity:list_access_tokens",
+        "identity:get_access_token", "identity:list_access_token_roles", "identity:get_access_token_role",
+    ]
+
+    /// Everything else can be looked at by him.
+    private static func openToReaders(_ route: Route) -> Route {
+        guard ["GET", "HEAD"].contains(route.method), !route.rule.isOpen, !secrets.contains(route.rule.action) else {
+            return route
+        }
+        let rule = Rule(route.rule.action) { $0.mayRead || route.rule.allows($0, $1) }
+        return Route(route.method, route.path, rule, route.handler)
+    }
+
+    private var allRoutes: [Route] {
         let about = About()
-        let assignments = Assignments(database: database)
+        let assignments = Assignments(database: database, now: authentication.now)
         return about.routes + authentication.routes + assignments.routes + People(authentication.passwords).routes
-            + managed(domains) + managed(projects) + managed(Resources(kind: .role, database: database))
-            + managed(regions) + managed(Resources(kind: .service, database: database)) + managed(endpoints)
+            + managed(domains) + managed(projects, show: tree.show) + managed(roles)
+            + managed(regions, isForAll: true) + managed(Resources(kind: .service, database: database))
+            + managed(endpoints)
             + managed(Resources(kind: .policy, database: database)) + ProjectTags(database: database).routes
             + Trusts(database: database, now: authentication.now).routes + credentials.routes
             + ApplicationCredentials(database: database, now: authentication.now).routes
-            + Limits(database: database).routes + EndpointFilter(database: database).routes
+            + AccessRules(database: database).routes + Limits(database: database).routes
+            + DomainConfiguration(database: database, secrets: secrets, now: authentication.now).routes
+            + EndpointPolicies(database: database).routes + EndpointFilter(database: database).routes
+            + authentication.oauth.routes
+            + IdentityProviders(database: database, now: authentication.now).routes + federation.routes
+            + BrowserSignIn(signIn: federation, keys: authentication.keys).routes
             + SignedRequests(authentication: authentication, credentials: credentials).routes
             + [Route("PUT", "/v3/regions/{id}", Rule("identity:create_region"), regions.create)]
     }
 
     /// The five routes of a kind.
-    private func managed(_ resources: Resources) -> [Route] {
+    ///
+    /// - Parameters:
+    ///   - isForAll: whether everybody with a token may look at them.
+    ///   - show: `nil`: what is usual.
+    private func managed(_ resources: Resources, isForAll: Bool = false, show: Route.Handler? = nil) -> [Route] {
         let (one, all) = (resources.kind.singular, resources.kind.plural)
         let path = "/v3/\(all)/{id}"
+        let isOwn = Self.isOwn(one)
         return [
-            Route("GET", "/v3/\(all)", Rule("identity:list_\(all)") { caller, _ in caller.mayRead }, resources.list),
+            Route(
+                "GET", "/v3/\(all)", Rule("identity:list_\(all)") { caller, _ in isForAll || caller.mayRead },
+                resources.list),
             Route("POST", "/v3/\(all)", Rule("identity:create_\(one)"), resources.create),
-            Route("GET", path, Rule("identity:get_\(one)", or: Self.isOwn(one)), resources.show),
+            Route("GET", path, Rule("identity:get_\(one)") { isForAll || isOwn($0, $1) }, show ?? resources.show),
             Route("PATCH", path, Rule("identity:update_\(one)"), resources.update),
             Route("DELETE", path, Rule("identity:delete_\(one)"), resources.delete),
         ]
@@ -85,10 +144,17 @@ package final class IdentityService: Sendable {
     private var domains: Resources {
         var domains = Resources(kind: .domain, database: database)
         domains.complete = { columns, call, _ in
-            if let id = call.body["domain"]?["explicit_domain_id"]?.string { columns["id"] = .text(id) }
+            if let id = call.body["domain"]?["explicit_domain_id"]?.string {
+                guard (1...64).contains(id.utf8.count),
+                    id.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") })
+                else { throw Fault.invalid("Invalid input for field 'explicit_domain_id': \(id.prefix(100))") }
+                columns["id"] = .text(id)
+            }
             columns["is_domain"] = 1
         }
-        domains.details = { [ProjectTags.member($0), JSONMember("options", [:])] }
+        domains.details = { [ProjectTags.member($0)] }
+        domains.filters = ProjectTags.filter
+        domains.amend = tree.expectConsistent
         domains.follow = ProjectTags.store
         domains.release = { id, row, rows in
             guard id != "default" else { throw Fault(403, "The default domain can't be deleted.") }
@@ -136,7 +202,9 @@ package final class IdentityService: Sendable {
             columns["domain_id"] = .text(domain)
             columns["parent_id"] = .text(parent?.text("id") ?? domain)
         }
-        projects.details = { [ProjectTags.member($0), JSONMember("options", [:])] }
+        projects.details = { [ProjectTags.member($0)] }
+        projects.filters = ProjectTags.filter
+        projects.amend = tree.expectConsistent
         projects.follow = ProjectTags.store
         projects.release = { id, _, rows in
             guard try rows.row("SELECT 1 FROM project WHERE parent_id = ?", [.text(id)]) == nil else {
@@ -147,6 +215,20 @@ package final class IdentityService: Sendable {
         return projects
     }
 
+    /// Where it is not part of the projects that it looks at: those are made with it.
+    private var tree: ProjectTree {
+        var projects = Resources(kind: .project, database: database)
+        projects.details = { [ProjectTags.member($0)] }
+        return ProjectTree(projects: projects, now: authentication.now)
+    }
+
+    private var roles: Resources {
+        var roles = Resources(kind: .role, database: database)
+        // Those of a domain may have the same names.
+        roles.usualFilters = ["domain_id": .null]
+        return roles
+    }
+
     private var regions: Resources {
         var regions = Resources(kind: .region, database: database)
         regions.complete = { columns, call, _ in
@@ -154,6 +236,17 @@ package final class IdentityService: Sendable {
             guard let id = named, !id.isEmpty else { return }
             guard id.count <= 255 else { throw Fault.invalid("The id of a region has 255 characters at most.") }
             columns["id"] = .text(id)
+        }
+        regions.amend = { columns, call, rows in
+            guard columns["id"] == nil, let parent = columns["parent_region_id"]?.text else { return }
+            let above = """
+                WITH RECURSIVE above(id) AS (
+                    SELECT ? UNION SELECT parent_region_id FROM region JOIN above ON region.id = above.id)
+                SELECT 1 FROM above WHERE id = ?
+                """
+            guard try rows.row(above, [.text(parent), .text(call["id"])]) == nil else {
+                throw Fault.invalid("The specified parent region \(parent) would create a circular region hierarchy.")
+            }
         }
         return regions
     }

@@ -9,6 +9,8 @@ struct Kind: Sendable {
             /// - Parameter most: characters.
             case text(most: Int)
             case flag
+            /// From 0 on.
+            case count
             case choice([String])
         }
 
@@ -31,14 +33,20 @@ struct Kind: Sendable {
                 guard name != "name" || text.contains(where: { !$0.isWhitespace }) else { break }
                 return .text(text)
             case .flag: if let value = json.bool { return SQLValue(value) }
-            case .choice(let words): if let text = json.string, words.contains(text) { return .text(text) }
+            case .count: if let value = json.integer, value >= 0 { return .integer(Int64(value)) }
+            case .choice(let words):
+                if json == .null, let fallback { return fallback }
+                if let text = json.string, words.contains(text) { return .text(text) }
             }
             throw .invalid("Invalid input for field '\(name)': \(json.text.prefix(200))")
         }
 
         func json(_ row: SQLRow) -> JSONValue {
-            if case .flag = shape { return .bool(row.bool(name)) }
-            return JSONValue(row.text(name))
+            switch shape {
+            case .flag: .bool(row.bool(name))
+            case .count: row.integer(name).map { .integer(Int($0)) } ?? .null
+            case .text, .choice: JSONValue(row.text(name))
+            }
         }
     }
 
@@ -54,6 +62,10 @@ struct Kind: Sendable {
     var reserved: Set<String> = []
     /// What stands before the name in paths.
     var place = ""
+    /// Whether clients can have one stay as it is (`ImmutableOption`).
+    var mayBeImmutable = false
+    /// What is below each thing, and linked from it.
+    var collections: [String] = []
 
     static let names = [
         domain.singular: domain, project.singular: project, user.singular: user, group.singular: group,
@@ -71,26 +83,30 @@ struct Kind: Sendable {
 
     static let domain = Kind(
         singular: "domain", plural: "domains", table: "project", fields: [name(64), description, enabled],
-        condition: "is_domain = 1", more: tags, reserved: ["explicit_domain_id", "tags"])
+        condition: "is_domain = 1", more: tags, reserved: ["explicit_domain_id", "tags", "options"],
+        mayBeImmutable: true)
     static let project = Kind(
         singular: "project", plural: "projects", table: "project",
         fields: [
             name(64), Field(name: "domain_id", shape: .text(most: 64), mayBeNull: true, isFixed: true),
             Field(name: "parent_id", shape: .text(most: 64), mayBeNull: true, isFixed: true),
             Field(name: "is_domain", shape: .flag, isFixed: true, fallback: 0), description, enabled,
-        ], more: tags, reserved: ["tags"])
+        ], more: tags, reserved: ["tags", "options"], mayBeImmutable: true)
     static let user = Kind(
         singular: "user", plural: "users", table: "user",
         fields: [
             name(255), domainID, enabled, Field(name: "default_project_id", shape: .text(most: 64), mayBeNull: true),
             optional, Field(name: "email", shape: .text(most: 255), mayBeNull: true),
         ], more: "(SELECT value FROM password_rule WHERE name = 'days') AS days",
-        reserved: ["password", "original_password", "password_expires_at", "options"])
+        reserved: ["password", "original_password", "password_expires_at", "options", "federated"])
     static let group = Kind(
         singular: "group", plural: "groups", table: "user_group", fields: [name(64), domainID, description])
     static let role = Kind(
         singular: "role", plural: "roles", table: "role",
-        fields: [name(255), Field(name: "domain_id", shape: .text(most: 64), mayBeNull: true, isFixed: true), optional])
+        fields: [
+            name(255), Field(name: "domain_id", shape: .text(most: 64), mayBeNull: true, isFixed: true), optional,
+        ],
+        reserved: ["options"], mayBeImmutable: true)
     static let region = Kind(
         singular: "region", plural: "regions", table: "region",
         fields: [Field(name: "parent_region_id", shape: .text(most: 255), mayBeNull: true), description])
@@ -109,6 +125,20 @@ struct Kind: Sendable {
     static let endpointGroup = Kind(
         singular: "endpoint_group", plural: "endpoint_groups", table: "endpoint_group",
         fields: [name(255), optional], reserved: ["filters"], place: "OS-EP-FILTER/")
+    static let consumer = Kind(
+        singular: "consumer", plural: "consumers", table: "consumer", fields: [optional], reserved: ["secret"],
+        place: "OS-OAUTH1/")
+    static let identityProvider = Kind(
+        singular: "identity_provider", plural: "identity_providers", table: "identity_provider",
+        fields: [
+            Field(name: "domain_id", shape: .text(most: 64), mayBeNull: true, isFixed: true), optional,
+            Field(name: "enabled", shape: .flag, fallback: 0),
+            Field(name: "authorization_ttl", shape: .count, mayBeNull: true),
+        ], reserved: ["remote_ids"], place: "OS-FEDERATION/", collections: ["protocols"])
+    static let mapping = Kind(
+        singular: "mapping", plural: "mappings", table: "mapping",
+        fields: [Field(name: "schema_version", shape: .choice(MappingRules.versions), fallback: "1.0")],
+        reserved: ["rules"], place: "OS-FEDERATION/")
     static let endpoint = Kind(
         singular: "endpoint", plural: "endpoints", table: "endpoint",
         fields: [

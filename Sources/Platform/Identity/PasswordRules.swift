@@ -161,6 +161,18 @@ struct Passwords: Sendable {
         return try row.flatMap { expiry($0, days: try PasswordRules(rows).days) }
     }
 
+    /// `lt:2026-12-24T10:00:00Z`: those whose password has to be changed before that.
+    static func filter(expiry text: String) throws(Fault) -> (sql: String, [SQLValue]) {
+        let signs = ["lt": "<", "lte": "<=", "gt": ">", "gte": ">=", "eq": "=", "neq": "<>"]
+        let parts = text.split(separator: ":", maxSplits: 1).map(String.init)
+        let sign = parts.count == 2 ? signs[parts[0]] : nil
+        guard let seconds = Moment.seconds(sign == nil ? text : parts[1]) else {
+            throw .invalid("password_expires_at is a time such as lt:2026-12-24T10:00:00Z")
+        }
+        let days = "(SELECT CAST(value AS INTEGER) FROM password_rule WHERE name = 'days')"
+        return ("\(days) > 0 AND password_set + 86400 * \(days) \(sign ?? "=") ?", [.integer(seconds)])
+    }
+
     /// As the API has it, which is without a zone here.
     static func text(expiry: Int64?) -> JSONValue {
         JSONValue(expiry.map { String(Moment.text($0, hasFraction: true).dropLast()) })
@@ -173,7 +185,7 @@ struct Passwords: Sendable {
         let (rules, old) = try database.read { rows in
             let rules = try PasswordRules(rows)
             let last = try rows.rows(
-                "SELECT password FROM old_password WHERE user_id = ? ORDER BY since DESC, rowid DESC LIMIT ?",
+                "SELECT password FROM old_password WHERE user_id = ? ORDER BY since DESC LIMIT ?",
                 [id, .integer(Int64(max(0, rules.remembered - 1)))])
             return (rules, last.compactMap { $0.text("password") })
         }
@@ -188,11 +200,14 @@ struct Passwords: Sendable {
     /// Keeps a password that is about to be replaced, for as long as any rule may ask for it.
     static func remember(_ user: SQLRow, now: Int64, _ rows: SQLConnection) throws {
         guard let id = user.text("id"), let password = user.text("password") else { return }
-        try rows.run("INSERT INTO old_password VALUES (?, ?, ?)", [.text(id), .text(password), .integer(now)])
+        let last = try rows.row("SELECT max(since) AS last FROM old_password WHERE user_id = ?", [.text(id)])
+        // Two of the same second keep their order.
+        let since = max(now, (last?.integer("last") ?? 0) + 1)
+        try rows.run("INSERT INTO old_password VALUES (?, ?, ?)", [.text(id), .text(password), .integer(since)])
         try rows.run(
             """
-            DELETE FROM old_password WHERE user_id = ?1 AND rowid NOT IN (
-                SELECT rowid FROM old_password WHERE user_id = ?1 ORDER BY since DESC, rowid DESC LIMIT ?2)
+            DELETE FROM old_password WHERE user_id = ?1 AND since NOT IN (
+                SELECT since FROM old_password WHERE user_id = ?1 ORDER BY since DESC LIMIT ?2)
             """, [.text(id), .integer(Int64(PasswordRules.mostRemembered))])
     }
 }

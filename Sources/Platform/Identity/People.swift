@@ -40,6 +40,10 @@ struct People: Sendable {
             guard columns["id"] == nil, columns["password"] != nil || columns["enabled"] == 0 else { return }
             columns["tokens_since"] = .integer(now() + 1)
         }
+        users.filters = { name, value in name == "password_expires_at" ? try Passwords.filter(expiry: value) : nil }
+        users.follow = { id, user, rows in
+            if let links = user["federated"] { try FederatedLinks.set(links, of: id, rows) }
+        }
         users.details = { row in
             let expiry = Passwords.expiry(row, days: row.text("days").flatMap { Int($0) } ?? 0)
             return [
@@ -69,16 +73,29 @@ struct People: Sendable {
         let isSelf: @Sendable (Caller, Call) -> Bool = { $0.user.id == $1["id"] }
         let member = "/v3/groups/{id}/users/{user}"
         return [
-            Route("GET", "/v3/users", Rule("identity:list_users"), users.list),
+            Route("GET", "/v3/users", Rule("identity:list_users")) { call in
+                guard let (condition, values) = FederatedLinks.condition(call) else { return try users.list(call) }
+                return try users.list(call, where: condition, values)
+            },
             Route("POST", "/v3/users", Rule("identity:create_user"), users.create),
-            Route("GET", "/v3/users/{id}", Rule("identity:get_user", or: isSelf), users.show),
+            Route("GET", "/v3/users/{id}", Rule("identity:get_user", or: isSelf)) { call in
+                try database.read { rows in
+                    let user = users.view(try users.find(call["id"], rows), call)
+                    let links = JSONMember("federated", try FederatedLinks.view(of: call["id"], rows))
+                    return Reply(200, ["user": user.with([links])])
+                }
+            },
             Route("PATCH", "/v3/users/{id}", Rule("identity:update_user"), users.update),
             Route("DELETE", "/v3/users/{id}", Rule("identity:delete_user"), users.delete),
             // Whoever knows the old password needs no token.
             Route("POST", "/v3/users/{id}/password", .open, changePassword),
             Route("GET", "/v3/users/{id}/groups", Rule("identity:list_groups_for_user", or: isSelf)) { call in
                 try groups.list(
-                    call, where: "id IN (SELECT group_id FROM membership WHERE user_id = ?)", [.text(call["id"])])
+                    call,
+                    where: """
+                        id IN (SELECT group_id FROM membership WHERE user_id = ?
+                            UNION SELECT group_id FROM expiring_membership WHERE user_id = ? AND until > ?)
+                        """, [.text(call["id"]), .text(call["id"]), .integer(now())])
             },
             Route("GET", "/v3/users/{id}/projects", Rule("identity:list_user_projects", or: isSelf), projects),
             Route("GET", "/v3/groups", Rule("identity:list_groups"), groups.list),
@@ -89,7 +106,11 @@ struct People: Sendable {
             Route("GET", "/v3/groups/{id}/users", Rule("identity:list_users_in_group")) { call in
                 _ = try database.read { try groups.find(call["id"], $0) }
                 return try users.list(
-                    call, where: "id IN (SELECT user_id FROM membership WHERE group_id = ?)", [.text(call["id"])])
+                    call,
+                    where: """
+                        id IN (SELECT user_id FROM membership WHERE group_id = ?
+                            UNION SELECT user_id FROM expiring_membership WHERE group_id = ? AND until > ?)
+                        """, [.text(call["id"]), .text(call["id"]), .integer(now())])
             },
             Route("PUT", member, Rule("identity:add_user_to_group"), join),
             Route("HEAD", member, Rule("identity:check_user_in_group"), isMember),
@@ -127,7 +148,8 @@ struct People: Sendable {
 
     private func projects(_ call: Call) throws -> Reply {
         try Resources(kind: .project, database: database).list(
-            call, where: Assignments.isReachable, [.text(Grants.Target.project.rawValue), .text(call["id"])])
+            call, where: Assignments.isReachable,
+            [.integer(now()), .text(Grants.Target.project.rawValue), .text(call["id"])])
     }
 
     // MARK: Members
@@ -155,6 +177,7 @@ struct People: Sendable {
             let removed = try rows.run(
                 "DELETE FROM membership WHERE user_id = ? AND group_id = ?", [.text(call["user"]), .text(call["id"])])
             guard removed > 0 else { throw Fault.missing("user in group", call["user"]) }
+            try ApplicationCredentials.removeUseless(of: call["user"], rows, now: now())
             return .done
         }
     }

@@ -95,6 +95,18 @@ struct ProjectTags: Sendable {
         for tag in tags { try rows.run("INSERT INTO project_tag VALUES (?, ?)", [.text(project), .text(tag)]) }
     }
 
+    /// `tags=a,b`: all of them; `tags-any`: one of them; `not-` in front: those that are left.
+    static func filter(_ name: String, _ value: String) -> (sql: String, [SQLValue])? {
+        let tags = Set(value.split(separator: ",").map(String.init))
+        let conditions = [
+            "tags": "= \(tags.count)", "tags-any": "> 0", "not-tags": "< \(tags.count)", "not-tags-any": "= 0",
+        ]
+        guard let condition = conditions[name], !tags.isEmpty else { return nil }
+        let places = tags.map { _ in "?" }.joined(separator: ", ")
+        let count = "SELECT count(*) FROM project_tag WHERE project_id = project.id AND tag IN (\(places))"
+        return ("(\(count)) \(condition)", tags.map { .text($0) })
+    }
+
     /// As documents of projects have them.
     static func member(_ row: SQLRow) -> JSONMember {
         let tags = (row.text("tags") ?? "").split(separator: "\n").sorted()

@@ -17,6 +17,8 @@ struct Resources: Sendable {
     var prepare: @Sendable (JSONValue) throws -> [String: SQLValue] = { _ in [:] }
     /// What holds of those that are listed, unless the client asks for something else.
     var usualFilters: [String: SQLValue] = [:]
+    /// What a parameter of a list's query means that is no field.
+    var filters: @Sendable (_ name: String, _ value: String) throws -> (sql: String, [SQLValue])? = { _, _ in nil }
     /// What is shown besides columns and extras.
     var details: @Sendable (SQLRow) -> [JSONMember] = { _ in [] }
     /// Throws where something may not be deleted now; removes what goes with it.
@@ -31,13 +33,13 @@ struct Resources: Sendable {
         var conditions = [kind.condition, condition]
         var values = values
         for (name, value) in call.query {
-            guard let (sql, bound) = filter(name, value) else { continue }
+            guard let (sql, bound) = try filters(name, value) ?? filter(name, value) else { continue }
             conditions.append(sql)
-            values.append(bound)
+            values += bound
         }
         for (name, value) in usualFilters where call.query(name) == nil {
-            conditions.append("\(name) = ?")
-            values.append(value)
+            conditions.append(value == .null ? "\(name) IS NULL" : "\(name) = ?")
+            if value != .null { values.append(value) }
         }
         if let marker = call.query("marker") {
             conditions.append("id > ?")
@@ -68,6 +70,7 @@ struct Resources: Sendable {
             columns.merge(prepared) { $1 }
             columns["id"] = .text(try Self.makeID())
             columns["extra"] = .text(extras(of: object, over: nil).text)
+            if kind.mayBeImmutable { columns["immutable"] = SQLValue(try ImmutableOption.wanted(object) ?? false) }
             try complete(&columns, call, rows)
             try amend(&columns, call, rows)
             let names = columns.keys.sorted()
@@ -97,6 +100,10 @@ struct Resources: Sendable {
             var columns = try columns(of: object, isNew: false, present: present)
             columns.merge(prepared) { $1 }
             columns["extra"] = .text(extras(of: object, over: present).text)
+            if kind.mayBeImmutable {
+                try ImmutableOption.expectNone(present, object)
+                if let value = try ImmutableOption.wanted(object) { columns["immutable"] = SQLValue(value) }
+            }
             try amend(&columns, call, rows)
             let names = columns.keys.sorted()
             try storing(columns) {
@@ -112,7 +119,9 @@ struct Resources: Sendable {
     func delete(_ call: Call) throws -> Reply {
         try database.write { rows in
             let id = call["id"]
-            try release(id, try find(id, rows), rows)
+            let present = try find(id, rows)
+            if kind.mayBeImmutable { try ImmutableOption.expectNone(present, nil) }
+            try release(id, present, rows)
             do throws(SQLFailure) {
                 try rows.run("DELETE FROM \(kind.table) WHERE id = ?", [.text(id)])
             } catch {
@@ -141,11 +150,19 @@ struct Resources: Sendable {
 
     func view(_ row: SQLRow, _ call: Call) -> JSONValue {
         let id = row.text("id") ?? ""
-        let extras = (try? JSONValue(parsing: (row.text("extra") ?? "{}").utf8)) ?? [:]
-        var members = [JSONMember("id", .string(id))]
-        members += kind.fields.map { JSONMember($0.name, $0.json(row)) }
+        var members: [JSONMember] = []
+        members.reserveCapacity(kind.fields.count + 6)
+        members.append(JSONMember("id", .string(id)))
+        for field in kind.fields { members.append(JSONMember(field.name, field.json(row))) }
+        if kind.mayBeImmutable { members.append(ImmutableOption.member(row)) }
         members += details(row)
-        members.append(JSONMember("links", ["self": .string("\(call.base)/v3/\(kind.place)\(kind.plural)/\(id)")]))
+        let own = "\(call.base)/v3/\(kind.place)\(kind.plural)/\(id)"
+        let links = [JSONMember("self", .string(own))]
+        members.append(
+            JSONMember("links", .object(links + kind.collections.map { JSONMember($0, .string("\(own)/\($0)")) })))
+        guard let extra = row.text("extra"), extra != "{}", let extras = try? JSONValue(parsing: extra.utf8) else {
+            return .object(members)
+        }
         return .object(members).with(
             (extras.members ?? []).filter { extra in !members.contains { $0.name == extra.name } })
     }
@@ -178,14 +195,14 @@ struct Resources: Sendable {
     }
 
     /// `name=x`, `name__contains=x`, `enabled`
-    private func filter(_ name: String, _ value: String) -> (String, SQLValue)? {
+    private func filter(_ name: String, _ value: String) -> (String, [SQLValue])? {
         let end = name.range(of: "__")
         let field = end.map { String(name[..<$0.lowerBound]) } ?? name
         guard let known = kind.fields.first(where: { $0.name == field }) else { return nil }
         if case .flag = known.shape {
-            return ("\(field) = ?", SQLValue(!["0", "false", "no", "off"].contains(value.lowercased())))
+            return ("\(field) = ?", [SQLValue(!["0", "false", "no", "off"].contains(value.lowercased()))])
         }
-        guard let end else { return ("\(field) = ?", .text(value)) }
+        guard let end else { return ("\(field) = ?", [.text(value)]) }
         let escaped = value.map { "%_\\".contains($0) ? "\\\($0)" : String($0) }.joined()
         let pattern: String? =
             switch name[end.upperBound...] {
@@ -195,7 +212,7 @@ struct Resources: Sendable {
             case "iequals": escaped
             default: nil
             }
-        return pattern.map { ("\(field) LIKE ? ESCAPE '\\'", .text($0)) }
+        return pattern.map { ("\(field) LIKE ? ESCAPE '\\'", [.text($0)]) }
     }
 
     private func storing(_ columns: [String: SQLValue], _ body: () throws -> Int) throws {
@@ -207,7 +224,7 @@ struct Resources: Sendable {
                     "Conflict occurred attempting to store \(kind.singular) - Duplicate entry found with name \(name).")
             case .reference:
                 throw Fault(404, "Something that the \(kind.singular) refers to is not there.")
-            case .busy, .other: throw failure
+            case .busy, .unreachable, .tooLong, .other: throw failure
             }
         }
     }

@@ -119,5 +119,101 @@ enum Schema {
         CREATE INDEX old_password_user ON old_password(user_id, since);
         CREATE TABLE password_rule (name TEXT PRIMARY KEY, value TEXT NOT NULL);
         """,
+        """
+        CREATE TABLE access_rule (
+            id TEXT PRIMARY KEY, user_id TEXT NOT NULL REFERENCES user(id) ON DELETE CASCADE, service TEXT NOT NULL,
+            method TEXT NOT NULL, path TEXT NOT NULL, UNIQUE (user_id, service, method, path));
+        CREATE TABLE application_credential_rule (
+            credential_id TEXT NOT NULL REFERENCES application_credential(id) ON DELETE CASCADE,
+            rule_id TEXT NOT NULL REFERENCES access_rule(id) ON DELETE CASCADE, PRIMARY KEY (credential_id, rule_id));
+        CREATE INDEX application_credential_rule_id ON application_credential_rule(rule_id);
+        """,
+        """
+        -- What a trust passes on; it ends with that.
+        ALTER TABLE trust ADD COLUMN redelegated_trust_id TEXT REFERENCES trust(id) ON DELETE CASCADE;
+        -- How often it can be passed on.
+        ALTER TABLE trust ADD COLUMN redelegation_count INTEGER NOT NULL DEFAULT 0;
+        CREATE INDEX trust_source ON trust(redelegated_trust_id);
+        """,
+        """
+        CREATE TABLE identity_provider (
+            id TEXT PRIMARY KEY, domain_id TEXT NOT NULL REFERENCES project(id) ON DELETE CASCADE,
+            enabled INTEGER NOT NULL, description TEXT,
+            -- Minutes for which somebody stays in the groups that it names; NULL: as long as his token.
+            authorization_ttl INTEGER,
+            -- What it calls itself, as JSON.
+            remote_ids TEXT NOT NULL, extra TEXT NOT NULL);
+        CREATE TABLE mapping (
+            id TEXT PRIMARY KEY, schema_version TEXT NOT NULL,
+            -- As JSON.
+            rules TEXT NOT NULL, extra TEXT NOT NULL);
+        CREATE TABLE federation_protocol (
+            idp_id TEXT NOT NULL REFERENCES identity_provider(id) ON DELETE CASCADE, id TEXT NOT NULL,
+            mapping_id TEXT NOT NULL REFERENCES mapping(id), remote_id_attribute TEXT, PRIMARY KEY (idp_id, id));
+        CREATE INDEX federation_protocol_mapping ON federation_protocol(mapping_id);
+        -- How its tokens are looked at.
+        CREATE TABLE openid_client (
+            idp_id TEXT NOT NULL, protocol_id TEXT NOT NULL, audience TEXT NOT NULL, client_id TEXT,
+            -- Sealed with a key beside the database.
+            client_secret TEXT,
+            -- JSON Web Keys instead of those that the provider publishes.
+            keys TEXT,
+            -- Where users come from who sign in with a browser, one in each line.
+            dashboards TEXT NOT NULL, PRIMARY KEY (idp_id, protocol_id),
+            FOREIGN KEY (idp_id, protocol_id) REFERENCES federation_protocol(idp_id, id) ON DELETE CASCADE);
+        CREATE TABLE federated_user (
+            idp_id TEXT NOT NULL, protocol_id TEXT NOT NULL, unique_id TEXT NOT NULL,
+            user_id TEXT NOT NULL REFERENCES user(id) ON DELETE CASCADE, PRIMARY KEY (idp_id, protocol_id, unique_id),
+            FOREIGN KEY (idp_id, protocol_id) REFERENCES federation_protocol(idp_id, id) ON DELETE CASCADE);
+        CREATE INDEX federated_user_user ON federated_user(user_id);
+        -- Groups that an identity provider has named.
+        CREATE TABLE expiring_membership (
+            user_id TEXT NOT NULL REFERENCES user(id) ON DELETE CASCADE,
+            group_id TEXT NOT NULL REFERENCES user_group(id) ON DELETE CASCADE,
+            idp_id TEXT NOT NULL REFERENCES identity_provider(id) ON DELETE CASCADE, until INTEGER NOT NULL,
+            PRIMARY KEY (user_id, group_id, idp_id));
+        CREATE INDEX expiring_membership_group ON expiring_membership(group_id);
+        """,
+        """
+        -- Programs of others, which users let work for them. Secrets are sealed with a key beside the database.
+        CREATE TABLE consumer (id TEXT PRIMARY KEY, secret TEXT NOT NULL, description TEXT, extra TEXT NOT NULL);
+        CREATE TABLE oauth_token (
+            id TEXT PRIMARY KEY, secret TEXT NOT NULL,
+            consumer_id TEXT NOT NULL REFERENCES consumer(id) ON DELETE CASCADE,
+            project_id TEXT NOT NULL REFERENCES project(id) ON DELETE CASCADE,
+            -- Who has allowed it; NULL: nobody yet.
+            user_id TEXT REFERENCES user(id) ON DELETE CASCADE,
+            -- What he tells the program then.
+            verifier TEXT,
+            -- Whether it opens something itself, and is not only to be exchanged for one that does.
+            is_access INTEGER NOT NULL, expires INTEGER NOT NULL);
+        CREATE INDEX oauth_token_consumer ON oauth_token(consumer_id);
+        CREATE INDEX oauth_token_user ON oauth_token(user_id);
+        CREATE TABLE oauth_token_role (
+            token_id TEXT NOT NULL REFERENCES oauth_token(id) ON DELETE CASCADE,
+            role_id TEXT NOT NULL REFERENCES role(id) ON DELETE CASCADE, PRIMARY KEY (token_id, role_id));
+        """,
+        """
+        CREATE TABLE domain_option (
+            domain_id TEXT NOT NULL REFERENCES project(id) ON DELETE CASCADE, section TEXT NOT NULL, name TEXT NOT NULL,
+            -- As JSON; what is secret is sealed with a key beside the database.
+            value TEXT NOT NULL, PRIMARY KEY (domain_id, section, name));
+        -- Which policy is for an endpoint, or for those of a service, in a region or anywhere.
+        CREATE TABLE policy_association (
+            policy_id TEXT NOT NULL REFERENCES policy(id) ON DELETE CASCADE,
+            endpoint_id TEXT REFERENCES endpoint(id) ON DELETE CASCADE,
+            service_id TEXT REFERENCES service(id) ON DELETE CASCADE,
+            region_id TEXT REFERENCES region(id) ON DELETE CASCADE);
+        CREATE INDEX policy_association_policy ON policy_association(policy_id);
+        """,
+        """
+        -- What is neither changed nor deleted before somebody takes that back.
+        ALTER TABLE role ADD COLUMN immutable INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE project ADD COLUMN immutable INTEGER NOT NULL DEFAULT 0;
+        UPDATE role SET immutable = 1
+            WHERE domain_id IS NULL AND name IN ('admin', 'manager', 'member', 'reader', 'service');
+        -- Tokens for it from before this second are void.
+        ALTER TABLE project ADD COLUMN tokens_from INTEGER NOT NULL DEFAULT 0;
+        """,
     ]
 }

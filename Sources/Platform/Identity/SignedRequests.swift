@@ -46,7 +46,7 @@ struct SignedRequests: Sendable {
                 Array(provided.utf8).withUnsafeBytes { equalInConstantTime(expected, $0) }
             })
         else { throw Fault.unauthorized }
-        return try authentication.issue(to: signer.caller.user.id, in: project.id, call)
+        return try authentication.issue(to: signer.caller.user.id, in: .project(project.id), call)
     }
 
     /// Of what a client of S3 has signed: version 4 says so at its beginning, and anything else is version 2.

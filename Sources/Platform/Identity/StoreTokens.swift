@@ -26,16 +26,23 @@ package final class StoreTokens: IdentityProvider {
         self.credentials = credentials
     }
 
-    package var revision: UInt64 { authentication.database.revision }
+    /// Both only grow.
+    package var revision: UInt64 {
+        authentication.database.revision &+ authentication.keys.revision(now: authentication.now())
+    }
 
-    package func signer(_ accessKey: [UInt8]) -> (identity: Identity, secret: [UInt8])? {
+    package func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
         let found = try? credentials.signer(String(decoding: accessKey, as: UTF8.self))
         return found.map { (Self.identity($0.caller), Array($0.secret.utf8)) }
     }
 
+    package func expiry(of token: [UInt8]) -> UInt64 {
+        known.withLock { UInt64(clamping: $0[token]?.expires ?? 0) }
+    }
+
     package func verify(_ token: UnsafeRawBufferPointer, now: UInt64) -> Identity? {
         let text = Array(token)
-        let revision = authentication.database.revision
+        let revision = revision
         let now = Int64(clamping: now)
         if let found = known.withLock({ $0[text] }), found.revision == revision, now < found.expires {
             return found.identity
@@ -43,7 +50,7 @@ package final class StoreTokens: IdentityProvider {
         // A database that can't be read opens nothing.
         let facts = try? authentication.facts(String(decoding: text, as: UTF8.self), isUrgent: true)
         let found = Known(
-            identity: facts.map { Self.identity($0.caller) }, expires: facts?.token.expires ?? .max, revision: revision)
+            identity: facts.map { Self.identity($0.caller) }, expires: facts?.end ?? .max, revision: revision)
         // Whoever makes up tokens fills no memory.
         guard facts != nil else { return nil }
         known.withLock { known in
@@ -53,11 +60,27 @@ package final class StoreTokens: IdentityProvider {
         return found.identity
     }
 
+    /// Asks the database, unless that has happened a moment ago and nothing has changed since. Throws when it can't be reached.
+    func answer(to question: IdentityQuestion) throws -> IdentityAnswer {
+        switch question {
+        case .token(let token):
+            let facts = try authentication.facts(String(decoding: token, as: UTF8.self), isUrgent: true)
+            return IdentityAnswer(
+                identity: facts.map { Self.identity($0.caller) }, expiry: UInt64(clamping: facts?.end ?? 0))
+        case .accessKey(let key):
+            let signer = try credentials.signer(String(decoding: key, as: UTF8.self))
+            return IdentityAnswer(
+                identity: signer.map { Self.identity($0.caller) }, secret: Array((signer?.secret ?? "").utf8),
+                expiry: UInt64(clamping: signer?.end ?? 0))
+        }
+    }
+
     static func identity(_ caller: Caller) -> Identity {
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         var identity = Identity(
             user: bytes(caller.user.id), ownedAccounts: [], groups: caller.roles.sorted().map(bytes), memberships: [],
-            isResellerAdmin: caller.roles.contains("ResellerAdmin"), isService: caller.roles.contains("service"))
+            isResellerAdmin: caller.roles.contains("ResellerAdmin"), isService: caller.roles.contains("service"),
+            allowedRequests: caller.allowedRequests)
         guard case .project(let project, let domain) = caller.scope else { return identity }
         let user = caller.user
         identity.memberships = [.init(project: bytes(project.id), user: bytes(user.id))]

@@ -22,6 +22,19 @@ struct Token: Equatable, Sendable {
     var applicationCredential: String?
     /// The trust that it was made with: what was lent is all that the token has.
     var trust: String?
+    /// The access token of OAuth that it was made with: what that allows is all that the token has.
+    var accessToken: String?
+    /// Who else knows its owner. Tokens for the system, and those that were made with one of the above, don't say it.
+    var federation: Federation?
+
+    /// Somebody who has come from an identity provider.
+    struct Federation: Equatable, Sendable {
+        var provider: String
+        /// By which protocol.
+        var way: String
+        /// Ids of the groups that it has named.
+        var groups: [String]
+    }
 
     /// As Keystone numbers them (`[auth] methods`).
     enum Method: String, CaseIterable, Sendable {
@@ -41,10 +54,19 @@ struct Token: Equatable, Sendable {
         let methods = MessagePack.integer(methods.reduce(0) { $0 | $1.bit })
         let rest = [MessagePack.double(Double(expires)), .array(auditIDs.map { .bytes($0) })]
         let begin = [Self.pair(user), methods]
+        // Who is federated, and by whom.
+        let source = federation.map { federation in
+            [.array(federation.groups.map { Self.pair($0) }), Self.pair(federation.provider), .string(federation.way)]
+        }
         let payload: [MessagePack] =
             switch scope {
-            case .nothing: [.integer(0)] + begin + rest
+            case .nothing: [.integer(source == nil ? 0 : 4)] + begin + (source ?? []) + rest
+            case .project(let id) where source != nil:
+                [.integer(5)] + begin + [Self.pair(id)] + (source ?? []) + rest
+            case .domain(let id) where source != nil: [.integer(6)] + begin + [Self.pair(id)] + (source ?? []) + rest
             case .domain(let id): [.integer(1)] + begin + [Self.packed(id)] + rest
+            case .project(let id) where accessToken != nil:
+                [.integer(7)] + begin + [Self.pair(id), Self.pair(accessToken ?? "")] + rest
             case .project(let id) where trust != nil:
                 [.integer(3)] + begin + [Self.pair(id)] + rest + [Self.packed(trust ?? "")]
             case .project(let id):
@@ -63,17 +85,27 @@ struct Token: Equatable, Sendable {
             case .integer(let bits) = fields.removeFirst()
         else { return nil }
         switch version {
-        case 0: scope = .nothing
-        case 1:
+        case 0, 4: scope = .nothing
+        case 1, 6:
             guard let id = Self.id(fields.removeFirst()) else { return nil }
             scope = .domain(id)
-        case 2, 3, 9:
+        case 2, 3, 5, 7, 9:
             guard let id = Self.id(fields.removeFirst()) else { return nil }
             scope = .project(id)
         case 8:
             fields.removeFirst()
             scope = .system
         default: return nil
+        }
+        if version == 7 {
+            guard let id = Self.id(fields.removeFirst()) else { return nil }
+            accessToken = id
+        }
+        if 4...6 ~= version {
+            guard fields.count == 5, case .array(let groups) = fields.removeFirst(),
+                let provider = Self.id(fields.removeFirst()), case .string(let way) = fields.removeFirst()
+            else { return nil }
+            federation = Federation(provider: provider, way: way, groups: groups.compactMap { Self.id($0) })
         }
         if version == 9 {
             guard let id = fields.popLast().flatMap({ Self.id($0) }) else { return nil }
@@ -95,7 +127,8 @@ struct Token: Equatable, Sendable {
 
     init(
         user: String, methods: Set<Method>, scope: Scope, issued: Int64, expires: Int64, auditIDs: [[UInt8]],
-        applicationCredential: String? = nil, trust: String? = nil
+        applicationCredential: String? = nil, trust: String? = nil, accessToken: String? = nil,
+        federation: Federation? = nil
     ) {
         self.user = user
         self.methods = methods
@@ -105,6 +138,9 @@ struct Token: Equatable, Sendable {
         self.auditIDs = auditIDs
         self.applicationCredential = applicationCredential
         self.trust = trust
+        self.accessToken = accessToken
+        let isDelegated = trust != nil || accessToken != nil || applicationCredential != nil
+        self.federation = isDelegated || scope == .system ? nil : federation
     }
 
     /// An id of 32 hexadecimal digits takes half the room.

@@ -3,6 +3,8 @@ import Ring
 import SQL
 
 /// Rights that a user has lent to another one: some of his roles in a project, for a while. Services go on working for somebody with them.
+///
+/// Whoever was lent them can pass them on where the trust says so (`Redelegation`). What is passed on ends with the trust that it came from.
 struct Trusts: Sendable {
     let database: Database
     /// Seconds since 1970.
@@ -41,6 +43,10 @@ struct Trusts: Sendable {
         let id: String
         let trustor: String
         let trustee: String
+        /// Whose roles they are: the trustor of the first trust, where they were passed on.
+        let lender: String
+        /// All who have lent and borrowed on the way. Each of them ends it by being locked out.
+        let people: Set<String>
         let project: String
         /// Whether its tokens are the trustor's, for all who look at them.
         let isImpersonation: Bool
@@ -50,6 +56,8 @@ struct Trusts: Sendable {
         let expires: Int64?
         /// Whether it makes a number of tokens only.
         let isCounted: Bool
+        /// How often it can be passed on.
+        let depth: Int64
 
         /// Whose its tokens are.
         var user: String { isImpersonation ? trustor : trustee }
@@ -66,6 +74,18 @@ struct Trusts: Sendable {
             isImpersonation = row.bool("impersonation")
             expires = row.integer("expires")
             isCounted = row.integer("remaining_uses") != nil
+            depth = row.integer("redelegation_count") ?? 0
+            // The first one is that of nobody else.
+            let chain = try rows.rows(
+                """
+                WITH RECURSIVE chain(id, lender, borrower, above) AS (
+                    SELECT id, trustor_user_id, trustee_user_id, redelegated_trust_id FROM trust WHERE id = ?
+                    UNION SELECT trust.id, trustor_user_id, trustee_user_id, redelegated_trust_id FROM trust
+                        JOIN chain ON trust.id = chain.above)
+                SELECT lender, borrower, above FROM chain
+                """, [.text(id)])
+            lender = chain.first { $0.text("above") == nil }?.text("lender") ?? ""
+            people = Set(chain.flatMap { [$0.text("lender") ?? "", $0.text("borrower") ?? ""] })
             // With those that they imply.
             let lent = try rows.rows(
                 """
@@ -126,66 +146,85 @@ struct Trusts: Sendable {
 
     private func create(_ call: Call) throws -> Reply {
         let wanted = try call.object("trust")
-        // Nobody lends what was lent to him.
+        // Whoever was lent something may pass it on; other programs lend nothing.
         guard let caller = call.caller, wanted["trustor_user_id"]?.string == caller.user.id,
-            caller.program != .restricted
+            caller.program != .restricted || caller.trust != nil
         else {
             throw Fault.forbidden("identity:create_trust")
         }
         guard let trustee = wanted["trustee_user_id"]?.string, let project = wanted["project_id"]?.string,
             let isImpersonation = wanted["impersonation"]?.bool
         else { throw Fault.invalid("Invalid input: 'trustee_user_id', 'project_id' and 'impersonation' are required") }
-        guard !(wanted["allow_redelegation"]?.bool ?? false), wanted["redelegation_count"]?.integer ?? 0 == 0 else {
-            throw Fault.invalid("Trusts that can be passed on are not supported.")
-        }
         let uses = wanted["remaining_uses"] ?? .null
         guard uses == .null || uses.integer.map({ $0 > 0 }) ?? false else {
             throw Fault.invalid("remaining_uses is a number above 0, or null")
         }
-        var expires: Int64?
-        if let time = wanted["expires_at"], time != .null {
-            expires = time.string.flatMap { Moment.seconds($0) }
-            guard let expires, expires > now() else {
-                throw Fault.invalid("expires_at is a time to come, such as 2026-12-24T10:00:00.000000Z")
-            }
-        }
+        var expires = try expiry(wanted["expires_at"])
         let id = try Resources.makeID()
         return try database.write { rows in
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(trustee)]) != nil else {
                 throw Fault.missing("user", trustee)
             }
-            var own = try Grants.roles(of: caller.user.id, in: .project(project), rows)
-            // A program lends what it has itself.
-            if caller.program != nil {
-                own = own.filter { caller.project?.id == project && caller.roles.contains($0.name) }
+            let source = try caller.trust.map { id in
+                guard let source = try Facts(id, rows, now: now()) else { throw Fault.missing("trust", id) }
+                return source
             }
-            let roles = try (wanted["roles"]?.array ?? []).map { role in
-                let found = own.first { $0.id == role["id"]?.string || $0.name == role["name"]?.string }
-                guard let found else { throw Fault(403, "The trustor has no such role: \(role.text.prefix(200))") }
-                return found.id
+            let roles = try roles(wanted["roles"], of: caller, in: project, passedOn: source, rows)
+            let depth = try Redelegation.depth(wanted, isCounted: uses != .null, from: source)
+            if let source {
+                try Redelegation.check(source, project: project, isImpersonation: isImpersonation, expires: expires)
+                expires = expires ?? source.expires
             }
-            guard !roles.isEmpty else { throw Fault(403, "At least one role should be specified.") }
             try rows.run(
                 """
-                INSERT INTO trust (id, trustor_user_id, trustee_user_id, project_id, impersonation, expires, remaining_uses)
-                VALUES (?, ?, ?, ?, ?, ?, ?)
+                INSERT INTO trust (id, trustor_user_id, trustee_user_id, project_id, impersonation, expires,
+                    remaining_uses, redelegated_trust_id, redelegation_count)
+                VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
                 """,
                 [
                     .text(id), .text(caller.user.id), .text(trustee), .text(project), SQLValue(isImpersonation),
                     expires.map { .integer($0) } ?? .null, uses.integer.map { .integer(Int64($0)) } ?? .null,
+                    SQLValue(source?.id), .integer(depth),
                 ])
-            for role in Set(roles) { try rows.run("INSERT INTO trust_role VALUES (?, ?)", [.text(id), .text(role)]) }
+            for role in roles { try rows.run("INSERT INTO trust_role VALUES (?, ?)", [.text(id), .text(role)]) }
             let row = try rows.row("SELECT * FROM trust WHERE id = ?", [.text(id)])
             return Reply(201, ["trust": try row.map { try view($0, call, rows) } ?? .null])
         }
     }
 
+    private func expiry(_ json: JSONValue?) throws(Fault) -> Int64? {
+        guard let json, json != .null else { return nil }
+        guard let expires = json.string.flatMap({ Moment.seconds($0) }), expires > now() else {
+            throw .invalid("expires_at is a time to come, such as 2026-12-24T10:00:00.000000Z")
+        }
+        return expires
+    }
+
+    /// The ids of those that are lent: each is the lender's own, or one that was lent to him.
+    private func roles(
+        _ json: JSONValue?, of caller: Caller, in project: String, passedOn source: Facts?, _ rows: SQLConnection
+    ) throws -> Set<String> {
+        var own = try Grants.roles(of: source?.lender ?? caller.user.id, in: .project(project), rows, now: now())
+        // A program lends what it has itself.
+        if caller.program != nil {
+            own = own.filter { caller.project?.id == project && caller.roles.contains($0.name) }
+        }
+        let roles = try (json?.array ?? []).map { role in
+            let found = own.first { $0.id == role["id"]?.string || $0.name == role["name"]?.string }
+            guard let found else { throw Fault(403, "The trustor has no such role: \(role.text.prefix(200))") }
+            return found.id
+        }
+        guard !roles.isEmpty else { throw Fault(403, "At least one role should be specified.") }
+        return Set(roles)
+    }
+
     private func delete(_ call: Call) throws -> Reply {
         try database.write { rows in
             let trust = try find(call, rows, isUsedUp: true)
-            // Services give back what they no longer need, with the trust itself.
+            // Services give back what they no longer need, with the trust itself, and take back what they have passed on of it.
+            let known = [call["id"], trust.text("redelegated_trust_id")]
             guard let caller = call.caller, caller.isAdmin || caller.user.id == trust.text("trustor_user_id"),
-                caller.program != .restricted || caller.trust == call["id"]
+                caller.program != .restricted || caller.trust != nil && known.contains(caller.trust)
             else { throw Fault.forbidden("identity:delete_trust") }
             try rows.run("DELETE FROM trust WHERE id = ?", [.text(call["id"])])
             return .done
@@ -218,7 +257,9 @@ struct Trusts: Sendable {
             "impersonation": .bool(row.bool("impersonation")),
             "expires_at": JSONValue(row.integer("expires").map { Moment.text($0, hasFraction: true) }),
             "remaining_uses": row.integer("remaining_uses").map { .integer(Int($0)) } ?? .null, "deleted_at": nil,
-            "redelegation_count": 0, "roles": .array(try roles(of: row, call, rows)),
+            "redelegation_count": .integer(Int(row.integer("redelegation_count") ?? 0)),
+            "redelegated_trust_id": JSONValue(row.text("redelegated_trust_id")),
+            "roles": .array(try roles(of: row, call, rows)),
             "roles_links": ["self": .string("\(url)/roles"), "next": nil, "previous": nil],
             "links": ["self": .string(url)],
         ]

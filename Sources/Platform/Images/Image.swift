@@ -7,9 +7,14 @@ struct Image: Sendable {
     let row: SQLRow
     let properties: [(name: String, value: String?)]
     let tags: [String]
+    let locations: [ImageLocation]
+    /// What is said of them, where there are several stores.
+    private let stores: [JSONMember]
 
-    init(_ row: SQLRow, _ rows: SQLConnection) throws {
+    init(_ row: SQLRow, _ rows: SQLConnection, _ backends: ImageBackends) throws {
         self.row = row
+        locations = try ImageLocation.all(of: row.text("id") ?? "", rows)
+        stores = backends.members(of: locations)
         let id = row["id"]
         properties = try rows.rows("SELECT name, value FROM property WHERE image_id = ? ORDER BY name", [id]).map {
             ($0.text("name") ?? "", $0.text("value"))
@@ -27,6 +32,12 @@ struct Image: Sendable {
     var id: String { row.text("id") ?? "" }
     var status: String { row.text("status") ?? "" }
     var visibility: String { row.text("visibility") ?? "" }
+
+    /// Whether a store has its bytes.
+    func isIn(_ store: Int) -> Bool { locations.contains { $0.store == store && $0.upload != nil } }
+
+    /// Whether an import has still something to do.
+    var isAwaited: Bool { locations.contains { $0.state == .awaited } }
 
     /// Whether somebody may change it.
     func isOwned(by caller: Caller?) -> Bool {
@@ -97,7 +108,7 @@ struct Image: Sendable {
             JSONMember("tags", .array(tags.map { .string($0) })), JSONMember("self", .string("/v2/images/\(id)")),
             JSONMember("file", .string("/v2/images/\(id)/file")), JSONMember("schema", "/v2/schemas/image"),
         ]
-        return .object(members + properties.map { JSONMember($0.name, JSONValue($0.value)) })
+        return .object(members + stores + properties.map { JSONMember($0.name, JSONValue($0.value)) })
     }
 }
 

@@ -1,68 +1,74 @@
 import Access
-internal import CCrypto
 import NIOCore
 import PlatformKit
 import Ring
 import SQL
 import Synchronization
 
-/// The bytes of images: they come in, are looked at and counted, and lie in the store in pieces of a gibibyte.
+/// The bytes of images: they come in, are looked at and counted, and lie in a store in pieces of a gibibyte.
 struct ImageData: Sendable {
     let images: ImageStore
-    let store: any BulkStore
+    private var backends: ImageBackends { images.backends }
+    var limits = ImageLimits { _, _ in nil }
+    var cache: ImageCache?
 
     /// Bytes of an object.
     var piece: Int64 = 1 << 30
     /// As Glance has it (`image_size_cap`).
     private static let largest: Int64 = 1 << 40
 
-    private let broken = BrokenUploads()
+    private let late = LateNotes()
     private var database: Database { images.database }
 
     // MARK: In
 
+    /// The objects that have the bytes of an image, or get them.
+    struct Upload: Equatable, Sendable {
+        /// The number of the store that they are in.
+        let store: Int
+        let name: String
+
+        /// New ones.
+        static func make(in store: Int) throws -> Upload {
+            Upload(store: store, name: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
+        }
+    }
+
     /// How an image gets its bytes.
-    private struct Way {
-        /// While they come.
+    struct Way: Sendable {
+        /// The status of the image while they come.
         let during: String
         let after: String
+        let state: ImageLocation.State
+        /// How many stores are to have them in the end.
+        var copies: Int64 = 1
+
+        /// What the bytes count for.
+        var resource: ImageLimits.Resource { state == .staged ? .staged : .size }
     }
 
-    func upload(_ call: Call) throws -> Reply { try receive(call, Way(during: "saving", after: "active")) }
-
-    /// The first half of an import. They lie where they will stay.
-    func stage(_ call: Call) throws -> Reply { try receive(call, Way(during: "uploading", after: "uploading")) }
-
-    /// The second half: the image can be used.
-    func importStaged(_ call: Call) throws -> Reply {
-        let method = call.body["method"]?["name"]?.string ?? ""
-        guard method == "glance-direct" else {
-            throw Fault.invalid("Import method '\(method.prefix(100))' is not one of glance-direct")
-        }
-        return try database.write { rows in
-            let image = try images.find(call, .change, rows)
-            guard image.status == "uploading", image.row.text("upload") != nil else {
-                throw Fault.conflict(
-                    "An image is imported when its bytes were staged, and this one is \(image.status).")
-            }
-            try rows.run(
-                "UPDATE image SET status = 'active', updated_at = ? WHERE id = ?",
-                [.integer(images.now()), .text(image.id)])
-            return Reply(202)
-        }
+    /// The client may say which store is to have them.
+    func upload(_ call: Call) throws -> Reply {
+        let store = try call.header("x-image-meta-store").map { try backends.open($0, orElse: 400) } ?? backends.usual
+        return try receive(call, Way(during: "saving", after: "active", state: .there), in: store)
     }
 
-    private func receive(_ call: Call, _ way: Way) throws -> Reply {
+    /// The first half of an import. They lie where they will stay, if they are to be in the usual store.
+    func stage(_ call: Call) throws -> Reply {
+        try receive(call, Way(during: "uploading", after: "uploading", state: .staged), in: backends.usual)
+    }
+
+    private func receive(_ call: Call, _ way: Way, in store: Int) throws -> Reply {
         guard call.header("content-type")?.hasPrefix("application/octet-stream") ?? false else {
             throw Fault(415, "The bytes of an image are application/octet-stream.")
         }
         guard let pipe = call.pipe else { throw Fault(500, "An unexpected error happened.", detail: "no body") }
-        let upload = String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self)
-        let format = try begin(call, upload, way)
+        let upload = try Upload.make(in: store)
+        let format = try database.write { try begin(call, upload, way, $0) }
         do {
             let found = try take(
                 pipe.next, as: upload, format, expected: call.header("x-openstack-image-size"))
-            try finish(call, upload, way, found)
+            try finish(call["id"], upload, way, found)
         } catch {
             giveUp(call["id"], upload, way)
             throw error
@@ -70,26 +76,38 @@ struct ImageData: Sendable {
         return .done
     }
 
-    /// What a client says of the bytes.
+    /// What is known of the bytes before they come.
     struct Format: Sendable {
         let disk: String
         let container: String
+        /// More of them are refused.
+        var most = ImageData.largest
     }
 
     /// The image waits for its bytes: nobody else may send any.
-    private func begin(_ call: Call, _ upload: String, _ way: Way) throws -> Format {
-        try database.write { rows in
-            let image = try images.find(call, .change, rows)
-            guard image.status == "queued" else {
-                throw Fault.conflict("Image status transition from \(image.status) to \(way.during) is not allowed")
-            }
-            guard let disk = image.row.text("disk_format"), let container = image.row.text("container_format") else {
-                throw Fault.invalid("disk_format and container_format have to be set before the bytes come.")
-            }
-            try rows.run("INSERT INTO leftover VALUES (?, 1, 0)", [.text(upload)])
-            try rows.run("UPDATE image SET status = ? WHERE id = ?", [.text(way.during), .text(image.id)])
-            return Format(disk: disk, container: container)
+    func begin(_ call: Call, _ upload: Upload, _ way: Way, _ rows: SQLConnection) throws -> Format {
+        let image = try images.find(call, .change, rows)
+        guard image.status == "queued" else {
+            throw Fault.conflict("Image status transition from \(image.status) to \(way.during) is not allowed")
         }
+        guard let disk = image.row.text("disk_format"), let container = image.row.text("container_format") else {
+            throw Fault.invalid("disk_format and container_format have to be set before the bytes come.")
+        }
+        let owner = image.row.text("owner")
+        try limits.expectRoom(for: 1, .uploading, of: owner, rows)
+        try limits.expectRoom(for: way.copies, way.resource, of: owner, rows)
+        let room = try limits.room(way.resource, of: owner, rows).map { $0 / way.copies } ?? Self.largest
+        try ImageLocation.forgetFailures(image.id, rows)
+        try expect(upload, rows)
+        try rows.run("UPDATE image SET status = ? WHERE id = ?", [.text(way.during), .text(image.id)])
+        return Format(disk: disk, container: container, most: min(Self.largest, room))
+    }
+
+    /// Whoever tidies up has to know of objects before they are there.
+    func expect(_ upload: Upload, _ rows: SQLConnection) throws {
+        try rows.run(
+            "INSERT INTO leftover (upload, objects, is_due, store) VALUES (?, 1, 0, ?)",
+            [.text(upload.name), .integer(Int64(upload.store))])
     }
 
     /// What was found out about the bytes.
@@ -102,21 +120,21 @@ struct ImageData: Sendable {
 
     /// Stores the bytes that `next` gives until it gives none.
     func take(
-        _ next: @escaping () throws -> ByteBuffer?, as upload: String, _ format: Format, expected: String?
+        _ next: @escaping () throws -> ByteBuffer?, as upload: Upload, _ format: Format, expected: String?
     ) throws -> Found {
-        let reader = ImageReader(next, format, largest: Self.largest)
+        let objects = try backends.objects(upload.store)
+        let reader = ImageReader(next, format)
         var number = 0
         repeat {
-            // Whoever tidies up has to know of it before it is there.
             if number > 0 {
                 try database.write { rows in
                     try rows.run(
                         "UPDATE leftover SET objects = ? WHERE upload = ?",
-                        [.integer(Int64(number + 1)), .text(upload)])
+                        [.integer(Int64(number + 1)), .text(upload.name)])
                 }
             }
             reader.room = piece
-            try store.write(Self.name(upload, number)) { try reader.next() }
+            try objects.write(Self.name(upload, number)) { try reader.next() }
             number += 1
         } while !reader.isOver
         let size = reader.size
@@ -128,36 +146,68 @@ struct ImageData: Sendable {
             virtualSize: reader.inspection.virtualSize ?? (format.disk == "raw" ? size : nil))
     }
 
-    private func finish(_ call: Call, _ upload: String, _ way: Way, _ found: Found) throws {
+    /// The bytes are there.
+    ///
+    /// - Parameter note: happens with that, or neither does.
+    func finish(
+        _ id: String, _ upload: Upload, _ way: Way, _ found: Found, _ note: (SQLConnection) throws -> Void = { _ in }
+    ) throws {
         try database.write { rows in
+            // Others may have come meanwhile.
+            let owner = try rows.row("SELECT owner FROM image WHERE id = ?", [.text(id)])?.text("owner")
+            try limits.expectRoom(for: found.size * way.copies, way.resource, of: owner, rows)
             let changed = try rows.run(
                 """
-                UPDATE image SET status = ?, size = ?, virtual_size = ?, checksum = ?, os_hash_value = ?, upload = ?,
-                    updated_at = ? WHERE id = ? AND status = ? AND upload IS NULL AND is_deleted = 0
+                UPDATE image SET status = ?, size = ?, virtual_size = ?, checksum = ?, os_hash_value = ?,
+                    updated_at = ? WHERE id = ? AND status = ? AND size IS NULL AND is_deleted = 0
                 """,
                 [
                     .text(way.after), .integer(found.size), found.virtualSize.map { .integer($0) } ?? .null,
-                    .text(found.md5), .text(found.sha512), .text(upload), .integer(images.now()), .text(call["id"]),
-                    .text(way.during),
+                    .text(found.md5), .text(found.sha512), .integer(images.now()), .text(id), .text(way.during),
                 ])
-            guard changed == 1 else { throw Fault(410, "The image was deleted while its bytes came.") }
-            return try rows.run("DELETE FROM leftover WHERE upload = ?", [.text(upload)])
+            guard changed == 1 else { throw Self.gone }
+            try ImageLocation.set(way.state, upload, of: id, rows)
+            try note(rows)
+            return try rows.run("DELETE FROM leftover WHERE upload = ?", [.text(upload.name)])
         }
     }
 
-    private func giveUp(_ id: String, _ upload: String, _ way: Way) {
-        let end = BrokenUploads.Upload(id: id, upload: upload, during: way.during)
-        do { try note(end) } catch { broken.add(end) }
+    /// The image can be used from now on.
+    func activate(_ id: String, _ rows: SQLConnection) throws {
+        try rows.run(
+            "UPDATE image SET status = 'active', updated_at = ? WHERE id = ?", [.integer(images.now()), .text(id)])
     }
 
-    /// The image waits for its bytes again, and those that have come are to go.
-    private func note(_ end: BrokenUploads.Upload) throws {
-        try database.write { rows in
-            try rows.run(
-                "UPDATE image SET status = 'queued' WHERE id = ? AND status = ? AND upload IS NULL",
-                [.text(end.id), .text(end.during)])
-            return try rows.run("UPDATE leftover SET is_due = 1 WHERE upload = ?", [.text(end.upload)])
+    static let gone = Fault(410, "The image was deleted while its bytes came.")
+
+    /// The bytes don't come: the image waits for them again, and those that have come are to go.
+    ///
+    /// - Parameter more: is to happen with that. `isThere`: the end of the upload had been written down, and only the database's answer had not come.
+    func giveUp(
+        _ id: String, _ upload: Upload, _ way: Way,
+        _ more: @escaping @Sendable (_ isThere: Bool, SQLConnection) throws -> Void = { _, _ in }
+    ) {
+        note { rows in
+            let changed = try rows.run(
+                "UPDATE image SET status = 'queued' WHERE id = ? AND status = ? AND size IS NULL",
+                [.text(id), .text(way.during)])
+            let isThere = try changed == 0 && ImageLocation.all(of: id, rows).contains { $0.upload == upload }
+            if changed == 1 || isThere { try ImageLocation.failAwaited(id, rows) }
+            // Nobody brings the bytes to the other stores that the image waits for.
+            if isThere, way.state == .fetched { try takeBack(id, rows) }
+            try more(isThere, rows)
+            try discard(upload, rows)
         }
+    }
+
+    /// Objects that were expected are to go.
+    func discard(_ upload: Upload, _ rows: SQLConnection) throws {
+        try rows.run("UPDATE leftover SET is_due = 1 WHERE upload = ?", [.text(upload.name)])
+    }
+
+    /// Writes down how something has ended: now, or as soon as the database can be written again.
+    func note(_ end: @escaping LateNotes.Note) {
+        do { try database.write(end) } catch { late.add(end) }
     }
 
     // MARK: Out
@@ -167,7 +217,8 @@ struct ImageData: Sendable {
         guard image.status != "deactivated" || call.caller?.isAdmin ?? false else {
             throw Fault(403, "The requested image has been deactivated. Image data download is forbidden.")
         }
-        guard image.status != "uploading", let upload = image.row.text("upload"), let size = image.row.integer("size")
+        let copies = try backends.sorted(image.locations, preferred: call.query("prefer"))
+        guard ["active", "deactivated"].contains(image.status), !copies.isEmpty, let size = image.row.integer("size")
         else {
             return .done
         }
@@ -180,18 +231,57 @@ struct ImageData: Sendable {
             reply.headers.append(("Content-MD5", checksum))
         }
         let wanted = range ?? 0..<size
-        reply.stream = Reply.Stream(length: Int64(wanted.count)) { try give(wanted, of: upload, to: $0) }
+        let sources = (cached(image.id, wanted).map { [$0] } ?? []) + copies.map(source)
+        reply.stream = Reply.Stream(length: Int64(wanted.count)) { try Self.give(wanted, from: sources, to: $0) }
         return reply
     }
 
+    /// What has the bytes of an image, and hands a range of them on.
+    typealias Source = @Sendable (_ range: Range<Int64>, _ write: @escaping (ByteBuffer) throws -> Void) throws -> Void
+
+    func source(_ upload: Upload) -> Source { { try give($0, of: upload, to: $1) } }
+
+    /// Hands a range of the bytes on. Where one source can't go on the next one does.
+    static func give(
+        _ range: Range<Int64>, from sources: [Source], to write: @escaping (ByteBuffer) throws -> Void
+    ) throws {
+        var place = range.lowerBound
+        for (index, source) in sources.enumerated() {
+            var isTaken = true
+            do {
+                return try source(place..<range.upperBound) { bytes in
+                    isTaken = false
+                    try write(bytes)
+                    isTaken = true
+                    place += Int64(bytes.readableBytes)
+                }
+            } catch {
+                guard isTaken, index + 1 < sources.count else { throw error }
+            }
+        }
+    }
+
+    /// The image in the cache, if it is there. Whole downloads of others count: they may come there.
+    private func cached(_ id: String, _ range: Range<Int64>) -> Source? {
+        guard let cache, cache.isOn else { return nil }
+        guard let image = cache.open(id, counts: range.lowerBound == 0) else { return nil }
+        return { range, write in
+            do { try image.read(range, to: write) } catch let damage as CachedImage.Damage {
+                cache.remove(id)
+                throw damage
+            }
+        }
+    }
+
     /// Hands a range of the bytes on, piece by piece.
-    func give(_ range: Range<Int64>, of upload: String, to write: @escaping (ByteBuffer) throws -> Void) throws {
+    func give(_ range: Range<Int64>, of upload: Upload, to write: @escaping (ByteBuffer) throws -> Void) throws {
+        let objects = try backends.objects(upload.store)
         var place = range.lowerBound
         while place < range.upperBound {
             let number = place / piece
             let start = number * piece
             let end = min(range.upperBound, start + piece)
-            try store.read(Self.name(upload, Int(number)), place - start..<end - start, write)
+            try objects.read(Self.name(upload, Int(number)), place - start..<end - start, write)
             place = end
         }
     }
@@ -216,36 +306,65 @@ struct ImageData: Sendable {
 
     // MARK: Away
 
-    private static func name(_ upload: String, _ number: Int) -> String { "\(upload)/\(number)" }
+    private static func name(_ upload: Upload, _ number: Int) -> String { "\(upload.name)/\(number)" }
 
     /// Notes that the bytes of an image are to go, `size` of them.
-    func abandon(_ upload: String, size: Int64, _ rows: SQLConnection) throws {
-        try rows.run("INSERT OR REPLACE INTO leftover VALUES (?, ?, 1)", [.text(upload), .integer(size / piece + 1)])
+    func abandon(_ upload: Upload, size: Int64, _ rows: SQLConnection) throws {
+        try rows.run(
+            "INSERT INTO leftover (upload, objects, is_due, store) VALUES (?, ?, 1, ?)",
+            [.text(upload.name), .integer(size / piece + 1), .integer(Int64(upload.store))])
     }
 
     /// To be called before there are clients: images whose bytes were on their way to a process that was killed wait for them again.
     func reset() throws {
         try database.write { rows in
+            try rows.run("UPDATE location SET state = 'failed' WHERE state = 'awaited'")
+            for row in try rows.rows("SELECT id FROM image WHERE status = 'importing' AND size IS NOT NULL") {
+                try takeBack(row.text("id") ?? "", rows)
+            }
             try rows.run(
-                "UPDATE image SET status = 'queued' WHERE status IN ('saving', 'uploading') AND upload IS NULL")
+                "UPDATE image SET status = 'queued' WHERE status IN ('saving', 'uploading', 'importing') AND size IS NULL"
+            )
             return try rows.run("UPDATE leftover SET is_due = 1")
         }
+    }
+
+    /// An import of several copies has failed: the image has what a client has staged, or waits for bytes.
+    func takeBack(_ id: String, _ rows: SQLConnection) throws {
+        let size = try rows.row("SELECT size FROM image WHERE id = ?", [.text(id)])?.integer("size") ?? 0
+        let locations = try ImageLocation.all(of: id, rows)
+        let isStaged = locations.contains { $0.state == .staged }
+        for location in locations where location.state != .staged {
+            guard let upload = location.upload else { continue }
+            try abandon(upload, size: size, rows)
+            try ImageLocation.remove(location.store, of: id, rows)
+        }
+        try rows.run(
+            isStaged
+                ? "UPDATE image SET status = 'uploading' WHERE id = ?"
+                : """
+                UPDATE image SET status = 'queued', size = NULL, virtual_size = NULL, checksum = NULL, os_hash_value = NULL
+                WHERE id = ?
+                """,
+            [.text(id)])
     }
 
     /// Removes the bytes that no image has. What fails is left for the next time, and the first reason thrown at the end.
     ///
     /// - Parameter goesOn: asked before each object.
     func sweep(while goesOn: () -> Bool = { true }) throws {
-        try broken.take(note)
+        try late.take { try database.write($0) }
         var failure: (any Error)?
-        for row in try database.read({ try $0.rows("SELECT upload, objects FROM leftover WHERE is_due = 1") }) {
+        let due = try database.read { try $0.rows("SELECT upload, objects, store FROM leftover WHERE is_due = 1") }
+        for row in due {
             do {
-                let upload = row.text("upload") ?? ""
+                let upload = Upload(store: Int(row.integer("store") ?? 0), name: row.text("upload") ?? "")
+                let objects = try backends.objects(upload.store)
                 for number in 0..<Int(row.integer("objects") ?? 0) {
                     guard goesOn() else { return }
-                    try store.remove(Self.name(upload, number))
+                    try objects.remove(Self.name(upload, number))
                 }
-                try database.write { try $0.run("DELETE FROM leftover WHERE upload = ?", [.text(upload)]) }
+                try database.write { try $0.run("DELETE FROM leftover WHERE upload = ?", [.text(upload.name)]) }
             } catch {
                 failure = failure ?? error
             }
@@ -254,97 +373,19 @@ struct ImageData: Sendable {
     }
 }
 
-/// Uploads that broke off when the database could not be written either: the disk was full, say.
-private final class BrokenUploads: Sendable {
-    struct Upload {
-        let id: String
-        let upload: String
-        let during: String
-    }
+/// What could not be written down when it happened: the disk was full, say.
+final class LateNotes: Sendable {
+    typealias Note = @Sendable (SQLConnection) throws -> Void
 
-    private let uploads = Mutex<[Upload]>([])
+    private let notes = Mutex<[Note]>([])
 
-    func add(_ upload: Upload) { uploads.withLock { $0.append(upload) } }
+    func add(_ note: @escaping Note) { notes.withLock { $0.append(note) } }
 
-    /// Gives them to `body`, and keeps those with which it fails.
-    func take(_ body: (Upload) throws -> Void) throws {
-        while let upload = uploads.withLock({ $0.last }) {
-            try body(upload)
-            uploads.withLock { $0.removeAll { $0.upload == upload.upload } }
+    /// Gives them to `body`, the oldest first, and keeps those with which it fails.
+    func take(_ body: (@escaping Note) throws -> Void) throws {
+        while let note = notes.withLock({ $0.first }) {
+            try body(note)
+            notes.withLock { _ = $0.removeFirst() }
         }
-    }
-}
-
-/// Gives the bytes of an image piece by piece, and finds out about them on the way. Used by one thread.
-private final class ImageReader {
-    private let source: () throws -> ByteBuffer?
-    private let format: ImageData.Format
-    private let largest: Int64
-    private var rest: ByteBuffer?
-    private var isChecked = false
-    private(set) var inspection = FormatInspection()
-    let md5 = BodyHash(.md5)
-    let sha512 = BodyHash(.sha512)
-    private(set) var size: Int64 = 0
-    private(set) var isOver = false
-    /// Bytes that the piece under way still takes.
-    var room: Int64 = 0
-
-    init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format, largest: Int64) {
-        self.source = source
-        self.format = format
-        self.largest = largest
-    }
-
-    func next() throws -> ByteBuffer? {
-        guard room > 0 else { return nil }
-        guard var chunk = try rest ?? source() else {
-            isOver = true
-            try check()
-            return nil
-        }
-        rest = nil
-        let length = Int(min(room, Int64(chunk.readableBytes)))
-        guard let part = chunk.readSlice(length: length) else { return nil }
-        if chunk.readableBytes > 0 { rest = chunk }
-        room -= Int64(length)
-        size += Int64(length)
-        guard size <= largest else { throw Fault(413, "The image is larger than \(largest) bytes.") }
-        part.withUnsafeReadableBytes {
-            md5.update($0)
-            sha512.update($0)
-        }
-        if !isChecked {
-            inspection.add(part.readableBytesView)
-            if inspection.isDone { try check() }
-        }
-        return part
-    }
-
-    private func check() throws {
-        guard !isChecked else { return }
-        isChecked = true
-        if let refusal = inspection.refusal(of: format.disk, in: format.container) { throw Fault(415, refusal) }
-    }
-}
-
-/// A hash over bytes that go by.
-private final class BodyHash {
-    enum Kind { case md5, sha512 }
-
-    private let context = EVP_MD_CTX_new()
-
-    init(_ kind: Kind) { EVP_DigestInit_ex(context, kind == .md5 ? EVP_md5() : EVP_sha512(), nil) }
-
-    deinit { EVP_MD_CTX_free(context) }
-
-    func update(_ bytes: UnsafeRawBufferPointer) { EVP_DigestUpdate(context, bytes.baseAddress, bytes.count) }
-
-    /// In hexadecimal digits. To be called once.
-    func finish() -> String {
-        var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
-        var length: UInt32 = 0
-        EVP_DigestFinal_ex(context, &digest, &length)
-        return String(decoding: ByteText.hex(Array(digest.prefix(Int(length)))), as: UTF8.self)
     }
 }

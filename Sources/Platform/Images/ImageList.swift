@@ -27,12 +27,12 @@ struct ImageList {
         self.values += values
     }
 
-    static func run(_ call: Call, _ rows: SQLConnection) throws -> Reply {
+    static func run(_ call: Call, _ store: ImageStore, _ rows: SQLConnection) throws -> Reply {
         var list = ImageList()
         try list.limitToVisible(call)
         // What a marker says would tell of images that he can't see.
         let visible = list
-        try list.filter(call)
+        try list.filter(call, store)
         guard list.values.count <= mostValues else { throw Fault.invalid("There are more than \(mostValues) filters.") }
         let limit = try Self.limit(call)
         let order = try Self.order(call)
@@ -44,13 +44,14 @@ struct ImageList {
         var images: [Image] = []
         var bytes = 0
         for row in found {
-            let image = try Image(row, rows)
+            let image = try Image(row, rows, store.backends)
             images.append(image)
             bytes += image.weight
             if bytes >= mostBytes { break }
         }
         var members = [
-            JSONMember("images", .array(images.map(\.json))), JSONMember("schema", "/v2/schemas/images"),
+            JSONMember("images", .array(images.map { store.view($0, call) })),
+            JSONMember("schema", "/v2/schemas/images"),
             JSONMember("first", .string(call.path(with: [("marker", nil)]))),
         ]
         if images.count == limit || images.count < found.count, let last = images.last {
@@ -87,7 +88,7 @@ struct ImageList {
         }
     }
 
-    private mutating func filter(_ call: Call) throws {
+    private mutating func filter(_ call: Call, _ store: ImageStore) throws {
         add("os_hidden = ?", SQLValue(call.isWanted("os_hidden")))
         for (name, value) in call.query where !Self.own.contains(name) {
             switch name {
@@ -96,25 +97,44 @@ struct ImageList {
                 add("size \(name == "size_min" ? ">=" : "<=") ?", .integer(size))
             case "protected": add("protected = ?", SQLValue(["true", "1"].contains(value.lowercased())))
             case "created_at", "updated_at": try filter(name, byTime: value)
-            case "name", "id", "status", "disk_format", "container_format", "owner":
+            case "name", "id", "status", "disk_format", "container_format", "owner", "checksum", "os_hash_value":
                 guard value.hasPrefix("in:") else {
                     add("\(name) = ?", .text(value))
                     continue
                 }
-                let words = value.dropFirst(3).split(separator: ",").map { $0.filter { $0 != "\"" } }
+                let words = Self.words(value.dropFirst(3))
                 guard !words.isEmpty else { throw Fault.invalid("in: wants values") }
                 conditions.append("\(name) IN (\(words.map { _ in "?" }.joined(separator: ", ")))")
-                values += words.map { .text(String($0)) }
+                values += words.map { .text($0) }
             case let name where Self.numbers.contains(name):
                 guard let number = Int64(value) else { throw Fault.invalid("\(name) is a number") }
                 add("\(name) = ?", .integer(number))
             default:
-                add("id IN (SELECT image_id FROM property WHERE name = ? AND value = ?)", .text(name), .text(value))
+                try store.expect(.read, of: name, call)
+                add(
+                    """
+                    id IN (SELECT image_id FROM property JOIN (SELECT ? AS wanted) AS filter
+                        ON value = wanted AND substr(value, 1, 100) = substr(wanted, 1, 100) WHERE name = ?)
+                    """, .text(value), .text(name))
             }
         }
         for (name, tag) in call.query where name == "tag" {
             add("id IN (SELECT image_id FROM tag WHERE tag = ?)", .text(tag))
         }
+    }
+
+    /// Of `a,"b,c"`: what is quoted may have commas.
+    private static func words(_ text: Substring) -> [String] {
+        var words = [""]
+        var isQuoted = false
+        for character in text {
+            switch character {
+            case "\"": isQuoted.toggle()
+            case "," where !isQuoted: words.append("")
+            default: words[words.count - 1].append(character)
+            }
+        }
+        return words.filter { !$0.isEmpty }
     }
 
     /// `gte:2026-12-24T10:00:00Z`

@@ -3,18 +3,25 @@ import Ring
 
 /// Which versions of the API there are.
 struct ImageVersions: Sendable {
-    /// Newest first. Later ones have several stores, which there are not.
-    private static let versions = (0...9).reversed().map { "v2.\($0)" }
+    let backends: ImageBackends
+
+    let cache: ImageCache?
+
+    /// Newest first. What there is several stores for came with 2.10 to 2.13, and the cache with 2.14.
+    private var versions: [String] {
+        let minors = Array(0...9) + (backends.areSeveral ? Array(10...13) : []) + (cache?.isOn ?? false ? [14] : [])
+        return minors.reversed().map { "v2.\($0)" }
+    }
 
     var routes: [Route] {
         [
-            Route("GET", "/", .open) { Reply(300, Self.document($0)) },
-            Route("GET", "/v2", .open) { Reply(300, Self.document($0)) },
-            Route("GET", "/versions", .open) { Reply(200, Self.document($0)) },
+            Route("GET", "/", .open) { Reply(300, document($0)) },
+            Route("GET", "/v2", .open) { Reply(300, document($0)) },
+            Route("GET", "/versions", .open) { Reply(200, document($0)) },
         ]
     }
 
-    private static func document(_ call: Call) -> JSONValue {
+    private func document(_ call: Call) -> JSONValue {
         let all = versions.enumerated().map { index, id -> JSONValue in
             [
                 "id": .string(id), "status": index == 0 ? "CURRENT" : "SUPPORTED",
@@ -27,6 +34,8 @@ struct ImageVersions: Sendable {
 
 /// What clients are told of the documents (JSON Schema), and of the ways to import.
 struct ImageSchemas: Sendable {
+    let backends: ImageBackends
+
     var routes: [Route] {
         [
             Route("GET", "/v2/schemas/image", .anybody("get_schema")) { _ in Reply(200, Self.image) },
@@ -37,9 +46,14 @@ struct ImageSchemas: Sendable {
             Route("GET", "/v2/schemas/members", .anybody("get_schema")) { _ in
                 Reply(200, Self.list("members", of: Self.member))
             },
+            Route("GET", "/v2/schemas/task", .anybody("get_schema")) { _ in Reply(200, Self.task) },
+            Route("GET", "/v2/schemas/tasks", .anybody("get_schema")) { _ in
+                Reply(200, Self.list("tasks", of: Self.task))
+            },
             Route("GET", "/v2/info/import", .anybody("get_import")) { _ in
                 let methods: JSONValue = [
-                    "description": "Import methods available.", "type": "array", "value": ["glance-direct"],
+                    "description": "Import methods available.", "type": "array",
+                    "value": .array(ImageImport.methods(backends).map { .string($0) }),
                 ]
                 return Reply(200, ["import-methods": methods])
             },
@@ -84,6 +98,15 @@ struct ImageSchemas: Sendable {
                 "status": ["type": "string", "enum": ["pending", "accepted", "rejected"]],
             ],
         ]
+    }
+
+    private static var task: JSONValue {
+        let texts = ["id", "type", "status", "owner", "message", "image_id", "user_id", "self", "schema"]
+        let times = ["created_at", "updated_at", "expires_at"]
+        let properties =
+            (texts + times).map { JSONMember($0, ["type": ["null", "string"]]) }
+            + ["input", "result"].map { JSONMember($0, ["type": ["null", "object"]]) }
+        return ["name": "task", "properties": .object(properties)]
     }
 
     private static func list(_ name: String, of item: JSONValue) -> JSONValue {

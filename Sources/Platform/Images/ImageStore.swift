@@ -6,6 +6,9 @@ import SQL
 /// The rows of images: looking one up is asking whether one may see it.
 struct ImageStore: Sendable {
     let database: Database
+    let backends: ImageBackends
+    /// `nil`: properties are for everybody who may change the image.
+    var protections: PropertyProtections?
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
@@ -26,7 +29,7 @@ struct ImageStore: Sendable {
         guard let row = try rows.row("SELECT * FROM image WHERE id = ? AND is_deleted = 0", [.text(id)]) else {
             throw Self.missing(id)
         }
-        let image = try Image(row, rows)
+        let image = try Image(row, rows, backends)
         guard !image.isOwned(by: call.caller) else { return image }
         var isVisible = ["public", "community"].contains(image.visibility)
         if image.visibility == "shared", let project = call.caller?.project {
@@ -65,7 +68,7 @@ struct ImageStore: Sendable {
                 }
                 try rows.run("UPDATE image SET \(field.name) = ? WHERE id = ?", [value, .text(id)])
             } else if !(isNew && member.name == "id") {
-                try setProperty(member, of: id, rows)
+                try setProperty(member, of: id, call, rows)
             }
         }
         try rows.run("UPDATE image SET updated_at = ? WHERE id = ?", [.integer(now()), .text(id)])
@@ -98,7 +101,12 @@ struct ImageStore: Sendable {
         for tag in tags { try rows.run("INSERT INTO tag VALUES (?, ?)", [.text(id), .text(tag)]) }
     }
 
-    private func setProperty(_ member: JSONMember, of id: String, _ rows: SQLConnection) throws {
+    private func setProperty(_ member: JSONMember, of id: String, _ call: Call, _ rows: SQLConnection) throws {
+        if protections != nil {
+            let known = try rows.row(
+                "SELECT 1 FROM property WHERE image_id = ? AND name = ?", [.text(id), .text(member.name)])
+            try expect(known == nil ? .create : member.value == .null ? .delete : .update, of: member.name, call)
+        }
         if member.value == .null {
             try rows.run("DELETE FROM property WHERE image_id = ? AND name = ?", [.text(id), .text(member.name)])
             return

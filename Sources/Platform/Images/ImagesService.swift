@@ -7,59 +7,120 @@ import SQL
 package struct ImagesService: Sendable {
     private let images: ImageStore
     private let data: ImageData
+    private let imports: ImageImport
+    private let caching: ImageCaching?
+    private var backends: ImageBackends { images.backends }
+    private let tell: @Sendable (Event) -> Void
     private let caller: @Sendable (_ token: String) throws -> Caller?
 
     /// - Parameters:
     ///   - path: of the database.
-    ///   - store: has the bytes.
+    ///   - stores: have the bytes.
+    ///   - pages: where images can be imported from.
+    ///   - work: has imports done.
+    ///   - services: the address of the image service in a region; `nil`: there is none.
+    ///   - cache: for images that are read often.
+    ///   - protections: of properties; `nil`: there are none.
+    ///   - limit: how much of a resource such as `image_count_total` a project may have; `nil`: any.
+    ///   - tell: is given what happens later than the answer to a request.
     ///   - caller: who has a token.
     ///   - now: seconds since 1970.
     package init(
-        path: String, store: any BulkStore, caller: @escaping @Sendable (_ token: String) throws -> Caller?,
+        path: String, stores: any BulkStores, pages: any WebPages, work: @escaping LongWork,
+        services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
+        cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
+        limit: @escaping @Sendable (_ resource: String, _ project: String) throws -> Int64?,
+        tell: @escaping @Sendable (Event) -> Void = { _ in },
+        caller: @escaping @Sendable (_ token: String) throws -> Caller?,
         now: @escaping @Sendable () -> Int64
     ) throws {
-        images = ImageStore(database: try Database(path: path, migrations: Schema.migrations), now: now)
-        data = ImageData(images: images, store: store)
+        images = ImageStore(
+            database: try Database(path: path, migrations: Schema.migrations), backends: ImageBackends(stores),
+            protections: protections, now: now
+        )
+        var data = ImageData(images: images, limits: ImageLimits(limit: limit))
+        data.cache = try cache.map { try ImageCache(directory: $0.directory, most: $0.most, now: now) }
+        if let cache, let files = data.cache {
+            caching = ImageCaching(files, data, work, cache)
+        } else {
+            caching = nil
+        }
+        self.data = data
+        imports = ImageImport(
+            data: data, tasks: ImageTasks(images: images), pages: pages, work: work, services: services, tell: tell)
         try data.reset()
+        try imports.tasks.reset()
+        try StockDefinitions(definitions: Definitions(namespaces: Namespaces(images: images))).load()
+        self.tell = tell
         self.caller = caller
+    }
+
+    /// Brings what is in a file to a new schema on a PostgreSQL server; see `Database`.
+    package static func move(from path: String, to address: String) throws {
+        try Database.move(from: path, to: address, migrations: Schema.migrations)
     }
 
     /// Removes the bytes of deleted images, and of uploads that broke off. To be called again and again; blocks.
     ///
     /// - Parameter goesOn: asked before each object.
-    package func sweep(while goesOn: () -> Bool) throws { try data.sweep(while: goesOn) }
+    package func sweep(while goesOn: () -> Bool) throws {
+        try imports.tasks.sweep()
+        try backends.adopt(in: database)
+        try caching?.goOn()
+        try data.sweep(while: goesOn)
+    }
 
     package var service: Service {
-        Service(
+        var service = Service(
             name: "image", routes: routes, caller: caller, challenge: { "Keystone uri=\"\($0)\"" },
             countsLastSlash: true
         ) { fault, title in
             ["code": .string("\(fault.status) \(title)"), "message": .string(fault.message), "title": .string(title)]
         }
+        service.events = ImageEvents(images: images).events
+        service.errorsArePages = true
+        service.path = Self.path
+        return service
+    }
+
+    /// Any version of the API may be named: `/v2.9/images`.
+    private static func path(_ path: [String]) -> [String] {
+        guard let version = path.first, version.hasPrefix("v2."), let minor = Int(version.dropFirst(3)),
+            (0...newestMinor).contains(minor)
+        else { return path }
+        return ["v2"] + path.dropFirst()
     }
 
     private var database: Database { images.database }
+    private static let newestMinor = 18
     /// Of one patch: all other writes wait for it.
     private static let mostSteps = 256
 
     private var routes: [Route] {
         let one = "/v2/images/{id}"
         let namespaces = Namespaces(images: images)
-        return ImageVersions().routes + ImageSchemas().routes + ImageMembers(images: images).routes + namespaces.routes
-            + Definitions(namespaces: namespaces).routes + [
+        return ImageVersions(backends: backends, cache: data.cache).routes + ImageSchemas(backends: backends).routes
+            + backends.routes
+            + ImageMembers(images: images).routes + namespaces.routes
+            + Definitions(namespaces: namespaces).routes + imports.tasks.routes + imports.locationRoutes
+            + (caching?.routes ?? []) + [
                 Route("GET", "/v2/images", .anybody("get_images")) { call in
-                    try database.read { try ImageList.run(call, $0) }
+                    try database.read { try ImageList.run(call, images, $0) }
                 },
                 Route("POST", "/v2/images", .member("add_image"), create),
-                Route("GET", "/v2/info/usage", .anybody("get_usage"), usage),
+                Route("POST", "/v2/tasks", .member("add_task"), createByTask),
+                Route("GET", "/v2/info/usage", .anybody("get_usage")) { call in
+                    Reply(200, try database.read { try data.limits.usage(call, $0) })
+                },
                 Route("GET", one, .anybody("get_image")) { call in
-                    Reply(200, try database.read { try images.find(call, .see, $0).json })
+                    Reply(200, try database.read { images.view(try images.find(call, .see, $0), call) })
                 },
                 Route("PATCH", one, .member("modify_image"), change),
                 Route("DELETE", one, .member("delete_image"), delete),
                 Route("PUT", "\(one)/file", .member("upload_image"), isStreaming: true, data.upload),
                 Route("PUT", "\(one)/stage", .member("upload_image"), isStreaming: true, data.stage),
-                Route("POST", "\(one)/import", .member("import_image"), data.importStaged),
+                Route("POST", "\(one)/import", .member("import_image"), imports.run),
+                Route("DELETE", "/v2/stores/{store}/{id}", .member("delete_image_location"), imports.copies.delete),
                 Route("GET", "\(one)/file", .anybody("download_image"), data.download),
                 Route("PUT", "\(one)/tags/{tag}", .member("modify_image"), addTag),
                 Route("DELETE", "\(one)/tags/{tag}", .member("modify_image"), removeTag),
@@ -75,25 +136,56 @@ package struct ImagesService: Sendable {
     // MARK: Images
 
     private func create(_ call: Call) throws -> Reply {
+        let image = try database.write { try make(call, $0) }
+        var reply = Reply(201, images.view(image, call), headers: [("Location", "\(call.base)/v2/images/\(image.id)")])
+        reply.headers.append(("OpenStack-image-import-methods", imports.methods.joined(separator: ",")))
+        if backends.areSeveral {
+            let stores = backends.places.filter { !$0.isClosed }.map(\.name)
+            reply.headers.append(("OpenStack-image-store-ids", stores.joined(separator: ",")))
+        }
+        return reply
+    }
+
+    /// A new image that waits for its bytes.
+    private func make(_ call: Call, _ rows: SQLConnection) throws -> Image {
         guard let members = call.body.members else { throw Fault.invalid("An image is described by a JSON object.") }
         let made = call.body["id"]?.string?.lowercased() ?? UUIDText.make()
         guard UUIDText.isOne(made) else { throw Fault.invalid("The id of an image is a UUID.") }
-        return try database.write { rows in
-            do throws(SQLFailure) {
-                try rows.run(
-                    """
-                    INSERT INTO image (id, status, visibility, owner, min_disk, min_ram, protected, os_hidden, created_at, updated_at)
-                    VALUES (?, 'queued', 'shared', ?, 0, 0, 0, 0, ?, ?)
-                    """,
-                    [.text(made), SQLValue(call.caller?.project?.id), .integer(images.now()), .integer(images.now())])
-            } catch {
-                guard error.kind == .unique else { throw error }
-                throw Fault.conflict("Image ID \(made) already exists!")
-            }
-            try images.set(members, of: made, call, isNew: true, rows)
-            let image = try Image(try rows.row("SELECT * FROM image WHERE id = ?", [.text(made)]).unwrapped(made), rows)
-            return Reply(201, image.json, headers: [("Location", "\(call.base)/v2/images/\(made)")])
+        try data.limits.expectRoom(for: 1, .count, of: call.caller?.project?.id, rows)
+        do throws(SQLFailure) {
+            try rows.run(
+                """
+                INSERT INTO image (id, status, visibility, owner, min_disk, min_ram, protected, os_hidden, created_at, updated_at)
+                VALUES (?, 'queued', 'shared', ?, 0, 0, 0, 0, ?, ?)
+                """,
+                [.text(made), SQLValue(call.caller?.project?.id), .integer(images.now()), .integer(images.now())])
+        } catch {
+            guard error.kind == .unique else { throw error }
+            throw Fault.conflict("Image ID \(made) already exists!")
         }
+        try images.set(members, of: made, call, isNew: true, rows)
+        return try Image(
+            try rows.row("SELECT * FROM image WHERE id = ?", [.text(made)]).unwrapped(made), rows, backends)
+    }
+
+    /// An image and its import in one: what there was before imports.
+    private func createByTask(_ call: Call) throws -> Reply {
+        let input = call.body["input"] ?? .null
+        guard call.body["type"]?.string == "import" else {
+            throw Fault.invalid("A task that can be asked for is an import.")
+        }
+        let address = try imports.address(input["import_from"]?.string)
+        let properties = input["image_properties"]?.members ?? []
+        let isNamed = properties.contains { $0.name == "disk_format" }
+        let format = isNamed ? [] : [JSONMember("disk_format", input["import_from_format"] ?? "raw")]
+        let hasContainer = properties.contains { $0.name == "container_format" }
+        let container = hasContainer ? [] : [JSONMember("container_format", "bare")]
+        let described = call.with(body: .object(properties + format + container))
+        let task = try imports.fetch({ ImageOrigin(address: address) }, input, as: "import") { rows in
+            call.with(parameters: ["id": try make(described, rows).id])
+        }
+        let row = try database.read { try $0.row("SELECT * FROM task WHERE id = ?", [.text(task)]) }
+        return Reply(201, row.map(ImageTasks.view), headers: [("Location", "\(call.base)/v2/tasks/\(task)")])
     }
 
     private func change(_ call: Call) throws -> Reply {
@@ -111,6 +203,7 @@ package struct ImagesService: Sendable {
                 switch patch.change {
                 case .set(let member): try images.set([member], of: image.id, call, isNew: false, rows)
                 case .remove(let name):
+                    try images.expect(.delete, of: name, call)
                     let removed = try rows.run(
                         "DELETE FROM property WHERE image_id = ? AND name = ?", [.text(image.id), .text(name)])
                     guard removed == 1 else { throw Fault.conflict("Property \(name) does not exist.") }
@@ -119,25 +212,28 @@ package struct ImagesService: Sendable {
                     throw Fault.conflict("Property \(member.name) does not exist.")
                 }
             }
-            return Reply(200, try images.find(call, .change, rows).json)
+            return Reply(200, images.view(try images.find(call, .change, rows), call))
         }
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        let event = try database.write { rows in
             let image = try images.find(call, .change, rows)
             guard !image.row.bool("protected") else {
                 throw Fault(403, "Image \(image.id) is protected and cannot be deleted.")
             }
-            if let upload = image.row.text("upload") {
+            for upload in image.locations.compactMap(\.upload) {
                 try data.abandon(upload, size: image.row.integer("size") ?? 0, rows)
             }
-            for table in ["property", "tag", "member"] {
+            for table in ["property", "tag", "member", "location"] {
                 try rows.run("DELETE FROM \(table) WHERE image_id = ?", [.text(image.id)])
             }
-            try rows.run("UPDATE image SET is_deleted = 1, upload = NULL, name = NULL WHERE id = ?", [.text(image.id)])
-            return .done
+            try rows.run("UPDATE image SET is_deleted = 1, name = NULL WHERE id = ?", [.text(image.id)])
+            return ImageEvents(images: images).deletion(of: image)
         }
+        tell(event)
+        data.cache?.remove(call["id"])
+        return .done
     }
 
     private func act(_ call: Call, from: String, to: String) throws -> Reply {
@@ -149,28 +245,6 @@ package struct ImagesService: Sendable {
             try rows.run("UPDATE image SET status = ? WHERE id = ?", [.text(to), .text(image.id)])
             return .done
         }
-    }
-
-    /// What the project has; nothing is limited.
-    private func usage(_ call: Call) throws -> Reply {
-        let row = try database.read { rows in
-            try rows.row(
-                """
-                SELECT count(*) AS images, ifnull(sum(size), 0) AS bytes,
-                    ifnull(sum(iif(status = 'uploading', size, 0)), 0) AS staged,
-                    count(iif(status IN ('saving', 'uploading'), 1, NULL)) AS uploading
-                FROM image WHERE owner = ? AND is_deleted = 0
-                """, [SQLValue(call.caller?.project?.id)])
-        }
-        let mebibyte: Int64 = 1 << 20
-        let counts = [
-            ("image_size_total", (row?.integer("bytes") ?? 0) / mebibyte),
-            ("image_count_total", row?.integer("images") ?? 0),
-            ("image_stage_total", (row?.integer("staged") ?? 0) / mebibyte),
-            ("image_count_uploading", row?.integer("uploading") ?? 0),
-        ]
-        let usage = counts.map { JSONMember($0, ["limit": -1, "usage": .integer(Int($1))]) }
-        return Reply(200, ["usage": .object(usage)])
     }
 
     // MARK: Tags

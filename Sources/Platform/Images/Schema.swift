@@ -35,6 +35,39 @@ enum Schema {
             upload TEXT PRIMARY KEY, objects INTEGER NOT NULL,
             -- Nothing is on its way there any more.
             is_due INTEGER NOT NULL);
+        """,
         """
+        CREATE TABLE task (
+            id TEXT PRIMARY KEY, type TEXT NOT NULL, status TEXT NOT NULL, image_id TEXT, owner TEXT, user_id TEXT,
+            input TEXT NOT NULL, message TEXT NOT NULL, created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL,
+            -- NULL as long as it goes on.
+            expires_at INTEGER);
+        CREATE INDEX task_image ON task(image_id);
+        CREATE INDEX task_created ON task(created_at, id);
+        CREATE INDEX task_expires ON task(expires_at);
+        -- The definitions that every installation begins with: what administrators delete does not come back.
+        CREATE TABLE stock (loaded_at INTEGER NOT NULL);
+        """,
+        """
+        -- Values may be longer than what PostgreSQL takes into an index.
+        DROP INDEX property_name;
+        CREATE INDEX property_start ON property(name, substr(value, 1, 100));
+        """,
+        """
+        -- Which stores have the bytes of an image, are to get them, or did not.
+        CREATE TABLE location (
+            image_id TEXT NOT NULL REFERENCES image(id),
+            -- The number of a storage policy; -1 for the one that images were in before there was a choice.
+            store INTEGER NOT NULL,
+            -- there, staged, fetched, awaited or failed
+            state TEXT NOT NULL,
+            -- Which objects of the store have them.
+            upload TEXT, PRIMARY KEY (image_id, store));
+        INSERT INTO location SELECT id, -1, CASE WHEN status = 'uploading' THEN 'staged' ELSE 'there' END, upload
+            FROM image WHERE upload IS NOT NULL AND is_deleted = 0;
+        ALTER TABLE image DROP COLUMN upload;
+        ALTER TABLE leftover ADD COLUMN store INTEGER NOT NULL DEFAULT -1;
+        ALTER TABLE task ADD COLUMN request_id TEXT;
+        """,
     ]
 }

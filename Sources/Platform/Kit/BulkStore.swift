@@ -12,3 +12,42 @@ package protocol BulkStore: Sendable {
     /// Removes an object, if it is there.
     func remove(_ name: String) throws
 }
+
+/// The places that a service can keep things in: the storage policies of the store.
+package protocol BulkStores: Sendable {
+    /// All there are, as they are called now.
+    var places: [BulkPlace] { get }
+
+    /// The objects in a place.
+    ///
+    /// - Parameter place: its number.
+    func objects(_ place: Int) throws -> any BulkStore
+
+    /// Where things are that were kept before there was a choice; `nil`: there are none. Blocks.
+    func first() throws -> Int?
+}
+
+/// A storage policy, for services.
+package struct BulkPlace: Equatable, Sendable {
+    /// It stays, whatever the name becomes.
+    package let number: Int
+    package let name: String
+    /// Further names.
+    package let aliases: [String]
+    package let isDefault: Bool
+    /// Nothing new gets there.
+    package let isClosed: Bool
+
+    package init(number: Int, name: String, aliases: [String] = [], isDefault: Bool = false, isClosed: Bool = false) {
+        self.number = number
+        self.name = name
+        self.aliases = aliases
+        self.isDefault = isDefault
+        self.isClosed = isClosed
+    }
+
+    /// Whether it is called this, in any case.
+    package func answers(to name: String) -> Bool {
+        ([self.name] + aliases).contains { $0.lowercased() == name.lowercased() }
+    }
+}

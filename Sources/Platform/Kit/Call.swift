@@ -17,6 +17,35 @@ package struct Call: Sendable {
     package let caller: Caller?
     /// The service as the client reaches it: `http://host:5000/identity`
     package let base: String
+    /// What the client is told that this request is called.
+    package let id: String
+    /// What the answer is to be turned into; handlers know the newest version alone.
+    let version: Microversion?
+
+    package init(
+        head: RequestHead, parameters: [String: String] = [:], query: [(name: String, value: String)] = [],
+        body: JSONValue = .null, pipe: Inbox? = nil, caller: Caller? = nil, base: String,
+        id: String = "req-\(UUIDText.make())", version: Microversion? = nil
+    ) {
+        self.head = head
+        self.parameters = parameters
+        self.query = query
+        self.body = body
+        self.pipe = pipe
+        self.caller = caller
+        self.base = base
+        self.id = id
+        self.version = version
+    }
+
+    /// The same from the same caller, for something else.
+    package func with(
+        parameters: [String: String]? = nil, query: [(name: String, value: String)]? = nil, body: JSONValue? = nil
+    ) -> Call {
+        Call(
+            head: head, parameters: parameters ?? self.parameters, query: query ?? self.query, body: body ?? self.body,
+            pipe: pipe, caller: caller, base: base, id: id, version: version)
+    }
 
     /// What stands in a place of the path.
     package subscript(parameter: String) -> String { parameters[parameter] ?? "" }

@@ -1,3 +1,5 @@
+package import Access
+
 /// Who asks a service for something, as his token says.
 package struct Caller: Hashable, Sendable {
     /// A thing with an id and a name.
@@ -35,9 +37,12 @@ package struct Caller: Hashable, Sendable {
     package let program: Program?
     /// The trust by which somebody else has lent him his roles.
     package let trust: String?
+    /// The only requests that he may make, whatever his roles are; `nil`: all.
+    package let allowedRequests: [RequestRule]?
 
     package init(
-        user: Named, domain: Named, scope: Scope, roles: Set<String>, program: Program? = nil, trust: String? = nil
+        user: Named, domain: Named, scope: Scope, roles: Set<String>, program: Program? = nil, trust: String? = nil,
+        allowedRequests: [RequestRule]? = nil
     ) {
         self.user = user
         self.domain = domain
@@ -45,6 +50,7 @@ package struct Caller: Hashable, Sendable {
         self.roles = roles
         self.program = program
         self.trust = trust
+        self.allowedRequests = allowedRequests
     }
 
     /// Whether he may do everything.

@@ -37,6 +37,7 @@ package final class Inbox: Sendable {
 
     /// - Returns: whether the source has to pause.
     package func push(_ chunk: ByteBuffer) -> Bool {
+        guard chunk.readableBytes > 0 else { return false }
         let (isFull, isAwaited) = state.withLock { state in
             // Only its length is looked at: who held on to it would have it copied.
             let last = state.chunks.last?.readableBytes ?? Self.block

@@ -16,12 +16,20 @@ package struct Route: Sendable {
     let segments: [Segment]
     /// Whether the handler takes the body while it comes (`Call.pipe`), however long it is.
     let isStreaming: Bool
+    /// The first and the last microversion that have it.
+    private let first, last: Microversion?
     package let handler: Handler
 
+    /// - Parameters:
+    ///   - isStreaming: whether the handler takes the body while it comes (`Call.pipe`), however long it is.
+    ///   - first: the first microversion that has it; `nil`: all up to the last.
+    ///   - last: the last one; `nil`: all from the first on.
     package init(
-        _ method: String, _ path: String, _ rule: Rule, isStreaming: Bool = false, _ handler: @escaping Handler
+        _ method: String, _ path: String, _ rule: Rule, isStreaming: Bool = false, since first: Microversion? = nil,
+        until last: Microversion? = nil, _ handler: @escaping Handler
     ) {
         self.isStreaming = isStreaming
+        (self.first, self.last) = (first, last)
         self.method = method
         self.path = path
         self.rule = rule
@@ -30,13 +38,18 @@ package struct Route: Sendable {
             part.first == "{" ? .parameter(String(part.dropFirst().dropLast())) : .text(String(part))
         }
     }
+
+    func exists(in version: Microversion) -> Bool {
+        first.map { $0 <= version } ?? true && last.map { version <= $0 } ?? true
+    }
 }
 
 /// Who may use a route.
 package struct Rule: Sendable {
     /// As policies and errors call it: `identity:list_users`. Empty where no token is needed.
     package let action: String
-    let allows: @Sendable (Caller, Call) -> Bool
+    /// Whether somebody may who is no administrator.
+    package let allows: @Sendable (Caller, Call) -> Bool
 
     /// - Parameter allows: whether somebody may who is no administrator.
     package init(_ action: String, or allows: @escaping @Sendable (Caller, Call) -> Bool = { _, _ in false }) {
@@ -46,7 +59,7 @@ package struct Rule: Sendable {
 
     /// Everybody, without a token.
     package static let open = Rule("")
-    var isOpen: Bool { action.isEmpty }
+    package var isOpen: Bool { action.isEmpty }
 
     /// Who works in a project, and does not only look on.
     package static func member(_ action: String) -> Rule {
@@ -71,11 +84,13 @@ struct Router: Sendable {
 
     init(_ routes: [Route]) { self.routes = Dictionary(grouping: routes) { $0.segments.count } }
 
-    /// - Parameter path: its segments, decoded.
-    func find(_ method: String, _ path: [String]) -> Match {
+    /// - Parameters:
+    ///   - path: its segments, decoded.
+    ///   - version: `nil`: any.
+    func find(_ method: String, _ path: [String], in version: Microversion? = nil) -> Match {
         var best: (route: Route, parameters: [String: String])?
         var others: [String] = []
-        for route in routes[path.count] ?? [] {
+        for route in routes[path.count] ?? [] where version.map(route.exists) ?? true {
             guard let parameters = Self.match(route.segments, path) else { continue }
             // Where nothing else is said, HEAD is GET without the body.
             guard route.method == method || method == "HEAD" && route.method == "GET" else {

@@ -1,8 +1,10 @@
+import Access
 package import Daemon
 package import HTTPServer
 package import Logging
 import NIOCore
 package import Ring
+import SQL
 
 /// A service of the cloud behind a listener: finds the route, asks who is calling, has a worker thread do it, answers.
 package struct Service: Sendable {
@@ -15,6 +17,14 @@ package struct Service: Sendable {
     package let challenge: @Sendable (_ base: String) -> String
     /// Whether `/v2/images/` is something else than `/v2/images`: the image with no id, which there is none of.
     package let countsLastSlash: Bool
+    /// Whether an error is a page for whoever takes any document: a service's own client may understand nothing else.
+    package var errorsArePages = false
+    /// What a path stands for, behind the name of the service.
+    package var path: @Sendable ([String]) -> [String] = { $0 }
+    /// `nil`: there is one version of everything.
+    package var versions: Microversions?
+    /// What others are to hear when a change has succeeded.
+    package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
     /// The body of an error.
     package let render: @Sendable (_ fault: Fault, _ title: String) -> JSONValue
 
@@ -39,6 +49,7 @@ package final class ServiceApplication: HTTPApplication {
     private let workers: WorkerPool
     private let movers: WorkerPool
     private let logger: Logger
+    private let tell: @Sendable (Event) -> Void
     let waiting = WaitingCalls()
     private let transfers = Transfers()
 
@@ -48,9 +59,12 @@ package final class ServiceApplication: HTTPApplication {
     /// - Parameters:
     ///   - isEncrypted: whether clients come by TLS.
     ///   - movers: `Transfers.most` threads, for bodies that are taken or sent piece by piece.
+    ///   - tell: is given what the services have done.
     package init(
-        _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger
+        _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
+        tell: @escaping @Sendable (Event) -> Void = { _ in }
     ) {
+        self.tell = tell
         self.movers = movers
         self.isEncrypted = isEncrypted
         self.services = Dictionary(uniqueKeysWithValues: services.map { ($0.name, ($0, Router($0.routes))) })
@@ -67,11 +81,24 @@ package final class ServiceApplication: HTTPApplication {
 
     private func route(of head: RequestHead) -> Route? {
         let target = RequestTarget(head)
-        guard let name = target.path.first, let router = services[name]?.router,
-            case .found(let route, _) = router.find(
-                String(decoding: head.methodBytes, as: UTF8.self), Array(target.path.dropFirst()))
-        else { return nil }
-        return route
+        guard let name = target.path.first, let (service, router) = services[name] else { return nil }
+        return try? find(head, target, service, router).route
+    }
+
+    /// - Returns: the route, what stands in the places of its path, and the version that the client speaks.
+    private func find(
+        _ head: RequestHead, _ target: RequestTarget, _ service: Service, _ router: Router
+    ) throws(Fault) -> (route: Route, parameters: [String: String], version: Microversion?) {
+        let version = Result { () throws(Fault) in try service.versions?.asked(by: head) }
+        let method = String(decoding: head.methodBytes, as: UTF8.self)
+        let path = service.path(Array(target.path.dropFirst()))
+        switch router.find(method, path, in: (try? version.get()) ?? nil) {
+        case .found(let route, let parameters):
+            // Whoever asks which versions there are may speak any.
+            return (route, parameters, route.rule.isOpen ? nil : try version.get())
+        case .otherMethods: throw Fault(405, "The method is not allowed for the requested URL.")
+        case .nothing: throw Fault(404, "The resource could not be found.")
+        }
     }
 
     /// Has a thread answer a request.
@@ -95,13 +122,13 @@ package final class ServiceApplication: HTTPApplication {
             }
             do {
                 let (route, call) = try prepare(head, target, body, pipe, service, router)
-                guard pipe != nil else { return then(try response(to: call, by: route)) }
+                guard pipe != nil else { return then(try response(to: call, by: route, of: service)) }
                 let transfer = try transfers.begin(for: call.caller)
                 movers.submit { [self] activity in
                     defer { transfer.end() }
                     do {
                         guard case .active = activity else { throw Self.ending }
-                        then(try response(to: call, by: route))
+                        then(try response(to: call, by: route, of: service))
                     } catch {
                         then(refusal(error, head, target, service))
                     }
@@ -134,9 +161,17 @@ package final class ServiceApplication: HTTPApplication {
         }
     }
 
-    private func response(to call: Call, by route: Route) throws -> Response {
-        let reply = try route.handler(call)
+    private func response(to call: Call, by route: Route, of service: Service) throws -> Response {
+        var reply = try route.handler(call)
+        if !["GET", "HEAD"].contains(route.method), 200..<300 ~= reply.status {
+            for event in service.events(route, call, reply) { tell(event) }
+        }
+        if let versions = service.versions, let version = call.version {
+            reply.body = reply.body.map { versions.downgraded($0, to: version) }
+            reply.headers += versions.headers(version)
+        }
         var response = Response(reply)
+        response.id = call.id
         if let stream = reply.stream { response.stream = (stream, try transfers.begin(for: call.caller)) }
         return response
     }
@@ -144,17 +179,32 @@ package final class ServiceApplication: HTTPApplication {
     private func refusal(
         _ error: any Error, _ head: RequestHead, _ target: RequestTarget, _ service: Service
     ) -> Response {
-        guard let fault = error as? Fault else {
+        guard let fault = error as? Fault ?? Self.fault(of: error) else {
             logger.error("A request has failed", metadata: ["reason": "\(error)", "service": "\(service.name)"])
             return Response(
-                Fault(500, "An unexpected error prevented the server from fulfilling your request."), service)
+                Fault(500, "An unexpected error prevented the server from fulfilling your request."), service,
+                for: head)
         }
         if let detail = fault.detail { logger.error("A request has failed", metadata: ["reason": "\(detail)"]) }
-        var response = Response(fault, service)
+        var response = Response(fault, service, for: head)
+        if let versions = service.versions, let version = try? versions.asked(by: head) {
+            response.headers += versions.headers(version)
+        }
         if fault.status == 401 {
             response.headers.append(("WWW-Authenticate", service.challenge(base(head, target, service))))
         }
         return response
+    }
+
+    /// What the database has to say that clients can do something about.
+    private static func fault(of error: any Error) -> Fault? {
+        guard let failure = error as? SQLFailure else { return nil }
+        switch failure.kind {
+        case .unreachable: return Fault(503, "The database can't be reached. Try again later.", detail: failure.message)
+        case .busy: return Fault(503, "The database is busy. Try again later.", detail: failure.message)
+        case .tooLong: return .invalid("A name or value is too long.")
+        case .unique, .reference, .other: return nil
+        }
     }
 
     private func base(_ head: RequestHead, _ target: RequestTarget, _ service: Service) -> String {
@@ -169,17 +219,19 @@ package final class ServiceApplication: HTTPApplication {
         guard !service.countsLastSlash || !target.endsWithSlash || target.path.count < 3 else {
             throw Fault(404, "The resource could not be found.")
         }
-        let route: Route
-        let parameters: [String: String]
-        switch router.find(String(decoding: head.methodBytes, as: UTF8.self), Array(target.path.dropFirst())) {
-        case .found(let found, let values): (route, parameters) = (found, values)
-        case .otherMethods: throw Fault(405, "The method is not allowed for the requested URL.")
-        case .nothing: throw Fault(404, "The resource could not be found.")
-        }
+        let (route, parameters, version) = try find(head, target, service, router)
         var caller: Caller?
         if !route.rule.isOpen {
             guard let token = head.string("x-auth-token"), let known = try service.caller(token) else {
                 throw Fault.unauthorized
+            }
+            if let rules = known.allowedRequests {
+                // With the part that is the service's own, and without.
+                let paths = [target.path, Array(target.path.dropFirst())].map { "/" + $0.joined(separator: "/") }
+                let isAllowed = rules.contains { rule in
+                    paths.contains { rule.allows(service.name, method: head.methodBytes, path: Array($0.utf8)) }
+                }
+                guard isAllowed else { throw Fault.unauthorized }
             }
             caller = known
         }
@@ -191,9 +243,10 @@ package final class ServiceApplication: HTTPApplication {
         guard !json.hasNUL,
             !(parameters.values + target.query.flatMap { [$0.name, $0.value] }).contains(where: { $0.utf8.contains(0) })
         else { throw Fault.invalid("Texts can't have NUL in them.") }
+        let newest = try version.flatMap { try service.versions?.upgraded(json, from: $0) } ?? json
         let call = Call(
-            head: head, parameters: parameters, query: target.query, body: json, pipe: pipe, caller: caller,
-            base: base(head, target, service))
+            head: head, parameters: parameters, query: target.query, body: newest, pipe: pipe, caller: caller,
+            base: base(head, target, service), version: version)
         if let caller, !caller.isAdmin, !route.rule.allows(caller, call) { throw Fault.forbidden(route.rule.action) }
         return (route, call)
     }
@@ -236,7 +289,8 @@ package struct RequestTarget {
         }.joined()
     }
 
-    private static func decoded(_ text: Substring, plusIsBlank: Bool) -> String {
+    /// - Parameter plusIsBlank: as in forms.
+    package static func decoded(_ text: Substring, plusIsBlank: Bool) -> String {
         var bytes: [UInt8] = []
         var rest = text.utf8[...]
         while let byte = rest.popFirst() {

@@ -26,6 +26,8 @@ struct Response: Sendable {
     let status: HTTPStatus
     var headers: [(name: String, value: String)]
     let body: [UInt8]?
+    private(set) var type = "application/json"
+    var id = "req-\(UUIDText.make())"
     var stream: (body: Reply.Stream, transfer: Transfer)?
 
     init(_ reply: Reply) {
@@ -34,10 +36,19 @@ struct Response: Sendable {
         body = reply.body?.encoded
     }
 
-    /// - Parameter service: `nil` when no service has such a path.
-    init(_ fault: Fault, _ service: Service?) {
+    /// - Parameters:
+    ///   - service: `nil` when no service has such a path.
+    ///   - head: says what the client takes.
+    init(_ fault: Fault, _ service: Service?, for head: RequestHead? = nil) {
         status = HTTPStatus(rawValue: fault.status)
         let title = "\(status.reason)"
+        let taken = head?.string("accept") ?? ""
+        if service?.errorsArePages ?? false, !taken.contains("json"), taken.contains("*/*") || taken.contains("html") {
+            type = "text/html; charset=UTF-8"
+            headers = []
+            body = Array(Self.page("\(fault.status) \(title)", fault.message).utf8)
+            return
+        }
         let document =
             service?.render(fault, title)
             ?? [
@@ -47,6 +58,21 @@ struct Response: Sendable {
             ]
         headers = []
         body = document.encoded
+    }
+
+    private static func page(_ title: String, _ message: String) -> String {
+        let text = message.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
+        return """
+            <html>
+             <head>
+              <title>\(title)</title>
+             </head>
+             <body>
+              <h1>\(title)</h1>
+              \(text)
+             </body>
+            </html>
+            """
     }
 }
 
@@ -125,8 +151,8 @@ final class ServiceRequest: HTTPRequestHandler {
             }
         }
         headers.append("Vary", "X-Auth-Token")
-        headers.append("x-openstack-request-id", "req-\(UUIDText.make())")
-        if response.body != nil { headers.append("Content-Type", "application/json") }
+        headers.append("x-openstack-request-id", response.id)
+        if response.body != nil { headers.append("Content-Type", response.type) }
         guard let stream = response.stream else {
             return exchange.respond(
                 response.status, headers: headers, body: response.body.map { ByteBuffer(bytes: $0) })

@@ -21,7 +21,7 @@ extension SwiftRequest {
     }
 
     private func accessRecord(_ facts: ContainerFacts, _ status: UInt16, _ bytes: Int64, _ now: Int64) -> [UInt8] {
-        let signature = s3?.signed?.signature
+        let signature = s3?.signed
         // Whoever reads the log must not get at what a signed URL opens.
         let isSecret = signature?.isPresigned ?? false || temporaryURL != nil
         let target = isSecret ? head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") } : head.pathAndQuery
@@ -37,7 +37,7 @@ extension SwiftRequest {
             bytes > 0 ? Array("\(bytes)".utf8) : nil,
             objectSize.map { Array("\($0)".utf8) }, Array("\(elapsed)".utf8), nil,
             head.value(of: "referer").map { Self.quoted($0) }, head.value(of: "user-agent").map { Self.quoted($0) },
-            versionID, nil, signature.map { Array(($0.scope == nil ? "SigV2" : "SigV4").utf8) }, nil,
+            versionID, nil, signature.map { Array(($0.isVersion4 ? "SigV4" : "SigV2").utf8) }, nil,
             signature.map { Array(($0.isPresigned ? "QueryString" : "AuthHeader").utf8) }, head.host, nil, nil, nil,
         ]
         return Array(fields.map { $0.flatMap { $0.isEmpty ? nil : $0 } ?? [UInt8(ascii: "-")] }.joined(separator: [32]))

@@ -21,6 +21,8 @@ final class WebConnection: ChannelInboundHandler {
         var status: Int
         /// Value of `X-Timestamp`.
         var timestamp: [UInt8]?
+        /// Where the client is sent.
+        var location: [UInt8]?
     }
 
     private let eventLoop: any EventLoop
@@ -34,12 +36,17 @@ final class WebConnection: ChannelInboundHandler {
     private var onOpen: ((WebConnection?) -> Void)?
     private var isWhole = true
     private var mayGoOn = true
+    private var isReadingPaused = false
+    /// Is given the body of an answer with status 200; otherwise nobody reads that.
+    var onBody: ((ByteBuffer) -> Void)?
     /// Told to stop and go on giving the body.
     var onPause: ((Bool) -> Void)?
 
     private static let connectTimeout = TimeAmount.seconds(5)
     /// A request that makes no progress for so long is given up.
     private static let silence = TimeAmount.seconds(60)
+    /// What stands for the status of an answer that does not say how long it is.
+    static let endless = 0
     /// Of an answer, whose body nobody reads.
     private static let longestAnswer = 1 << 20
 
@@ -52,8 +59,13 @@ final class WebConnection: ChannelInboundHandler {
         lastProgress = eventLoop.now
     }
 
-    /// - Parameter then: is given `nil` when nobody answers there, or has no certificate for the host.
-    static func open(_ url: StoreURL, on eventLoop: any EventLoop, then: @escaping (WebConnection?) -> Void) {
+    /// - Parameters:
+    ///   - accepts: whether it may be connected with an address that the host's name stands for.
+    ///   - then: is given `nil` when nobody answers there, or has no certificate for the host.
+    static func open(
+        _ url: StoreURL, on eventLoop: any EventLoop, accepts: (@Sendable (SocketAddress) -> Bool)? = nil,
+        then: @escaping (WebConnection?) -> Void
+    ) {
         guard !url.isEncrypted || tls != nil else { return then(nil) }
         let connection = WebConnection(eventLoop, onOpen: then)
         let bound = NIOLoopBound(connection, eventLoop: eventLoop)
@@ -64,6 +76,7 @@ final class WebConnection: ChannelInboundHandler {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
+                    if let accepts { try pipeline.addHandler(AddressCheck(accepts)) }
                     if url.isEncrypted, let tls { try pipeline.addHandler(tls.handler(for: url.host)) }
                     try pipeline.addHandler(RequestEncoder())
                     try pipeline.addHandler(
@@ -124,6 +137,16 @@ final class WebConnection: ChannelInboundHandler {
         context?.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     }
 
+    /// Takes nothing more from the other side for now.
+    func pause() { setReading(false) }
+    func resume() { setReading(true) }
+
+    private func setReading(_ isWanted: Bool) {
+        isReadingPaused = !isWanted
+        lastProgress = eventLoop.now
+        context?.channel.setOption(.autoRead, value: isWanted).whenFailure { _ in }
+    }
+
     func close() {
         context?.close(promise: nil)
         end(nil)
@@ -131,7 +154,8 @@ final class WebConnection: ChannelInboundHandler {
 
     private func watchProgress() {
         watch = eventLoop.assumeIsolated().scheduleTask(in: .seconds(15)) { [self] in
-            if eventLoop.now - lastProgress > Self.silence { close() } else { watchProgress() }
+            let isSilent = !isReadingPaused && eventLoop.now - lastProgress > Self.silence
+            if isSilent { close() } else { watchProgress() }
         }
     }
 
@@ -140,6 +164,7 @@ final class WebConnection: ChannelInboundHandler {
         watch?.cancel()
         watch = nil
         onPause = nil
+        onBody = nil
         let completion = completion
         self.completion = nil
         completion?(answer)
@@ -167,9 +192,19 @@ final class WebConnection: ChannelInboundHandler {
             guard head.status.code >= 200 else { return }
             mayGoOn = head.isKeepAlive
             answer = Answer(
-                status: Int(head.status.code), timestamp: head.headers.first(name: "x-timestamp").map { Array($0.utf8) }
-            )
+                status: Int(head.status.code),
+                timestamp: head.headers.first(name: "x-timestamp").map { Array($0.utf8) },
+                location: head.headers.first(name: "location").map { Array($0.utf8) })
+            // Whoever wants a body has no use for that of an error, nor for one of which nobody knows whether it is whole.
+            let hasLength =
+                head.headers.contains(name: "content-length") || head.headers.contains(name: "transfer-encoding")
+            if onBody != nil, answer?.status != 200 || !hasLength {
+                if answer?.status == 200 { answer?.status = Self.endless }
+                end(answer)
+                close()
+            }
         case .body(let bytes):
+            if let onBody, answer?.status == 200 { return onBody(bytes) }
             received += bytes.readableBytes
             if received > Self.longestAnswer { close() }
         case .end:
@@ -184,6 +219,23 @@ final class WebConnection: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { close() }
+}
+
+/// Lets no packet go to an address that is not wanted.
+private final class AddressCheck: ChannelOutboundHandler {
+    typealias OutboundIn = ByteBuffer
+
+    private let accepts: @Sendable (SocketAddress) -> Bool
+
+    init(_ accepts: @escaping @Sendable (SocketAddress) -> Bool) { self.accepts = accepts }
+
+    func connect(context: ChannelHandlerContext, to address: SocketAddress, promise: EventLoopPromise<Void>?) {
+        guard accepts(address) else {
+            promise?.fail(ChannelError.connectTimeout(.zero))
+            return
+        }
+        context.connect(to: address, promise: promise)
+    }
 }
 
 /// Writes requests with the bytes that their text stands for.

@@ -35,7 +35,7 @@ extension S3Call {
         }
         try signature.verify(secret: signer.secret, keys: api.signingKeys)
         identity = signer.identity
-        signed = (signature, signer.secret)
+        signed = CallSignature(signature, secret: signer.secret)
         self.signer = signer
         guard !signer.policies.isEmpty || signer.session != nil else { return }
         do {

@@ -185,8 +185,8 @@ private final class BrokerPost: Sendable {
         return (try? pool.start()) == nil ? nil : pool
     }()
 
-    /// Seconds for each answer of the broker.
-    private static let patience = 5
+    /// For each answer of the broker.
+    private static let patience = Duration.seconds(5)
 
     private let connection = Mutex<BrokerConnection?>(nil)
 
@@ -204,7 +204,7 @@ private final class BrokerPost: Sendable {
         _ record: [UInt8], to broker: NotificationTargets.Broker, _ connection: inout BrokerConnection?
     ) -> EventCourier.Outcome {
         do throws(BrokerConnection.Failure) {
-            if connection == nil { connection = try BrokerConnection(broker.address, seconds: patience) }
+            if connection == nil { connection = try BrokerConnection(broker.address, patience: patience) }
             try connection?.publish(record, type: "application/json", exchange: broker.exchange, key: broker.key)
             return .taken
         } catch {

@@ -87,13 +87,10 @@ struct NotificationTargets: Sendable {
     }
 
     private static func webhook(_ text: [UInt8], of name: String) throws(SettingError) -> Webhook {
-        let start = text.firstIndex(of: UInt8(ascii: ":")).map { $0 + 3 } ?? text.count
-        let end = text.dropFirst(start).firstIndex { "/?#".utf8.contains($0) } ?? text.count
-        let rest = text[end...]
-        guard let url = try? StoreURL(text[..<end] + Array("/-".utf8)), !rest.contains(UInt8(ascii: "#")),
-            rest.allSatisfy({ 33..<127 ~= $0 })
-        else { throw SettingError("\(name) of notifications.targets has no URL such as https://host/hook") }
-        return Webhook(url: url, path: (rest.first == UInt8(ascii: "/") ? [] : [UInt8(ascii: "/")]) + rest)
+        guard let page = WebPage(text) else {
+            throw SettingError("\(name) of notifications.targets has no URL such as https://host/hook")
+        }
+        return Webhook(url: page.place, path: page.path)
     }
 
     subscript(name: [UInt8]) -> Target? { targets[name] }

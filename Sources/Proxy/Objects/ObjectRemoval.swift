@@ -40,6 +40,31 @@ enum ObjectRemoval {
         }
     }
 
+    /// Deletes what lies under a name without being one of the versions of its container, for good.
+    ///
+    /// - Parameter bypassing: whether it may be one that governance locks.
+    static func runUnversioned(
+        _ loop: ProxyLoop, _ target: ObjectTarget, bypassing: Bool = false, completion: @escaping (Outcome) -> Void
+    ) {
+        var place = target
+        if place.versioning == .kept { place.versioning = .off }
+        find(loop, place) { found in
+            switch found {
+            // The name leads to a version, which somebody else means.
+            case .found(_, let object) where object.currentVersion != nil: completion(.missing())
+            case .found(_, let object) where isLocked(object, target, bypassing, loop): completion(.refused(locked))
+            case .found, .missing, .unavailable: run(loop, place, completion: completion)
+            }
+        }
+    }
+
+    static let locked = SwiftError(403, "The version is locked.")
+
+    static func isLocked(_ object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop) -> Bool {
+        let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
+        return target.lock != nil && object.isLocked(bypassing: bypassing, now: now)
+    }
+
     /// Has written down that an object is deleted, before it is: who tries again after a failure finds nothing to delete, and nobody would hear of it.
     static func announce(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, version: VersionID? = nil, at time: Timestamp? = nil,
@@ -121,11 +146,10 @@ enum ObjectRemoval {
     ) {
         guard target.lock != nil else { return remove(loop, target, id, completion: completion) }
         find(loop, target.version(id)) { found in
-            let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
             switch found {
             case .unavailable(let failure): completion(.unavailable(failure), nil)
-            case .found(_, let object) where object.isLocked(bypassing: bypassing, now: now):
-                completion(.refused(SwiftError(403, "The version is locked.")), nil)
+            case .found(_, let object) where isLocked(object, target, bypassing, loop):
+                completion(.refused(locked), nil)
             case .found, .missing: remove(loop, target, id, completion: completion)
             }
         }

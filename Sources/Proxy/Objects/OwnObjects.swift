@@ -2,22 +2,42 @@ import NIOCore
 package import StorageWire
 
 /// Objects that the store keeps for services beside it, in a container of its own account. Bound to its event loop.
+///
+/// Each storage policy has a container: the first one is called what the service says, and others have the number of their policy behind that.
 package final class OwnObjects {
     private let loop: ProxyLoop
-    private let container: [UInt8]
-    /// The storage policy of the container, once it is known to be there. It stays, whatever becomes the default.
-    private var policy: UInt8?
+    private let names: [[UInt8]]
+    private let policy: UInt8
+    /// The container, once it is known to be there.
+    private var container: [UInt8]?
 
-    package init(_ loop: ProxyLoop, container: String) {
+    package init(_ loop: ProxyLoop, container: String, policy: UInt8) {
         self.loop = loop
-        self.container = Array(container.utf8)
+        self.policy = policy
+        names = [container, "\(container)-\(policy)"].map { Array($0.utf8) }
+    }
+
+    /// The policy of the container with the plain name; `nil`: there is none.
+    package static func firstPolicy(
+        _ loop: ProxyLoop, container: String, then: @escaping (Result<UInt8?, StorageFailure>) -> Void
+    ) {
+        TableRead.run(loop, table(loop, Array(container.utf8))) { outcome in
+            switch outcome {
+            case .unavailable(let failure): then(.failure(failure))
+            case .state(let state): then(.success(state.isLive ? state.head?.policy : nil))
+            }
+        }
+    }
+
+    private static func table(_ loop: ProxyLoop, _ name: [UInt8]) -> TableTarget {
+        TableTarget(cluster: loop.cluster, account: LeftSegments.account, container: name)
     }
 
     /// Makes the container where it is not there, and names the object.
     private func find(_ name: String, then: @escaping (Result<ObjectTarget, StorageFailure>) -> Void) {
-        open { [self] opened in
+        open(names[...]) { [self] opened in
             then(
-                opened.flatMap { policy in
+                opened.flatMap { container in
                     let target = ObjectTarget(
                         cluster: loop.cluster, policy: policy, account: LeftSegments.account, container: container,
                         object: Array(name.utf8))
@@ -26,28 +46,31 @@ package final class OwnObjects {
         }
     }
 
-    private func open(then: @escaping (Result<UInt8, StorageFailure>) -> Void) {
-        if let policy { return then(.success(policy)) }
-        let table = TableTarget(cluster: loop.cluster, account: LeftSegments.account, container: container)
+    /// - Parameter names: the first container of these that has the policy, or can get it, is the one.
+    private func open(_ names: ArraySlice<[UInt8]>, then: @escaping (Result<[UInt8], StorageFailure>) -> Void) {
+        if let container { return then(.success(container)) }
+        guard let name = names.first else {
+            return then(.failure(StorageFailure(.busy, "a container of the store can't be made")))
+        }
+        let found = { [self] (policy: UInt8) in
+            guard policy == self.policy else { return open(names.dropFirst(), then: then) }
+            container = name
+            then(.success(name))
+        }
+        let table = Self.table(loop, name)
         TableRead.run(loop, table) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): then(.failure(failure))
             case .state(let state):
-                if state.isLive, let head = state.head {
-                    policy = head.policy
-                    return then(.success(head.policy))
-                }
-                let wanted = loop.cluster.policies.first { $0.isDefault }?.index ?? 0
-                ContainerChanges.put(loop, table, policy: wanted, metadata: [], state: state) { [self] outcome in
+                if state.isLive, let head = state.head { return found(head.policy) }
+                ContainerChanges.put(loop, table, policy: policy, metadata: [], state: state) { [self] outcome in
                     switch outcome {
-                    case .stored: policy = wanted
+                    case .stored: found(policy)
                     // Somebody else has made it meanwhile.
-                    case .policyConflict(let other): policy = other
-                    case .unavailable(let failure): return then(.failure(failure))
-                    case .missing, .deleted, .notEmpty:
-                        return then(.failure(StorageFailure(.busy, "a container of the store can't be made")))
+                    case .policyConflict(let other): found(other)
+                    case .unavailable(let failure): then(.failure(failure))
+                    case .missing, .deleted, .notEmpty: open([], then: then)
                     }
-                    then(.success(policy ?? wanted))
                 }
             }
         }

@@ -108,7 +108,8 @@ extension StorageRequest {
         case .openUpload, .chunk, .commitUpload, .readObject, .readBody, .putRow, .updateTable, .deleteTable,
             .deleteAccount,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject, .replication,
-            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .reserveObject, .restoreTable:
+            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .reserveObject, .restoreTable,
+            .identity:
             return self
         }
     }

@@ -29,7 +29,7 @@ final class KnownSigners {
         let now = api.now()
         // All pointers are into these bytes.
         let found = head.bytes.withUnsafeReadableBytes { _ in
-            head.withFirst(.authorization) { value -> (Entry, S3Signature)? in
+            head.withFirst(.authorization) { value -> (Entry, PayloadPromise)? in
                 guard let value, value.count > SignedLine.signatureLength else { return nil }
                 let end = value.count - SignedLine.signatureLength
                 let line = UnsafeRawBufferPointer(rebasing: value[..<end])
@@ -38,15 +38,15 @@ final class KnownSigners {
                 else { return nil }
                 return head.withMethod { method in
                     head.withPathAndQuery { path in
-                        entry.line.signature(
+                        entry.line.payload(
                             method: method, path: path, provided: UnsafeRawBufferPointer(rebasing: value[end...]),
                             now: now, fields: head.forEachField)
                     }
                 }.map { (entry, $0) }
             }
         }
-        guard let (entry, signature) = found else { return false }
-        call.signed = (signature, entry.signer.secret)
+        guard let (entry, payload) = found else { return false }
+        call.signed = CallSignature(payload: payload)
         call.signer = entry.signer
         call.identity = entry.signer.identity
         call.policies = entry.policies
@@ -57,7 +57,9 @@ final class KnownSigners {
     ///
     /// - Parameter revision: of the users before they were asked.
     func remember(_ call: S3Call, _ head: RequestHead, _ api: SwiftAPI, revision: UInt64) {
-        guard let signed = call.signed, let signer = call.signer, signer.session == nil,
+        guard let signed = call.signed?.whole, let signer = call.signer, signer.session == nil,
+            // Another node has to be asked again and again whether he is still one.
+            !signer.isOfIdentityService || api.users.distantIdentity == nil,
             let authorization = head.first(.authorization).map({ Array($0) }),
             let line = SignedLine(authorization, signed.signature, secret: signed.secret, keys: api.signingKeys)
         else { return }

@@ -9,6 +9,7 @@ import StorageWire
 extension SwiftRequest {
     /// The grants that a request makes: `x-amz-acl`, or `x-amz-grant-…`; `nil` without any.
     func givenGrants(owner: [UInt8], bucketOwner: [UInt8]) throws(S3Error) -> AccessControlList? {
+        guard head.contains(prefix: "x-amz-grant-") || head.contains(prefix: "x-amz-acl") else { return nil }
         let permissions: [(header: StaticString, permission: AccessControlList.Permission)] = [
             ("x-amz-grant-read", .read), ("x-amz-grant-write", .write), ("x-amz-grant-read-acp", .readACL),
             ("x-amz-grant-write-acp", .writeACL), ("x-amz-grant-full-control", .fullControl),

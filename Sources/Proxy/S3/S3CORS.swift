@@ -13,9 +13,9 @@ extension TableHead {
 extension SwiftRequest {
     /// Lets a browser show the answer to a page of another site, where the bucket's rules allow that.
     func addS3CORS(to headers: inout ResponseHeaders) {
-        guard head.method != .options, let origin = head.value(of: "origin"), let rules = facts?.head.corsRules else {
-            return
-        }
+        guard head.contains(.origin), head.method != .options, let origin = head.value(of: "origin"),
+            let rules = facts?.head.corsRules
+        else { return }
         let method = head.value(of: "access-control-request-method") ?? Array(head.methodBytes)
         for (name, value) in rules.answer(origin: origin, method: method, isPreflight: false) ?? [] {
             headers.append(MetadataItem(name: Array(name.utf8), value: value))

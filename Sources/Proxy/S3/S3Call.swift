@@ -10,14 +10,26 @@ final class S3Call {
     let parameters: QueryParameters
     /// Who signed the request; `nil`: nobody.
     var identity: Identity?
-    /// How it is signed; `nil`: not at all.
-    var signed: (signature: S3Signature, secret: [UInt8])?
+    /// `nil`: it is not signed at all.
+    var signed: CallSignature?
     var signer: Signer?
     /// What is said of him, and of nobody else; `nil`: nothing.
     var policies: CallerPolicies?
 
     /// A policy of the bucket allows the request, whoever owns what.
     var isLetIn = false
+
+    /// A policy allows to lock the new object.
+    var mayLock = false
+
+    /// Of a form, instead of headers.
+    var fields: [MetadataItem]?
+
+    /// Those that the body has; `nil`: they are in a header.
+    var newTags: TagSet?
+
+    /// Of the upload that the request is about, as its first request has said it; `nil`: nobody has looked yet.
+    var uploadEncryption: [[UInt8]]?
 
     /// The name that is not there: whoever may list it may know that.
     var lookedFor: [UInt8]?
@@ -71,6 +83,35 @@ final class S3Call {
     private func missing(knowsBucket: Bool) -> S3Error {
         if knowsBucket, let key = address.key { return S3Error(.noSuchKey, details: [S3Error.Detail("Key", key)]) }
         return S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", address.bucket ?? [])])
+    }
+}
+
+/// How a request is signed.
+struct CallSignature {
+    /// All of it. On the way of most requests nobody needs that: copying it would cost them more than checking it.
+    final class Whole {
+        let signature: S3Signature
+        let secret: [UInt8]
+
+        init(_ signature: S3Signature, secret: [UInt8]) {
+            self.signature = signature
+            self.secret = secret
+        }
+    }
+
+    let payload: PayloadPromise
+    var isPresigned = false
+    var isVersion4 = true
+    /// There whenever chunks of the body are signed too. `nil` where the signature is like that of a request before.
+    var whole: Whole?
+}
+
+extension CallSignature {
+    init(_ signature: S3Signature, secret: [UInt8]) {
+        payload = signature.payload
+        isPresigned = signature.isPresigned
+        isVersion4 = signature.scope != nil
+        whole = Whole(signature, secret: secret)
     }
 }
 

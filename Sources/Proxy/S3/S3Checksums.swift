@@ -40,16 +40,23 @@ struct ObjectChecksum: Equatable {
 
     /// `CRC32 q83vEg== FULL_OBJECT`, as it is kept with an object.
     var stored: [UInt8] {
-        Array("\(algorithm.rawValue) ".utf8) + text + Array((isFullObject ? " FULL_OBJECT" : " COMPOSITE").utf8)
+        var stored: [UInt8] = []
+        stored.reserveCapacity(text.count + 24)
+        stored.append(contentsOf: algorithm.rawValue.utf8)
+        stored.append(32)
+        stored.append(contentsOf: text)
+        stored.append(isFullObject ? " FULL_OBJECT" : " COMPOSITE")
+        return stored
     }
 
     /// `nil` for anything else.
     init?(stored: [UInt8]) {
-        let parts = stored.split(separator: 32)
-        guard parts.count == 3, let algorithm = ChecksumAlgorithm(name: parts[0]) else { return nil }
+        guard let name = stored.firstIndex(of: 32), let end = stored.lastIndex(of: 32), name < end,
+            let algorithm = ChecksumAlgorithm(name: stored[..<name])
+        else { return nil }
         self.algorithm = algorithm
-        text = Array(parts[1])
-        isFullObject = parts[2].equals("FULL_OBJECT")
+        text = Array(stored[(name + 1)..<end])
+        isFullObject = stored[(end + 1)...].equals("FULL_OBJECT")
     }
 
     /// Whether elements such as `ChecksumCRC32` say the same, those of other kinds left out.
@@ -59,7 +66,7 @@ struct ObjectChecksum: Equatable {
     }
 
     func add(to headers: inout ResponseHeaders) {
-        headers.append(MetadataItem(name: Array(algorithm.header.utf8), value: text))
+        headers.append(algorithm.header, bytes: text)
         headers.append("x-amz-checksum-type", isFullObject ? "FULL_OBJECT" : "COMPOSITE")
     }
 }
@@ -79,7 +86,7 @@ struct ChecksumKind: Equatable {
     /// - Throws: `InvalidRequest` for what there is not.
     init?(_ head: RequestHead) throws(S3Error) {
         guard let name = head.value(of: "x-amz-checksum-algorithm"), !name.isEmpty else { return nil }
-        guard let algorithm = ChecksumAlgorithm(name: name) else {
+        guard let algorithm = ChecksumAlgorithm(name: name[...]) else {
             throw S3Error(.invalidRequest, "Checksum algorithm provided is unsupported.")
         }
         self.algorithm = algorithm

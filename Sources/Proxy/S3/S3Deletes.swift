@@ -10,9 +10,11 @@ struct S3Deletion {
     var version: [UInt8]?
     var isMark = false
 
-    /// - Parameter version: `nil`: the object itself, of which a container with versions keeps one.
+    /// - Parameters:
+    ///   - version: `nil`: the object itself, of which a container with versions keeps one.
+    ///   - bypassing: whether it may be one that governance locks.
     static func run(
-        _ request: SwiftRequest, _ target: ObjectTarget, _ version: VersionChoice?,
+        _ request: SwiftRequest, _ target: ObjectTarget, _ version: VersionChoice?, bypassing: Bool,
         then: @escaping (Result<S3Deletion, SwiftError>) -> Void
     ) {
         func end(_ outcome: ObjectRemoval.Outcome, _ deletion: S3Deletion) {
@@ -34,16 +36,16 @@ struct S3Deletion {
                 end(outcome, S3Deletion(version: mark?.text, isMark: mark != nil))
             }
         case .unversioned:
-            var target = target
-            if target.versioning == .kept { target.versioning = .off }
-            ObjectRemoval.run(request.loop, target) { end($0, S3Deletion(version: Array("null".utf8))) }
+            ObjectRemoval.runUnversioned(request.loop, target, bypassing: bypassing) {
+                end($0, S3Deletion(version: Array("null".utf8)))
+            }
         case .version(let id):
             ObjectRemoval.find(request.loop, target.version(id)) { found in
                 var deletion = S3Deletion(version: id.text)
                 if case .found(_, let object) = found {
                     deletion.isMark = object.contentType == DeletionMark.contentType
                 }
-                ObjectRemoval.run(request.loop, target, id, bypassing: request.bypassesGovernance) { outcome, _ in
+                ObjectRemoval.run(request.loop, target, id, bypassing: bypassing) { outcome, _ in
                     if case .refused = outcome { return end(outcome, deletion) }
                     settle(request, target, rounds: request.loop.limits.maximumWriteRounds) { failure in
                         end(failure.map { .unavailable($0) } ?? outcome, deletion)
@@ -110,16 +112,26 @@ final class S3ObjectDelete: ObjectRequest {
         do throws(S3Error) {
             let version = try s3.version
             guard version == nil || isOwner else { throw S3Error(.accessDenied) }
-            let condition = DeleteCondition(head)
-            guard condition.isEmpty else { return check(condition, target, version) }
-            remove(target, version)
+            guard version != nil, let facts else { return begin(target, version) }
+            askToBypassGovernance(facts, key: s3.address.key) { [self] isBypassing in
+                self.isBypassing = isBypassing
+                begin(target, version)
+            }
         } catch {
             fail(error)
         }
     }
 
+    /// Whether it may be a version that governance locks.
+    private var isBypassing = false
+
+    private func begin(_ target: ObjectTarget, _ version: VersionChoice?) {
+        let condition = DeleteCondition(head)
+        if condition.isEmpty { remove(target, version) } else { check(condition, target, version) }
+    }
+
     private func remove(_ target: ObjectTarget, _ version: VersionChoice?) {
-        S3Deletion.run(self, target, version) { [self] result in
+        S3Deletion.run(self, target, version, bypassing: isBypassing) { [self] result in
             switch result {
             case .failure(let error): fail(error)
             case .success(let deletion):
@@ -155,8 +167,15 @@ final class S3ObjectDelete: ObjectRequest {
             case .unavailable(let failure): end { fail(failure) }
             case .held(let held):
                 let found = held.object.flatMap { reply in live(reply).map { ObjectRemoval.Found.found(reply, $0) } }
-                let what = found ?? .missing(.never)
+                var what = found ?? .missing(.never)
+                // The name leads to a version, which the client does not mean.
+                if version == .unversioned, case .found(_, let object) = what, object.currentVersion != nil {
+                    what = .missing(.never)
+                }
                 guard allows(condition, what) else { return end {} }
+                if case .found(_, let object) = what, ObjectRemoval.isLocked(object, target, isBypassing, loop) {
+                    return end { fail(ObjectRemoval.locked) }
+                }
                 ObjectRemoval.announce(loop, target, what, at: held.timestamp) { [self] failure in
                     if let failure { end { fail(failure) } } else { remove(target, held) }
                 }
@@ -256,6 +275,7 @@ final class S3ObjectsDelete: S3DocumentRequest {
     private struct Item {
         var key: [UInt8]
         var version: [UInt8]?
+        var isConditional: Bool
     }
 
     override var longestBody: Int { 4 << 20 }
@@ -288,7 +308,8 @@ final class S3ObjectsDelete: S3DocumentRequest {
         var items: [Item] = []
         for object in objects {
             guard let key = object.value(of: "Key"), !key.isEmpty else { throw S3Error(.malformedXML) }
-            items.append(Item(key: key, version: object.value(of: "VersionId")))
+            let isConditional = ["ETag", "LastModifiedTime", "Size"].contains { object.child($0) != nil }
+            items.append(Item(key: key, version: object.value(of: "VersionId"), isConditional: isConditional))
         }
         delete(items, isQuiet: document.child("Quiet")?.trimmedText.equalsIgnoringCase("true") ?? false)
     }
@@ -318,6 +339,8 @@ final class S3ObjectsDelete: S3DocumentRequest {
             return then(.failure(S3Error(.keyTooLongError)))
         }
         guard !item.key.contains(0), let facts else { return then(.failure(S3Error(.invalidArgument))) }
+        // One that is not as it should be stays: DeleteObject can tell.
+        guard !item.isConditional else { return then(.failure(S3Error(.notImplemented))) }
         guard let target = target(item.key, in: facts) else {
             return then(.failure(S3Error(.serviceUnavailable)))
         }
@@ -332,11 +355,13 @@ final class S3ObjectsDelete: S3DocumentRequest {
             }
         }
         let action = version == nil ? "s3:DeleteObject" : "s3:DeleteObjectVersion"
-        consultPolicy(action, facts, key: item.key) { [self] verdict in
+        consultPolicy(action, facts, key: item.key, version: version) { [self] verdict in
             let isAllowed = verdict == .allowed || (verdict == .silent && mayWrite && (version == nil || isOwner))
             guard isAllowed else { return then(.failure(S3Error(.accessDenied))) }
-            S3Deletion.run(self, target, version) { [self] result in
-                then(result.mapError { s3?.error(for: $0, of: self) ?? S3Error(.internalError) })
+            askToBypassGovernance(facts, key: item.key) { [self] isBypassing in
+                S3Deletion.run(self, target, version, bypassing: isBypassing) { [self] result in
+                    then(result.mapError { s3?.error(for: $0, of: self) ?? S3Error(.internalError) })
+                }
             }
         }
     }

@@ -35,43 +35,52 @@ struct S3Entry {
     func accept(
         _ received: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, bucket: [UInt8]? = nil
     ) -> SwiftRequest {
-        var head = received
         let transactionID = api.transactionID(extra: nil)
-        if ServiceRequest.isMeant(by: head) {
-            let request = ServiceRequest(
-                api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
-            request.s3 = S3Call()
-            request.run()
-            return request
-        }
-        func make(_ handler: SwiftRequest.Type, _ call: S3Call) -> SwiftRequest {
+        func make(_ handler: SwiftRequest.Type, _ head: RequestHead, _ call: S3Call) -> SwiftRequest {
             let request = handler.init(
                 api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
             request.s3 = call
             return request
         }
-        var call = S3Call()
+        if ServiceRequest.isMeant(by: received) {
+            let request = make(ServiceRequest.self, received, S3Call())
+            request.run()
+            return request
+        }
+        var named: S3Call?
         do throws(S3Error) {
-            guard let parameters = try? QueryParameters(head) else {
-                throw S3Error(.invalidRequest, "Too many query parameters.")
-            }
-            let path =
-                (bucket.map { [UInt8(ascii: "/")] + $0 } ?? []) + head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }
-            call = S3Call(address: try S3Address(path: path, constraints: api.constraints), parameters: parameters)
+            let call = try call(received, bucket)
+            named = call
             // What a browser asks first is not signed, whatever its URL says.
-            if head.method != .options { try identify(call, head, bucket, loop) }
-            if call.signed?.signature.isPresigned ?? false {
-                head = try Self.withSignedHeaders(head, parameters)
-            }
-            let operation = try S3Operation.find(head, call.address, parameters)
-            let request = make(operation.handler, call)
+            if received.method != .options { try identify(call, received, bucket, loop) }
+            let isPresigned = call.signed?.isPresigned ?? false
+            let head = isPresigned ? try Self.withSignedHeaders(received, call.parameters) : received
+            let operation = try S3Operation.find(head, call.address, call.parameters)
+            let request = make(operation.handler, head, call)
             request.enter(operation)
             return request
         } catch {
-            let request = make(SwiftRequest.self, call)
+            let request = make(SwiftRequest.self, received, named ?? S3Call())
             request.fail(error)
             return request
         }
+    }
+
+    /// What a request names.
+    private func call(_ head: RequestHead, _ bucket: [UInt8]?) throws(S3Error) -> S3Call {
+        guard let parameters = try? QueryParameters(head) else {
+            throw S3Error(.invalidRequest, "Too many query parameters.")
+        }
+        let end = UInt8(ascii: "?")
+        if let bucket {
+            let path = [UInt8(ascii: "/")] + bucket + head.pathAndQuery.prefix { $0 != end }
+            return S3Call(address: try S3Address(path: path, constraints: api.constraints), parameters: parameters)
+        }
+        let address = head.withPathAndQuery { target in
+            let path = UnsafeRawBufferPointer(rebasing: target[..<(target.firstIndex(of: end) ?? target.count)])
+            return Result { () throws(S3Error) in try S3Address(path: path, constraints: api.constraints) }
+        }
+        return S3Call(address: try address.get(), parameters: parameters)
     }
 
     /// - Parameter bucket: whose website it is.
@@ -140,7 +149,6 @@ extension SwiftRequest {
     fileprivate func enter(_ operation: S3Operation) {
         guard let s3 else { return }
         let bucket = s3.address.bucket ?? []
-        let key = s3.address.key
         switch operation.entry {
         case .home, .newBucket:
             guard let home = s3.home else { return fail(S3Error(.accessDenied)) }
@@ -151,39 +159,52 @@ extension SwiftRequest {
                     consultOwnPolicies(operation.action) { authorize(.write) }
                 }
             }
-        case .bucket(let action):
-            locate(bucket) { [self] account in
-                admit(to: .container(account: account, container: bucket)) { [self] in
-                    consultPolicy(operation.action) { [self] in authorize(action) }
+        case .bucket, .object, .open, .owner: enter(bucket, operation.action, operation.entry)
+        }
+    }
+
+    /// - Parameter name: what policies call the operation.
+    private func enter(_ bucket: [UInt8], _ name: StaticString?, _ entry: S3Operation.Entry) {
+        // Most buckets are the sender's own, and known: no closure has to be made for them.
+        if let home = s3?.home, let facts = knownContainer(account: home, container: bucket) {
+            return enter(facts, name, entry)
+        }
+        locate(bucket) { [self] facts in enter(facts, name, entry) }
+    }
+
+    private func enter(_ bucket: ContainerFacts, _ name: StaticString?, _ entry: S3Operation.Entry) {
+        guard accepts(bucket) else { return }
+        let (account, container) = (bucket.head.account, bucket.head.container)
+        let place: SwiftEndpoint =
+            s3?.address.key.map { .object(account: account, container: container, object: $0) }
+            ?? .container(account: account, container: container)
+        admit(to: place) {
+            guard bucket.policy != nil || s3?.policies != nil else { return begin(entry, account) }
+            consultPolicy(name) { [self] in
+                guard let s3, name.map({ "\($0)" }) == "PutObject", !s3.parameters.contains("uploadId") else {
+                    return begin(entry, account)
                 }
-            }
-        case .object(let action):
-            locate(bucket) { [self] account in
-                admit(to: .object(account: account, container: bucket, object: key ?? [])) { [self] in
-                    consultPolicy(operation.action) { [self] in authorize(action) }
-                }
-            }
-        case .open:
-            locate(bucket) { [self] account in
-                let place: SwiftEndpoint =
-                    key.map { .object(account: account, container: bucket, object: $0) }
-                    ?? .container(account: account, container: bucket)
-                admit(to: place) { [self] in
-                    consultPolicy(operation.action) { [self] in
-                        isOwner = self.s3?.isLetIn ?? false || owns(account)
-                        proceed()
-                    }
-                }
+                consultPolicyOnRest(of: bucket, key: s3.address.key) { [self] in begin(entry, account) }
             }
         }
     }
 
+    private func begin(_ entry: S3Operation.Entry, _ account: [UInt8]) {
+        switch entry {
+        case .bucket(let action), .object(let action): return authorize(action)
+        case .home, .newBucket, .open, .owner: break
+        }
+        isOwner = s3?.isLetIn ?? false || owns(account)
+        if case .owner = entry, !isOwner { return fail(S3Error(.accessDenied)) }
+        proceed()
+    }
+
     /// Finds out which object a website shows, and runs the request if everybody may read that.
     fileprivate func enterSite(_ bucket: [UInt8]) {
-        locate(bucket) { [self] account in
-            guard let facts, let key = (self as? S3SiteGet)?.enter(facts) else { return }
+        locate(bucket) { [self] facts in
+            guard accepts(facts), let key = (self as? S3SiteGet)?.enter(facts) else { return }
             s3?.address.key = key
-            admit(to: .object(account: account, container: bucket, object: key)) { [self] in
+            admit(to: .object(account: facts.head.account, container: bucket, object: key)) { [self] in
                 consultPolicy("GetObject") { [self] in authorize(.read) }
             }
         }
@@ -195,18 +216,26 @@ extension SwiftRequest {
         if let refusal = loop.settings?.refusal(of: self) { fail(refusal) } else { then() }
     }
 
-    /// The account that a bucket is in; answers the request when there is none.
-    private func locate(_ bucket: [UInt8], then: @escaping ([UInt8]) -> Void) {
+    /// Whether the request may be about this bucket; answers it if not.
+    private func accepts(_ bucket: ContainerFacts) -> Bool {
+        let expected = head.value(of: "x-amz-expected-bucket-owner")
+        guard expected == nil || expected == bucket.head.account else {
+            fail(S3Error(.accessDenied))
+            return false
+        }
+        guard paysAsWanted(bucket) else {
+            fail(S3Error(.accessDenied, "The bucket is Requester Pays: send x-amz-request-payer"))
+            return false
+        }
+        facts = bucket
+        return true
+    }
+
+    /// Finds a bucket; answers the request when there is none.
+    private func locate(_ bucket: [UInt8], then: @escaping (ContainerFacts) -> Void) {
         findBucket(bucket) { [self] result in
             switch result {
-            case .success(let facts?):
-                let expected = head.value(of: "x-amz-expected-bucket-owner")
-                guard expected == nil || expected == facts.head.account else { return fail(S3Error(.accessDenied)) }
-                guard paysAsWanted(facts.head) else {
-                    return fail(S3Error(.accessDenied, "The bucket is Requester Pays: send x-amz-request-payer"))
-                }
-                self.facts = facts
-                then(facts.head.account)
+            case .success(let facts?): then(facts)
             case .success(nil): fail(SwiftError(404))
             case .failure(let error): fail(error)
             }

@@ -137,6 +137,7 @@ final class S3FormPost: ObjectRequest {
         self.key = key
         let fields = form.fields.map { MetadataItem(name: $0.name, value: $0.value) }
         guard (try? fields.checkFields()) != nil else { throw S3Error(.invalidArgument) }
+        s3?.fields = fields
         try store(fields)
     }
 
@@ -155,12 +156,16 @@ final class S3FormPost: ObjectRequest {
         var metadata = try ObjectMetadata(s3: fields)
         if let name = form.value(of: "acl") {
             let list = try AccessControlList(canned: name, owner: account, bucketOwner: account)
+            guard facts?.head.ownership != .bucketOwnerEnforced || name.equals("bucket-owner-full-control") else {
+                throw S3Error(.accessControlListNotSupported)
+            }
+            try facts?.head.check(new: list)
             metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored))
         }
-        for item in try locks(fields) { metadata.items.set(item) }
         let encryption = try Encryption(fields)
         if let text = form.value(of: "tagging") {
             let tags = try TagSet(try XMLElement.parse(text), most: TagSet.mostOfObject)
+            s3?.newTags = tags
             if !tags.tags.isEmpty { metadata.items.set(MetadataItem(name: S3Item.tags, value: tags.query)) }
         }
         // Its checksum comes as a field.
@@ -183,9 +188,23 @@ final class S3FormPost: ObjectRequest {
             case .success(var target):
                 if let encryption { target.encryption = encryption }
                 target.creation = .post
-                begin(target, metadata)
-                isWaiting = false
-                read()
+                consultPolicyOnRest(fields) { [self] locks in
+                    for item in locks { metadata.items.set(item) }
+                    begin(target, metadata)
+                    isWaiting = false
+                    read()
+                }
+            }
+        }
+    }
+
+    /// - Parameter then: is given the locks that the object is to have.
+    private func consultPolicyOnRest(_ fields: [MetadataItem], then: @escaping ([MetadataItem]) -> Void) {
+        guard let facts else { return fail(SwiftError(404)) }
+        consultPolicy("s3:PutObject", facts, key: key) { [self] verdict in
+            if verdict == .allowed { s3?.isLetIn = true }
+            consultPolicyOnRest(of: facts, key: key) { [self] in
+                do throws(S3Error) { then(try locks(fields)) } catch { fail(error) }
             }
         }
     }

@@ -16,6 +16,13 @@ extension ObjectHead {
         isHeld || retention.map { !$0.allows(nil, bypassesGovernance: bypassing, now: now) } ?? false
     }
 
+    /// The same object without an end: what is locked does not expire.
+    fileprivate var lasting: ObjectHead {
+        var object = self
+        object.deleteAt = 0
+        return object
+    }
+
     func addLock(to headers: inout ResponseHeaders) {
         if let retention {
             headers.append("x-amz-object-lock-mode", bytes: Array(retention.mode.rawValue.utf8))
@@ -38,11 +45,6 @@ extension SwiftRequest {
     /// Seconds since 1970.
     var seconds: Int64 { Int64(clamping: api.now()) }
 
-    /// Whether the sender wants to end what governance locks, and may.
-    var bypassesGovernance: Bool {
-        isOwner && (head.value(of: "x-amz-bypass-governance-retention")?.equalsIgnoringCase("true") ?? false)
-    }
-
     /// The locks that a new object is to have, by the headers of the request or the fields of a form.
     func locks(_ fields: some HeaderFields) throws(S3Error) -> [MetadataItem] {
         let retention = try Retention(
@@ -50,7 +52,9 @@ extension SwiftRequest {
             until: fields.value(of: "x-amz-object-lock-retain-until-date"), now: seconds)
         let hold = fields.value(of: "x-amz-object-lock-legal-hold")
         guard retention != nil || hold != nil else { return [] }
-        guard facts?.head.lock != nil else { throw Self.lackingLock }
+        guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
+        // Who may only write can't keep others from deleting what he has written.
+        guard s3?.mayLock ?? false || owns(facts.head.account) else { throw S3Error(.accessDenied) }
         guard hold.map({ $0.equals("ON") || $0.equals("OFF") }) ?? true else {
             throw S3Error(.invalidArgument, "Legal Hold must be either of 'ON' or 'OFF'")
         }
@@ -107,13 +111,16 @@ final class S3RetentionPut: S3DocumentRequest {
     private var isRefused = false
 
     override func received(_ document: XMLElement?) throws(S3Error) {
-        guard facts?.head.lock != nil else { throw Self.lackingLock }
+        guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
         let retention = try Retention.parse(document, now: seconds)
+        askToBypassGovernance(facts, key: s3?.address.key) { [self] in set(retention, isBypassing: $0) }
+    }
+
+    private func set(_ retention: Retention?, isBypassing: Bool) {
         // Looked at together with the change: of two at once the longer one counts.
         let change = { [self] (object: ObjectHead) -> ObjectHead? in
-            isRefused =
-                !(object.retention?.allows(retention, bypassesGovernance: bypassesGovernance, now: seconds) ?? true)
-            return isRefused ? nil : object.with(S3Item.retention, retention?.stored)
+            isRefused = !(object.retention?.allows(retention, bypassesGovernance: isBypassing, now: seconds) ?? true)
+            return isRefused ? nil : object.with(S3Item.retention, retention?.stored).lasting
         }
         changeObject(change) { [self] isFound in
             if isFound { return respond(.ok, headers()) }
@@ -145,6 +152,8 @@ final class S3LegalHoldPut: S3DocumentRequest {
         guard let document, document.has("LegalHold"), status.equals("ON") || status.equals("OFF") else {
             throw S3Error(.malformedXML)
         }
-        changeObject(S3Item.legalHold, status) { [self] in respond(.ok, headers()) }
+        changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
+            if isFound { respond(.ok, headers()) } else { fail(SwiftError(404)) }
+        }
     }
 }

@@ -27,7 +27,8 @@ extension ObjectMetadata {
         var failure: S3Error?
         var size = 0
         headers.forEachField { name, value in
-            guard failure == nil else { return }
+            // All names that matter begin with one of these letters, and many others don't.
+            guard failure == nil, let first = name.first, "cex".utf8.contains(first | 32) else { return }
             if name.hasPrefixIgnoringCase(Self.prefix) {
                 let own = name.dropFirst(Self.prefix.utf8CodeUnitCount)
                 size += own.count + value.count

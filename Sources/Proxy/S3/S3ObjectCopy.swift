@@ -63,6 +63,10 @@ class S3ObjectCopy: ObjectCopy {
                 .invalidArgument, "Unknown metadata directive.",
                 details: [S3Error.Detail("ArgumentName", "x-amz-metadata-directive".utf8)])
         }
+        let changes: [StaticString] = [
+            "x-amz-server-side-encryption", "x-amz-storage-class", "x-amz-website-redirect-location",
+        ]
+        guard !changes.contains(where: { head.contains(prefix: $0) }) else { return nil }
         let isItself = source.bucket == destination.bucket && source.key == destination.key && source.version == nil
         guard !isItself else {
             throw S3Error(
@@ -131,6 +135,12 @@ class S3ObjectCopy: ObjectCopy {
         if let grants { metadata.items.append(MetadataItem(name: S3Item.accessControlList, value: grants.stored)) }
         metadata.items += locks
         return metadata
+    }
+
+    override var condition: ObjectUpload.Condition? {
+        let conditions = Preconditions(head)
+        guard conditions.hasTags else { return nil }
+        return { [self] reply in conditions.allowsWrite(over: reply.flatMap { live($0) }?.visibleETag) }
     }
 
     /// By the headers that speak of the source; those of the usual names are about the destination.

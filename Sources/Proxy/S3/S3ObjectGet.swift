@@ -37,11 +37,7 @@ class S3ObjectGet: ObjectGet {
                     throw S3Error(.invalidRequest, "Cannot specify both Range header and partNumber query parameter")
                 }
             }
-            guard head.first("x-amz-server-side-encryption") == nil else {
-                throw S3Error(
-                    .invalidArgument, "x-amz-server-side-encryption header is not supported for this operation.")
-            }
-            if case .customer(let key)? = try Encryption(head) { givenKey = key }
+            if head.contains(prefix: "x-amz-server-side-encryption") { givenKey = try givenCustomerKey() }
             choice = try s3.version
             switch choice {
             case .version(let id):
@@ -121,6 +117,13 @@ class S3ObjectGet: ObjectGet {
         }
     }
 
+    private func givenCustomerKey() throws(S3Error) -> CustomerKey? {
+        guard head.first("x-amz-server-side-encryption") == nil else {
+            throw S3Error(.invalidArgument, "x-amz-server-side-encryption header is not supported for this operation.")
+        }
+        return if case .customer(let key)? = try Encryption(head) { key } else { nil }
+    }
+
     override var customerKey: CustomerKey? { givenKey }
 
     private var givenKey: CustomerKey?
@@ -160,7 +163,7 @@ class S3ObjectGet: ObjectGet {
     /// Only what RFC 9110 15.4.5 wants: of a checksum clients would look for the body.
     override func unchanged(_ headers: ResponseHeaders, _ view: ObjectView, _ timestamp: Timestamp) {
         var short = self.headers()
-        short.append("Etag", bytes: view.etag)
+        short.append("Etag", bytes: ManifestStore.quoted(view.etag))
         short.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         super.unchanged(short, view, timestamp)
     }
@@ -191,42 +194,19 @@ class S3ObjectGet: ObjectGet {
         if versionID == nil, facts?.hasVersions ?? false { versionID = Array("null".utf8) }
         var headers = headers(capacity: 640)
         let parameters = s3?.parameters ?? QueryParameters()
-        func overridden(_ name: [UInt8]) -> Bool {
-            !parameters.isEmpty
-                && Self.overrides.contains { name.equalsIgnoringCase($0.header) && parameters.contains($0.parameter) }
-        }
-        if !overridden(Array("Content-Type".utf8)) {
+        if parameters.isEmpty || !parameters.contains("response-content-type") {
             view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         }
-        if !view.etag.isEmpty { headers.append("Etag", bytes: view.etag) }
+        if !view.etag.isEmpty {
+            headers.append("Etag", bytes: ManifestStore.quoted(view.etag))
+            hasQuotedETag = true
+        }
         headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         headers.append("Accept-Ranges", "bytes")
-        for item in object.headers {
-            guard let item = MetadataItem(name: item.name, value: item.value).s3, !overridden(item.name) else {
-                continue
-            }
-            headers.append(item)
-        }
-        if head.value(of: "x-amz-checksum-mode")?.equalsIgnoringCase("ENABLED") ?? false,
-            head.value(of: "range") == nil,
-            var checksum = object.item(S3Item.checksum).flatMap({ ObjectChecksum(stored: $0) })
-        {
-            // That of the part, called as that of the whole.
-            if let part = view.part?.checksum { checksum.text = part.text }
-            if view.part?.count ?? 0 == 0 || view.part?.checksum != nil { checksum.add(to: &headers) }
-        }
-        if let tags = object.item(S3Item.tags) {
-            headers.append("x-amz-tagging-count", tags.split(separator: UInt8(ascii: "&")).count)
-        }
-        if let redirect = object.item(S3Item.redirect) {
-            headers.append("x-amz-website-redirect-location", bytes: redirect)
-        }
+        add(object, view, parameters, to: &headers)
         if let policy = StoredType(object.contentType).policy {
             headers.append("x-amz-storage-class", bytes: loop.cluster.storageClass(policy))
         }
-        if let state = object.item(S3Item.replication) { headers.append("x-amz-replication-status", bytes: state) }
-        object.addLock(to: &headers)
-        headers.add(object.bodyLock?.method, givenKey)
         if choice == nil, let rules = facts?.lifecycle, let key = s3?.address.key, let tags = object.tagSet {
             let item = LifecycleRules.Item(
                 key: key, size: Int64(clamping: view.size ?? 0), modified: timestamp.seconds)
@@ -240,6 +220,42 @@ class S3ObjectGet: ObjectGet {
             }
         }
         return headers
+    }
+
+    /// What is stored with the object beside its type, each item under the name that this API has for it.
+    private func add(
+        _ object: ObjectHead, _ view: ObjectView, _ parameters: QueryParameters, to headers: inout ResponseHeaders
+    ) {
+        var isLocked = false
+        for item in object.headers {
+            switch item.name {
+            case S3Item.checksum: addChecksum(item.value, view, to: &headers)
+            case S3Item.tags:
+                headers.append("x-amz-tagging-count", item.value.split(separator: UInt8(ascii: "&")).count)
+            case S3Item.redirect: headers.append("x-amz-website-redirect-location", bytes: item.value)
+            case S3Item.replication: headers.append("x-amz-replication-status", bytes: item.value)
+            case S3Item.encryption: headers.add(object.bodyLock?.method, givenKey)
+            case S3Item.retention, S3Item.legalHold: isLocked = true
+            default:
+                guard let item = MetadataItem(name: item.name, value: item.value).s3 else { continue }
+                let isOverridden =
+                    !parameters.isEmpty
+                    && Self.overrides.contains {
+                        item.name.equalsIgnoringCase($0.header) && parameters.contains($0.parameter)
+                    }
+                if !isOverridden { headers.append(item) }
+            }
+        }
+        if isLocked { object.addLock(to: &headers) }
+    }
+
+    private func addChecksum(_ stored: [UInt8], _ view: ObjectView, to headers: inout ResponseHeaders) {
+        guard !head.contains(.range), head.first("x-amz-checksum-mode")?.equalsIgnoringCase("ENABLED") ?? false,
+            var checksum = ObjectChecksum(stored: stored)
+        else { return }
+        // That of the part, called as that of the whole.
+        if let part = view.part?.checksum { checksum.text = part.text }
+        if view.part?.count ?? 0 == 0 || view.part?.checksum != nil { checksum.add(to: &headers) }
     }
 }
 

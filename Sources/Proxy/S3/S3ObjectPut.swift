@@ -20,7 +20,9 @@ class S3ObjectPut: ObjectPut {
         do throws(S3Error) {
             let length = try preparedPayload().length
             let metadata = try metadata(of: target)
-            if let encryption = try Encryption(head) { target.encryption = encryption }
+            if head.contains(prefix: "x-amz-server-side-encryption"), let given = try Encryption(head) {
+                target.encryption = given
+            }
             encryption = target.encryption
             let conditions = Preconditions(head)
             guard conditions.hasTags else { return begin(target, length, metadata, condition: nil) }
@@ -62,7 +64,7 @@ class S3ObjectPut: ObjectPut {
     override func body(_ chunk: ByteBuffer) {
         guard !isAnswered else { return }
         do throws(S3Error) {
-            _ = try preparedPayload()
+            if payload == nil { _ = try preparedPayload() }
             try payload?.take(chunk) { super.body($0) }
         } catch {
             giveUp { fail(error) }
@@ -72,7 +74,7 @@ class S3ObjectPut: ObjectPut {
     override func bodyEnded() {
         guard !isAnswered else { return }
         do throws(S3Error) {
-            _ = try preparedPayload()
+            if payload == nil { _ = try preparedPayload() }
             try payload?.finish()
             super.bodyEnded()
         } catch {
@@ -127,7 +129,9 @@ extension ObjectRequest {
         if let list = try givenGrants(owner: owner, bucketOwner: target.account) {
             metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored))
         }
-        for item in try locks(head) { metadata.items.set(item) }
+        if head.contains(prefix: "x-amz-object-lock-") {
+            for item in try locks(head) { metadata.items.set(item) }
+        }
         return metadata
     }
 }

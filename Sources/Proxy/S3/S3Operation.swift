@@ -14,6 +14,8 @@ struct S3Operation {
         case bucket(Authorization.Action)
         /// The right to do that with objects of the bucket.
         case object(Authorization.Action)
+        /// That the account is the sender's, or that a policy lets him in: who may only write has no say in it.
+        case owner
         /// A bucket that is there: the request looks at rights itself.
         case open
     }
@@ -31,11 +33,12 @@ struct S3Operation {
 
     /// Query parameters that make a request one about a part of a bucket or an object.
     private static let parts: [StaticString] = [
-        "accelerate", "acl", "analytics", "attributes", "cors", "delete", "encryption", "intelligent-tiering",
-        "inventory",
-        "legal-hold", "lifecycle", "location", "logging", "metadataConfiguration", "metadataInventoryTable",
+        "accelerate", "acl", "analytics", "annotation", "attributes", "cors", "default-storage-class", "delete",
+        "encryption", "intelligent-tiering", "inventory",
+        "legal-hold", "lifecycle", "location", "logging", "metadataAnnotationTable", "metadataConfiguration",
+        "metadataInventoryTable",
         "metadataJournalTable", "metadataTable", "metrics", "notification", "object-lock", "ownershipControls",
-        "policy",
+        "part", "policy",
         "policyStatus", "publicAccessBlock", "renameObject", "replication", "requestPayment", "restore", "retention",
         "select", "session", "tagging", "torrent", "uploadId", "uploads", "versioning", "versions", "website", "abac",
     ]
@@ -50,6 +53,9 @@ struct S3Operation {
         -> S3Operation
     {
         let part = part(parameters)
+        if part == nil, !parameters.isEmpty, let name = unknownPart(head, parameters) {
+            throw S3Error(.notImplemented, details: [S3Error.Detail("Parameter", name)])
+        }
         let found: S3Operation?
         if head.method == .options, address.bucket != nil { return S3Operation(S3Preflight.self, .open) }
         if address.bucket == nil {
@@ -64,6 +70,13 @@ struct S3Operation {
             throw S3Error(.methodNotAllowed)
         }
         return found
+    }
+
+    /// A part that a request wants to change, and that we have not heard of: it would change the object itself instead. Reads may have anything there,
+    /// as who wants to get round a cache puts it.
+    private static func unknownPart(_ head: RequestHead, _ parameters: QueryParameters) -> ArraySlice<UInt8>? {
+        guard [.put, .post, .delete].contains(head.method) else { return nil }
+        return parameters.names.first { !$0.isEmpty && !$0.equals("versionId") && !$0.hasPrefixIgnoringCase("x-amz-") }
     }
 
     private static func bucket(_ head: RequestHead, _ part: StaticString?) -> S3Operation? {
@@ -138,7 +151,7 @@ struct S3Operation {
     private static func object(
         _ head: RequestHead, _ part: StaticString?, _ parameters: QueryParameters
     ) -> S3Operation? {
-        let isCopy = head.first("x-amz-copy-source") != nil
+        let isCopy = head.method == .put && head.first("x-amz-copy-source") != nil
         return switch (head.method, part.map { "\($0)" }) {
         case (.get, nil), (.head, nil): S3Operation(S3ObjectGet.self, .object(.read), "GetObject")
         case (.put, nil): S3Operation(isCopy ? S3ObjectCopy.self : S3ObjectPut.self, .object(.write), "PutObject")
@@ -152,12 +165,12 @@ struct S3Operation {
         case (.get, "acl"): S3Operation(S3ObjectACL.self, .open, "GetObjectAcl")
         case (.put, "acl"): S3Operation(S3ObjectACLPut.self, .open, "PutObjectAcl")
         case (.get, "tagging"): S3Operation(S3ObjectTags.self, .object(.read), "GetObjectTagging")
-        case (.put, "tagging"): S3Operation(S3ObjectTagsPut.self, .object(.write), "PutObjectTagging")
-        case (.delete, "tagging"): S3Operation(S3ObjectTagsDelete.self, .object(.write), "DeleteObjectTagging")
+        case (.put, "tagging"): S3Operation(S3ObjectTagsPut.self, .open)
+        case (.delete, "tagging"): S3Operation(S3ObjectTagsDelete.self, .owner, "DeleteObjectTagging")
         case (.get, "retention"): S3Operation(S3RetentionGet.self, .object(.read), "GetObjectRetention")
-        case (.put, "retention"): S3Operation(S3RetentionPut.self, .object(.write), "PutObjectRetention")
+        case (.put, "retention"): S3Operation(S3RetentionPut.self, .owner, "PutObjectRetention")
         case (.get, "legal-hold"): S3Operation(S3LegalHoldGet.self, .object(.read), "GetObjectLegalHold")
-        case (.put, "legal-hold"): S3Operation(S3LegalHoldPut.self, .object(.write), "PutObjectLegalHold")
+        case (.put, "legal-hold"): S3Operation(S3LegalHoldPut.self, .owner, "PutObjectLegalHold")
         default: nil
         }
     }

@@ -9,8 +9,8 @@ extension SwiftRequest {
     private static let requester = Array("Requester".utf8)
 
     /// Whether the sender may use the bucket as far as money goes.
-    func paysAsWanted(_ bucket: TableHead) -> Bool {
-        guard bucket.item(S3Item.payer) != nil, !owns(bucket.account) else { return true }
+    func paysAsWanted(_ bucket: ContainerFacts) -> Bool {
+        guard bucket.isRequesterPays, !owns(bucket.head.account) else { return true }
         return identity != nil && head.value(of: "x-amz-request-payer")?.equals("requester") ?? false
     }
 

@@ -13,15 +13,15 @@ struct S3Payload {
     /// - Parameter describesBody: whether checksums in the headers are the body's, and not those of an object that the request makes of others.
     init(_ request: SwiftRequest, describesBody: Bool = true) throws(S3Error) {
         let signed = request.s3?.signed
-        let payload = signed?.signature.payload ?? .unsigned
+        let payload = signed?.payload ?? .unsigned
         // A body in chunks of HTTP ends where it ends, unless there are others inside.
         isEndless = request.head.isChunked && !payload.isChunked
         description = try BodyDescription(
             SignableRequest(describingBodyOf: request.head, withChecksums: describesBody), payload: payload,
             contentLength: request.head.contentLength ?? 0)
-        if description.payload.isChunked, let signed {
+        if description.payload.isChunked, let whole = signed?.whole {
             chunks = try ChunkedPayload(
-                description, of: signed.signature, secret: signed.secret, keys: request.api.signingKeys)
+                description, of: whole.signature, secret: whole.secret, keys: request.api.signingKeys)
         }
         check = BodyCheck(description, defaultAlgorithm: nil)
     }

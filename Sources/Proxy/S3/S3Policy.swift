@@ -36,24 +36,95 @@ extension SwiftRequest {
 
     /// What policies say of anything that the caller does in a bucket.
     ///
-    /// - Parameter action: such as `s3:GetObject`.
+    /// - Parameters:
+    ///   - action: such as `s3:GetObject`.
+    ///   - version: of the object, where the request does not name it.
     func consultPolicy(
-        _ action: String, _ facts: ContainerFacts, key: [UInt8]?,
+        _ action: String, _ facts: ContainerFacts, key: [UInt8]?, version: VersionChoice? = nil,
         then: @escaping (PolicyVerdict) -> Void
     ) {
         guard facts.policy != nil || s3?.policies != nil else { return then(.silent) }
-        let looksAtTags =
-            facts.policy?.looks(at: S3Call.existingTag) ?? false || s3?.policies?.looks(at: S3Call.existingTag) ?? false
-        guard let key, looksAtTags, let target = facts.target(key, in: loop.cluster) else {
+        func looks(at condition: String) -> Bool {
+            facts.policy?.looks(at: condition) ?? false || s3?.policies?.looks(at: condition) ?? false
+        }
+        let looksAtTags = looks(at: S3Call.existingTag)
+        let isPart = s3.map { $0.uploadEncryption == nil && $0.parameters.contains("uploadId") } ?? false
+        let looksAtUpload = isPart && looks(at: S3Call.encryption)
+        guard let key, looksAtTags || looksAtUpload, let target = facts.target(key, in: loop.cluster) else {
             return then(judge(action, facts, key: key, tags: nil))
         }
+        if looksAtUpload {
+            return findUploadEncryption(target) { [self] in
+                consultPolicy(action, facts, key: key, version: version, then: then)
+            }
+        }
+        guard looksAtTags else { return then(judge(action, facts, key: key, tags: nil)) }
         func end(_ object: ObjectHead?) { then(judge(action, facts, key: key, tags: object?.tagSet)) }
-        ObjectRemoval.find(loop, target) { [self] found in
-            guard case .found(_, let object) = found else { return end(nil) }
-            guard let current = object.currentVersion else { return end(object) }
-            ObjectRemoval.find(loop, target.version(current)) { found in
+        func look(at id: VersionID) {
+            ObjectRemoval.find(loop, target.version(id)) { found in
                 if case .found(_, let version) = found { end(version) } else { end(nil) }
             }
+        }
+        let named = (try? s3?.version) ?? nil
+        let wanted = action.contains("Version") ? version ?? s3?.sourceVersion ?? named : nil
+        if case .version(let id)? = wanted { return look(at: id) }
+        ObjectRemoval.find(loop, target) { found in
+            guard case .found(_, let object) = found else { return end(nil) }
+            guard let current = object.currentVersion else { return end(object) }
+            if wanted == nil { look(at: current) } else { end(nil) }
+        }
+    }
+
+    /// Clients say how an object is encrypted when they begin its upload, and not with each part.
+    private func findUploadEncryption(_ target: ObjectTarget, then: @escaping () -> Void) {
+        let id = Array(s3?.parameters.value(of: "uploadId") ?? [])
+        s3?.uploadEncryption = []
+        guard UploadName.isID(id) else { return then() }
+        ObjectRemoval.find(loop, target.beside(UploadName.upload(target.object, id))) { [self] found in
+            if case .found(_, let upload) = found {
+                switch upload.bodyLock?.method {
+                case .store: s3?.uploadEncryption = [Array("AES256".utf8)]
+                case .named: s3?.uploadEncryption = [Array("aws:kms".utf8)]
+                case .customer, nil: break
+                }
+            }
+            then()
+        }
+    }
+
+    /// What is said of a new object beside its bytes needs rights of its own. Answers the request without them.
+    func consultPolicyOnRest(of facts: ContainerFacts, key: [UInt8]?, then: @escaping () -> Void) {
+        func isSaid(_ names: StaticString...) -> Bool {
+            names.contains { name in
+                s3?.fields.map { fields in fields.contains { $0.name.hasPrefixIgnoringCase(name) } }
+                    ?? head.contains(prefix: name)
+            }
+        }
+        var wanted: [String] = []
+        if isSaid("x-amz-acl", "x-amz-grant-", "acl") { wanted.append("PutObjectAcl") }
+        if isSaid("x-amz-tagging", "tagging") { wanted.append("PutObjectTagging") }
+        let locks = ["PutObjectLegalHold", "PutObjectRetention"]
+        if isSaid("x-amz-object-lock-legal-hold") { wanted.append(locks[0]) }
+        if isSaid("x-amz-object-lock-mode", "x-amz-object-lock-retain") { wanted.append(locks[1]) }
+        func next(_ rest: ArraySlice<String>) {
+            guard let action = rest.first else { return then() }
+            consultPolicy("s3:" + action, facts, key: key) { [self] verdict in
+                let isSilent = verdict == .silent && (owns(facts.head.account) || !(s3?.isLetIn ?? false))
+                guard verdict == .allowed || isSilent else { return fail(S3Error(.accessDenied)) }
+                if verdict == .allowed, locks.contains(action) { s3?.mayLock = true }
+                next(rest.dropFirst())
+            }
+        }
+        next(wanted[...])
+    }
+
+    /// Finds out whether the sender wants to end what governance locks, and may.
+    func askToBypassGovernance(_ facts: ContainerFacts, key: [UInt8]?, then: @escaping (Bool) -> Void) {
+        guard head.value(of: "x-amz-bypass-governance-retention")?.equalsIgnoringCase("true") ?? false else {
+            return then(false)
+        }
+        consultPolicy("s3:BypassGovernanceRetention", facts, key: key) { [self] verdict in
+            then(verdict == .allowed || verdict == .silent && owns(facts.head.account))
         }
     }
 
@@ -124,9 +195,9 @@ extension SwiftRequest {
         case "s3:max-keys": return parameters.value(of: "max-keys").map { one($0) }
         case "s3:versionid": return parameters.value(of: "versionId").map { one($0) }
         case "s3:authtype":
-            return s3?.signed.map { one(($0.signature.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER").utf8) }
+            return s3?.signed.map { one(($0.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER").utf8) }
         case "s3:signatureversion":
-            return s3?.signed.map { one(($0.signature.scope != nil ? "AWS4-HMAC-SHA256" : "AWS").utf8) }
+            return s3?.signed.map { one(($0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS").utf8) }
         case "s3:x-amz-copy-source":
             return head.value(of: "x-amz-copy-source").map { source in
                 let decoded = PercentEncoding.decoded(source)
@@ -141,12 +212,17 @@ extension SwiftRequest {
         }
         if key.hasPrefix(S3Call.existingTag) { return value(in: tags, after: S3Call.existingTag) }
         if key.hasPrefix(S3Call.requestTag) { return value(in: requestedTags, after: S3Call.requestTag) }
+        if key == S3Call.encryption, let known = s3?.uploadEncryption { return known.isEmpty ? nil : known }
         if key.hasPrefix("s3:x-amz-") { return header(Array(key.utf8.dropFirst(3))).map { [$0] } }
         if key.hasPrefix("s3:object-lock-") { return header(Array(("x-amz-" + key.dropFirst(3)).utf8)).map { [$0] } }
         return nil
     }
 
     private func header(_ wanted: [UInt8]) -> [UInt8]? {
+        if let fields = s3?.fields {
+            let name = wanted.equals("x-amz-acl") ? Array("acl".utf8) : wanted
+            return fields.first { $0.name.map(ASCII.lower) == name }?.value
+        }
         var found: [UInt8]?
         head.forEachField { name, value in
             if found == nil, name.count == wanted.count, zip(name, wanted).allSatisfy({ ASCII.lower($0) == $1 }) {
@@ -156,12 +232,15 @@ extension SwiftRequest {
         return found
     }
 
-    private var requestedTags: TagSet? { head.value(of: "x-amz-tagging").flatMap { try? TagSet(query: $0) } }
+    private var requestedTags: TagSet? {
+        s3?.newTags ?? head.value(of: "x-amz-tagging").flatMap { try? TagSet(query: $0) }
+    }
 }
 
 extension S3Call {
     static let existingTag = "s3:existingobjecttag/"
     static let requestTag = "s3:requestobjecttag/"
+    static let encryption = "s3:x-amz-server-side-encryption"
 
     /// Whoever has signed, as policies know him.
     var caller: PolicyCaller? {

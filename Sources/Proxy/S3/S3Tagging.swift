@@ -46,6 +46,16 @@ final class S3ObjectTags: ObjectRequest {
 final class S3ObjectTagsPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         let tags = try TagSet(document, most: TagSet.mostOfObject)
+        // Policies may look at them.
+        s3?.newTags = tags
+        consultPolicy("PutObjectTagging") { [self] in
+            guard isOwner || s3?.isLetIn ?? false else { return fail(S3Error(.accessDenied)) }
+            isOwner = true
+            set(tags)
+        }
+    }
+
+    private func set(_ tags: TagSet) {
         changeObject(S3Item.tags, tags.tags.isEmpty ? nil : tags.query) { [self] in
             tell(.tags) { [self] in respond(.ok, headers()) }
         }

@@ -25,6 +25,12 @@ extension ObjectRequest {
         }
     }
 
+    /// Whether an upload is the sender's, or in a bucket of his: others who may write there have no say in it.
+    func hasBegun(_ upload: ObjectHead) -> Bool {
+        guard !isOwner, let s3 else { return true }
+        return s3.home == upload.owner || s3.canonicalIDs?.contains(upload.owner) ?? false
+    }
+
     func failWithoutUpload(_ id: [UInt8]) {
         fail(S3Error(.noSuchUpload, details: [S3Error.Detail("UploadId", id)]))
     }
@@ -202,12 +208,16 @@ final class S3PartCopy: S3ObjectCopy {
     }
 
     override var resultName: StaticString { "CopyPartResult" }
+
+    /// The object is not there yet.
+    override var condition: ObjectUpload.Condition? { nil }
 }
 
 /// ListParts.
 final class S3PartList: ObjectRequest {
     override func run() {
         findUpload { [self] id, upload, target in
+            guard hasBegun(upload) else { return fail(S3Error(.accessDenied)) }
             listParts(id) { [self] rows in
                 do throws(S3Error) {
                     try answer(id, target, rows, owner: upload.owner)
@@ -267,7 +277,8 @@ extension TableRow {
 /// AbortMultipartUpload.
 final class S3UploadAbort: ObjectRequest {
     override func run() {
-        findUpload { [self] id, _, target in
+        findUpload { [self] id, upload, target in
+            guard hasBegun(upload) else { return fail(S3Error(.accessDenied)) }
             UploadAbort.run(loop, target, id, now: api.now()) { [self] outcome in
                 switch outcome {
                 case .done: respond(.noContent, headers())

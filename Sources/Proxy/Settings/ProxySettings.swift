@@ -1,3 +1,4 @@
+package import AMQP
 import Access
 import HTTPServer
 
@@ -25,6 +26,12 @@ package final class ProxySettings: Sendable {
     /// Of accounts that services keep, with its underscore; `nil` when there are none.
     let servicePrefix: [UInt8]?
     let operators: [AddressRange]
+    /// Who hears what OpenStack's services do; `nil`: nobody.
+    package let cloudBroker: BrokerAddress?
+    /// Where images may come from that is not public.
+    let imageNetworks: [AddressRange]
+    /// Images that a node keeps in front of the store; 0: none.
+    package let imageCacheBytes: Int64
     /// The elements of `/crossdomain.xml`.
     private let crossDomain: String
     /// `nil` when no container can be synced.
@@ -56,10 +63,15 @@ package final class ProxySettings: Sendable {
             throw values.wrong(.servicePrefix)
         }
         servicePrefix = prefix.isEmpty ? nil : prefix + [UInt8(ascii: "_")]
-        operators = try values.list(.operatorAddresses).map { text throws(SettingError) in
-            guard let range = AddressRange(text) else { throw values.wrong(.operatorAddresses) }
-            return range
+        operators = try values.networks(.operatorAddresses)
+        let broker = values.text(.cloudBroker)
+        cloudBroker = broker.isEmpty ? nil : BrokerAddress(broker)
+        // What was typed may have a password in it, and is not repeated.
+        guard broker.isEmpty || cloudBroker != nil else {
+            throw SettingError("cloud.broker takes \(Setting.Form.broker.rawValue)")
         }
+        imageNetworks = try values.networks(.imageNetworks)
+        imageCacheBytes = Int64(try values.number(.imageCache, in: 0...1_000_000) * Double(1 << 30))
         sync = try SyncSettings(values)
         notifications = try NotificationTargets(values)
     }

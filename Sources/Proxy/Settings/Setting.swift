@@ -28,6 +28,9 @@ package enum Setting: String, CaseIterable, Sendable {
     case syncRealms = "sync.realms"
     case syncCurrent = "sync.current"
     case syncHosts = "sync.hosts"
+    case imageNetworks = "images.networks"
+    case imageCache = "images.cache"
+    case cloudBroker = "cloud.broker"
 
     /// What a value looks like.
     package enum Form: String, Sendable {
@@ -41,6 +44,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case address = "an IPv4 address, perhaps with :PORT"
         case characters = "characters"
         case length = "a number of bytes, 0 for any"
+        case gibibytes = "a number of gibibytes, 0 for none"
         case pattern = "an extended regular expression (POSIX) without back-references"
         case elements = "XML elements"
         case prefix = "letters and digits, and not AUTH"
@@ -48,6 +52,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case realms = "REALM key=KEY CLUSTER=URL CLUSTER=URL, several separated by semicolons"
         case cluster = "REALM/CLUSTER"
         case hosts = "names or addresses, separated by commas"
+        case broker = "amqp://USER:PASSWORD@HOST/ or amqps://..."
         case targets =
             "NAME=https://HOST/PATH token=TOKEN or NAME=amqp://USER:PASSWORD@HOST/ exchange=NAME key=KEY, several separated by semicolons"
     }
@@ -108,6 +113,12 @@ package enum Setting: String, CaseIterable, Sendable {
         case .syncRealms: (.realms, "", "Containers can be synced with those of these clusters. Shows keys.")
         case .syncCurrent: (.cluster, "", "Which of the clusters of sync.realms this one is.")
         case .syncHosts: (.hosts, "", "Containers can be synced with stores on these, without a realm.")
+        case .cloudBroker:
+            (.broker, "", "What OpenStack's services do is told there. Shows the password.")
+        case .imageNetworks:
+            (.addresses, "", "Images can be imported from there too, and not only from public addresses.")
+        case .imageCache:
+            (.gibibytes, "0", "Images that are read often are kept on the disk of the node with the image service.")
         }
     }
 }

@@ -35,6 +35,13 @@ struct SettingValues {
         }
     }
 
+    func networks(_ setting: Setting) throws(SettingError) -> [AddressRange] {
+        try list(setting).map { text throws(SettingError) in
+            guard let range = AddressRange(text) else { throw wrong(setting) }
+            return range
+        }
+    }
+
     /// As they are stored: operators may leave out the prefix, as on the command line.
     func accounts(_ setting: Setting) -> Set<[UInt8]> {
         let service = text(.servicePrefix)

@@ -4,6 +4,7 @@ enum PercentEncoding {
     /// - Parameter plusIsBlank: in query strings `+` is a blank.
     static func decode(_ text: some Collection<UInt8>, plusIsBlank: Bool = false, into output: inout [UInt8]) {
         text.withRawBytes { text in
+            if !plusIsBlank, !text.contains(UInt8(ascii: "%")) { return output.append(contentsOf: text) }
             var index = 0
             while index < text.count {
                 let byte = text[index]

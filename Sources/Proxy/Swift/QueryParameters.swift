@@ -43,6 +43,9 @@ package struct QueryParameters: Sendable {
         }
     }
 
+    /// Names that have no value.
+    var names: [ArraySlice<UInt8>] { parameters.filter { $0.value.isEmpty }.map { bytes[$0.name] } }
+
     /// The value of a parameter that must be UTF-8.
     package func text(of name: StaticString) throws(SwiftError) -> ArraySlice<UInt8>? {
         guard let value = value(of: name) else { return nil }

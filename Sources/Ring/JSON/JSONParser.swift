@@ -7,14 +7,14 @@ package struct JSONError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension JSONValue {
-    /// Containers inside containers, at most.
-    static let depthLimit = 16
+    /// Containers inside containers, at most, where nobody says otherwise.
+    package static let depthLimit = 16
     /// Values in one text, at most: a device has about eleven.
     static let valueLimit = 2 << 20
 
     /// Reads one JSON text (RFC 8259). The caller bounds its length; depth and number of values are bounded here.
-    package init(parsing bytes: some Collection<UInt8>) throws(JSONError) {
-        var parser = JSONParser(bytes: Array(bytes))
+    package init(parsing bytes: some Collection<UInt8>, depthLimit: Int = Self.depthLimit) throws(JSONError) {
+        var parser = JSONParser(bytes: Array(bytes), depthLimit: depthLimit)
         self = try parser.document()
     }
 }
@@ -50,11 +50,13 @@ package struct JSONElements: Sendable {
 
 private struct JSONParser {
     let bytes: [UInt8]
+    let depthLimit: Int
     var offset = 0
     var values = 0
 
-    init(bytes: [UInt8]) {
+    init(bytes: [UInt8], depthLimit: Int = JSONValue.depthLimit) {
         self.bytes = bytes
+        self.depthLimit = depthLimit
     }
 
     mutating func document() throws(JSONError) -> JSONValue {
@@ -89,7 +91,7 @@ private struct JSONParser {
 
     mutating func value(depth: Int) throws(JSONError) -> JSONValue {
         values += 1
-        guard depth <= JSONValue.depthLimit else { throw error("nested too deeply") }
+        guard depth <= depthLimit else { throw error("nested too deeply") }
         guard values <= JSONValue.valueLimit else { throw error("too many values") }
         skipSpace()
         guard offset < bytes.count else { throw error("the text ends early") }

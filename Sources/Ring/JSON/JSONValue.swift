@@ -74,24 +74,39 @@ extension JSONValue {
         case .array(let values):
             bytes.append(UInt8(ascii: "["))
             for (index, value) in values.enumerated() {
-                if index > 0 { bytes.append(contentsOf: ", ".utf8) }
+                if index > 0 { Self.write(UInt8(ascii: ","), to: &bytes) }
                 value.write(to: &bytes)
             }
             bytes.append(UInt8(ascii: "]"))
         case .object(let members):
             bytes.append(UInt8(ascii: "{"))
             for (index, member) in members.enumerated() {
-                if index > 0 { bytes.append(contentsOf: ", ".utf8) }
+                if index > 0 { Self.write(UInt8(ascii: ","), to: &bytes) }
                 Self.write(member.name, to: &bytes)
-                bytes.append(contentsOf: ": ".utf8)
+                Self.write(UInt8(ascii: ":"), to: &bytes)
                 member.value.write(to: &bytes)
             }
             bytes.append(UInt8(ascii: "}"))
         }
     }
 
+    /// With a blank behind it.
+    private static func write(_ sign: UInt8, to bytes: inout [UInt8]) {
+        bytes.append(sign)
+        bytes.append(UInt8(ascii: " "))
+    }
+
     private static func write(_ text: String, to bytes: inout [UInt8]) {
         bytes.append(UInt8(ascii: "\""))
+        defer { bytes.append(UInt8(ascii: "\"")) }
+        // Nearly all texts are written as they are.
+        var copy = text
+        let isPlain = copy.withUTF8 { text in
+            for byte in text where !(0x20..<0x7F ~= byte) || byte == 0x22 || byte == 0x5C { return false }
+            bytes.append(contentsOf: text)
+            return true
+        }
+        if isPlain { return }
         for unit in text.utf16 {
             switch unit {
             case 0x22: bytes.append(contentsOf: "\\\"".utf8)
@@ -104,6 +119,5 @@ extension JSONValue {
                 bytes.append(contentsOf: digits.utf8)
             }
         }
-        bytes.append(UInt8(ascii: "\""))
     }
 }

@@ -10,9 +10,15 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
     case sha256 = "SHA256"
 
     /// Source of the names: the fields `ChecksumAlgorithm` and `x-amz-sdk-checksum-algorithm`. Case does not matter.
-    package init?(name: some Sequence<UInt8>) {
-        self.init(rawValue: String(decoding: Array(name), as: UTF8.self).uppercased())
+    package init?(name: ArraySlice<UInt8>) {
+        let named = Self.names.first { known in
+            known.name.count == name.count && zip(known.name, name).allSatisfy { $0 == ($1 &- 65 < 26 ? $1 | 32 : $1) }
+        }
+        guard let named else { return nil }
+        self = named.algorithm
     }
+
+    private static let names = allCases.map { (name: Array($0.rawValue.lowercased().utf8), algorithm: $0) }
 
     /// Of a header or trailer such as `x-amz-checksum-crc32`.
     /// - Parameter header: in lower case.
@@ -22,11 +28,18 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
         self = named.algorithm
     }
 
-    private static let headerPrefix = "x-amz-checksum-"
-    private static let headers = allCases.map { (header: Array($0.header.utf8), algorithm: $0) }
+    private static let headers = allCases.map { (header: Array("\($0.header)".utf8), algorithm: $0) }
 
     /// The header or trailer that has it, in lower case.
-    package var header: String { Self.headerPrefix + rawValue.lowercased() }
+    package var header: StaticString {
+        switch self {
+        case .crc32: "x-amz-checksum-crc32"
+        case .crc32c: "x-amz-checksum-crc32c"
+        case .crc64nvme: "x-amz-checksum-crc64nvme"
+        case .sha1: "x-amz-checksum-sha1"
+        case .sha256: "x-amz-checksum-sha256"
+        }
+    }
 
     /// Bytes of a value.
     package var length: Int {
@@ -52,7 +65,7 @@ package struct Checksum: Equatable, Sendable {
     }
 
     /// Nil for what is not base64 of as many bytes as there should be.
-    package init?(_ algorithm: ChecksumAlgorithm, base64 text: some BidirectionalCollection<UInt8>) {
+    package init?(_ algorithm: ChecksumAlgorithm, base64 text: some Collection<UInt8>) {
         guard let value = Self.bytes(base64: text), value.count == algorithm.length else { return nil }
         self.algorithm = algorithm
         self.value = value
@@ -62,7 +75,8 @@ package struct Checksum: Equatable, Sendable {
     package var base64: [UInt8] { ByteText.base64(value) }
 
     /// The bytes of base64 with exactly the padding that belongs to it.
-    static func bytes(base64 text: some BidirectionalCollection<UInt8>) -> [UInt8]? {
-        ByteText.bytes(base64: text).flatMap { ByteText.base64($0).elementsEqual(text) ? $0 : nil }
+    static func bytes(base64 text: some Collection<UInt8>) -> [UInt8]? {
+        let text = Array(text)
+        return ByteText.bytes(base64: text).flatMap { ByteText.base64($0) == text ? $0 : nil }
     }
 }

@@ -142,7 +142,8 @@ struct PolicyCondition: Sendable {
     var isNarrow: Bool {
         guard !isNegated, !ifExists, comparison != .null else { return false }
         return switch key {
-        case "aws:sourceip": !wanted.contains { $0.elementsEqual("0.0.0.0/0") || $0.elementsEqual("::/0") }
+        case "aws:sourceip":
+            !wanted.contains { AddressRange(String(decoding: $0, as: UTF8.self))?.isVast ?? false }
         case "aws:principalarn", "aws:username", "aws:userid", "aws:sourcearn", "aws:sourceaccount":
             !wanted.contains { $0.contains(UInt8(ascii: "*")) }
         default: false

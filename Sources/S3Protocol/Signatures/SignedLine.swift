@@ -1,17 +1,16 @@
 internal import Access
+private import Glibc
 
 /// What a client says in all its requests of a day before the signature itself: `AWS4-HMAC-SHA256 Credential=..., SignedHeaders=..., Signature=`.
 ///
 /// It is taken apart once; a further request with the same line only needs its digests. Nothing is accepted here that `S3Signature` would refuse, and
-/// whatever is unusual is left to that.
-package struct SignedLine: Sendable {
+/// whatever is unusual is left to that. For one thread.
+package final class SignedLine {
     /// The line.
     package let text: [UInt8]
-    private let accessKey: [UInt8]
-    private let scope: SigningScope
-    /// Of the scope's day, in seconds since 1970.
+    /// The one that the key is for, as `20130524` and in seconds since 1970.
+    private let day: [UInt8]
     private let midnight: Int64
-    private let key: SigningKey
     /// Names in lower case and in order, as they are signed.
     private let signedHeaders: [UInt8]
     /// Where each of them is in that.
@@ -20,8 +19,17 @@ package struct SignedLine: Sendable {
     private let dateIndex: Int
     private let payloadIndex: Int
 
+    private let digest = RunningDigest(.sha256)
+    /// Of the request that was looked at last, in its canonical form.
+    private var request: [UInt8] = []
+    /// What the two digests of its signature are made of. In the first, time and hash change; the second ends with the first digest.
+    private var inner: [UInt8]
+    private var outer: [UInt8]
+
     /// Digits of a signature.
     package static let signatureLength = 64
+    /// Where the time is in `inner`: behind the key's block and the name of the algorithm.
+    private static let time = 81..<97
 
     /// - Parameters:
     ///   - authorization: the header.
@@ -31,8 +39,9 @@ package struct SignedLine: Sendable {
         _ authorization: [UInt8], _ signature: S3Signature, secret: [UInt8], keys: SigningKeys
     ) {
         let line = authorization.dropLast(Self.signatureLength)
-        guard let scope = signature.scope, scope.service == .s3, !signature.isPresigned,
-            line.suffix(10).elementsEqual("Signature="), line.starts(with: "AWS4-HMAC-SHA256 "),
+        guard let scope = signature.scope, scope.service == .s3, scope.time.text.count == Self.time.count,
+            !signature.isPresigned, line.suffix(10).elementsEqual("Signature="),
+            line.starts(with: "AWS4-HMAC-SHA256 "),
             let signedHeaders = AuthorizationParts(line.dropFirst(17)).signedHeaders
         else { return nil }
         let names = signedHeaders.parts(separatedBy: UInt8(ascii: ";"))
@@ -41,60 +50,38 @@ package struct SignedLine: Sendable {
             let payloadIndex = names.firstIndex(where: { $0.elementsEqual("x-amz-content-sha256") })
         else { return nil }
         text = Array(line)
-        accessKey = signature.accessKey
-        self.scope = scope
+        day = Array(scope.time.day)
         midnight = scope.time.seconds - scope.time.seconds % 86_400
-        key = keys.key(secret: secret, day: scope.time.day, region: scope.region, service: scope.service)
         self.signedHeaders = Array(signedHeaders)
         let start = signedHeaders.startIndex
         self.names = names.map { $0.startIndex - start..<$0.endIndex - start }
         self.dateIndex = dateIndex
         self.payloadIndex = payloadIndex
+        let key = keys.key(secret: secret, day: scope.time.day, region: scope.region, service: scope.service)
+        inner = key.inner + signature.stringToSign
+        outer = key.outer + [UInt8](repeating: 0, count: DigestAlgorithm.sha256.length)
     }
 
-    /// A signature that is right; `nil` where `S3Signature` has to decide.
+    /// What a request with a right signature says of its body; `nil` where `S3Signature` has to decide.
     ///
     /// - Parameters:
     ///   - path: as it came, with the query if there is one.
     ///   - provided: the digits behind the line.
     ///   - now: seconds since 1970.
     ///   - fields: calls what it is given with name and value of each header. The bytes stay until this returns.
-    package func signature(
+    package func payload(
         method: UnsafeRawBufferPointer, path: UnsafeRawBufferPointer, provided: UnsafeRawBufferPointer, now: UInt64,
         fields: ((_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Void) -> Void
-    ) -> S3Signature? {
+    ) -> PayloadPromise? {
         guard Self.isPlain(path: path) else { return nil }
         return withUnsafeTemporaryAllocation(of: UnsafeRawBufferPointer?.self, capacity: names.count) { values in
             values.initialize(repeating: nil)
             guard collect(fields, into: values), let date = values[dateIndex], let promised = values[payloadIndex],
-                let time = time(date), (time.seconds - Int64(clamping: now)).magnitude <= SigningTime.allowedSkew,
-                let payload = Self.promise(promised)
+                let time = seconds(date), (time - Int64(clamping: now)).magnitude <= SigningTime.allowedSkew,
+                let payload = Self.promise(promised), write(method, path, values, promised),
+                isRight(provided, date)
             else { return nil }
-            var request = [UInt8]()
-            request.reserveCapacity(path.count + signedHeaders.count * 2 + 512)
-            request.append(contentsOf: method)
-            request.append(10)
-            request.append(contentsOf: path)
-            request.append(10)
-            request.append(10)
-            for (index, name) in names.enumerated() {
-                guard let value = values[index], Self.isPlain(value: value) else { return nil }
-                request.append(contentsOf: signedHeaders[name])
-                request.append(UInt8(ascii: ":"))
-                request.append(contentsOf: value)
-                request.append(10)
-            }
-            request.append(10)
-            request.append(contentsOf: signedHeaders)
-            request.append(10)
-            request.append(contentsOf: promised)
-            let scope = SigningScope(region: scope.region, service: scope.service, text: scope.text, time: time)
-            let stringToSign = S3Signature.stringToSign(request, scope)
-            let isRight = ByteText.hex(key.code(stringToSign)).withUnsafeBytes { equalInConstantTime($0, provided) }
-            guard isRight else { return nil }
-            return S3Signature(
-                accessKey: accessKey, isPresigned: false, payload: payload, scope: scope, provided: Array(provided),
-                stringToSign: stringToSign, canonicalRequest: request, receivedStringToSign: nil)
+            return payload
         }
     }
 
@@ -118,10 +105,59 @@ package struct SignedLine: Sendable {
         return isUsual
     }
 
-    /// `20130524T000000Z`, on the day of the line.
-    private func time(_ text: UnsafeRawBufferPointer) -> SigningTime? {
-        guard text.count == 16, text[8] == UInt8(ascii: "T"), text[15] == UInt8(ascii: "Z"),
-            text.prefix(8).elementsEqual(scope.time.day)
+    /// Writes the request down in its canonical form. False where values are not signed as they come.
+    private func write(
+        _ method: UnsafeRawBufferPointer, _ path: UnsafeRawBufferPointer,
+        _ values: UnsafeMutableBufferPointer<UnsafeRawBufferPointer?>, _ promised: UnsafeRawBufferPointer
+    ) -> Bool {
+        request.removeAll(keepingCapacity: true)
+        request.append(contentsOf: method)
+        request.append(10)
+        request.append(contentsOf: path)
+        request.append(10)
+        request.append(10)
+        return signedHeaders.withUnsafeBytes { signed in
+            for (index, name) in names.enumerated() {
+                guard let value = values[index], Self.isPlain(value: value) else { return false }
+                request.append(contentsOf: UnsafeRawBufferPointer(rebasing: signed[name]))
+                request.append(UInt8(ascii: ":"))
+                request.append(contentsOf: value)
+                request.append(10)
+            }
+            request.append(10)
+            request.append(contentsOf: signed)
+            request.append(10)
+            request.append(contentsOf: promised)
+            return true
+        }
+    }
+
+    /// Whether these are the digits of the signature that the request has to have.
+    private func isRight(_ provided: UnsafeRawBufferPointer, _ date: UnsafeRawBufferPointer) -> Bool {
+        withUnsafeTemporaryAllocation(byteCount: DigestAlgorithm.sha256.length + Self.signatureLength, alignment: 8) {
+            let code = UnsafeMutableRawBufferPointer(rebasing: $0[..<DigestAlgorithm.sha256.length])
+            let digits = UnsafeMutableRawBufferPointer(rebasing: $0[DigestAlgorithm.sha256.length...])
+            request.withUnsafeBytes { digest.digest(of: $0, into: code) }
+            inner.withUnsafeMutableBytes { text in
+                UnsafeMutableRawBufferPointer(rebasing: text[Self.time]).copyMemory(from: date)
+                let hash = text[(text.count - Self.signatureLength)...]
+                ByteText.write(hex: UnsafeRawBufferPointer(code), to: UnsafeMutableRawBufferPointer(rebasing: hash))
+                digest.digest(of: UnsafeRawBufferPointer(text), into: code)
+            }
+            outer.withUnsafeMutableBytes { text in
+                UnsafeMutableRawBufferPointer(rebasing: text[(text.count - code.count)...])
+                    .copyMemory(from: UnsafeRawBufferPointer(code))
+                digest.digest(of: UnsafeRawBufferPointer(text), into: code)
+            }
+            ByteText.write(hex: UnsafeRawBufferPointer(code), to: digits)
+            return equalInConstantTime(UnsafeRawBufferPointer(digits), provided)
+        }
+    }
+
+    /// What `20130524T000000Z` is since 1970, on the day of the line.
+    private func seconds(_ text: UnsafeRawBufferPointer) -> Int64? {
+        guard text.count == Self.time.count, text[8] == UInt8(ascii: "T"), text[15] == UInt8(ascii: "Z"),
+            text.prefix(8).elementsEqual(day)
         else { return nil }
         func number(_ place: Int) -> Int64? {
             let (ten, one) = (text[place] &- 48, text[place + 1] &- 48)
@@ -130,10 +166,17 @@ package struct SignedLine: Sendable {
         guard let hour = number(9), let minute = number(11), let second = number(13), hour < 24, minute < 60,
             second < 60
         else { return nil }
-        return SigningTime(seconds: midnight + hour * 3600 + minute * 60 + second, text: Array(text))
+        return midnight + hour * 3600 + minute * 60 + second
     }
 
+    /// Of no bytes, which most requests have.
+    private static let nothing = ByteText.hex(DigestAlgorithm.sha256.digest(of: []))
+
     private static func promise(_ text: UnsafeRawBufferPointer) -> PayloadPromise? {
+        let isOfNothing = nothing.withUnsafeBytes { nothing in
+            nothing.count == text.count && memcmp(nothing.baseAddress!, text.baseAddress!, text.count) == 0
+        }
+        if isOfNothing { return .sha256(nothing) }
         if text.count == 64, text.allSatisfy({ $0 &- 48 < 10 || ($0 | 32) &- 97 < 6 }) { return .sha256(Array(text)) }
         return text.elementsEqual(PayloadPromise.unsignedText) ? .unsigned : nil
     }

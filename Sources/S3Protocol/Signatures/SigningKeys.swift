@@ -13,8 +13,8 @@ package enum SigningService: String, Sendable {
 struct SigningKey: Sendable {
     private static let blockLength = 64
     /// The key's block, as the inner and the outer digest begin with it.
-    private let inner: [UInt8]
-    private let outer: [UInt8]
+    let inner: [UInt8]
+    let outer: [UInt8]
 
     init(_ key: [UInt8]) {
         var block = key.count > Self.blockLength ? DigestAlgorithm.sha256.digest(of: key) : key

@@ -29,6 +29,7 @@ extension StorageReply {
         case mapChanged = 37
         case program = 43
         case users = 44
+        case identity = 47
     }
 
     private var kind: Kind {
@@ -60,6 +61,7 @@ extension StorageReply {
         case .mapChanged: .mapChanged
         case .program: .program
         case .users: .users
+        case .identity: .identity
         }
     }
 
@@ -92,6 +94,7 @@ extension StorageReply {
         case .mapChanged(let result): return result
         case .program(let message): message.encode(into: &buffer)
         case .users(let page): return page.encode(into: &buffer)
+        case .identity(let answer): return answer
         }
         return nil
     }
@@ -132,6 +135,7 @@ extension StorageReply {
         case .mapChanged: self = .mapChanged(reader.rest())
         case .program: self = .program(try ProgramReport(from: &reader))
         case .users: self = .users(try UserPage(from: &reader))
+        case .identity: self = .identity(reader.rest())
         }
         try reader.expectEnd()
     }

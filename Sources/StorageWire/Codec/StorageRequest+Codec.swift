@@ -40,6 +40,7 @@ extension StorageRequest {
         case users = 44
         case reserveObject = 45
         case restoreTable = 46
+        case identity = 47
     }
 
     private var kind: Kind {
@@ -72,6 +73,7 @@ extension StorageRequest {
         case .users: .users
         case .reserveObject: .reserveObject
         case .restoreTable: .restoreTable
+        case .identity: .identity
         }
     }
 
@@ -105,6 +107,7 @@ extension StorageRequest {
         case .users(let query): query.encode(into: &buffer)
         case .reserveObject(let message): message.encode(into: &buffer)
         case .restoreTable(let message): message.encode(into: &buffer)
+        case .identity(let question): return question
         }
         return nil
     }
@@ -146,6 +149,7 @@ extension StorageRequest {
         case .users: self = .users(try UserQuery(from: &reader))
         case .reserveObject: self = .reserveObject(try ReserveObject(from: &reader))
         case .restoreTable: self = .restoreTable(try RestoreTable(from: &reader))
+        case .identity: self = .identity(reader.rest())
         }
         try reader.expectEnd()
     }

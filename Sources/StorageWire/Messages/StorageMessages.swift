@@ -42,6 +42,8 @@ package enum StorageRequest: Sendable {
     case program
     /// Users of which the node knows something else than who asks.
     case users(UserQuery)
+    /// What the identity service knows of a token or an access key, if it runs there: `Access.IdentityQuestion`, sealed.
+    case identity(ByteBuffer)
 }
 
 /// The answers.
@@ -88,6 +90,8 @@ package enum StorageReply: Sendable {
     case mapChanged(ByteBuffer)
     case program(ProgramReport)
     case users(UserPage)
+    /// `Access.IdentityAnswer`, sealed. Empty: the service does not run there.
+    case identity(ByteBuffer)
     case failed(StorageFailure)
 }
 

@@ -11,8 +11,9 @@ package struct WireVersion: RawRepresentable, Hashable, Comparable, Sendable, Cu
     package static let version4 = WireVersion(rawValue: 4)
     package static let version5 = WireVersion(rawValue: 5)
     package static let version6 = WireVersion(rawValue: 6)
+    package static let version7 = WireVersion(rawValue: 7)
     /// Those that this program speaks.
-    package static let spoken = version2...version6
+    package static let spoken = version2...version7
 
     package static func < (left: WireVersion, right: WireVersion) -> Bool { left.rawValue < right.rawValue }
 
@@ -38,6 +39,7 @@ extension StorageRequest {
         case .reserveObject: .version4
         case .updateTable(let update): update.metadata.contains(where: \.tellsDeletion) ? .version5 : .version2
         case .restoreTable: .version5
+        case .identity: .version7
         }
     }
 }

@@ -28,9 +28,11 @@ import Testing
     }
 
     @Test func names() {
+        // Only letters have two cases: these differ from digits by the same bit.
+        #expect(ChecksumAlgorithm(name: Array("CRC\u{13}\u{12}".utf8)[...]) == nil)
         for algorithm in ChecksumAlgorithm.allCases {
-            #expect(ChecksumAlgorithm(header: algorithm.header.utf8) == algorithm)
-            #expect(ChecksumAlgorithm(name: algorithm.rawValue.lowercased().utf8) == algorithm)
+            #expect(ChecksumAlgorithm(header: Array("\(algorithm.header)".utf8)) == algorithm)
+            #expect(ChecksumAlgorithm(name: Array(algorithm.rawValue.lowercased().utf8)[...]) == algorithm)
             let checksum = Self.checksum(algorithm, [[1, 2, 3]])
             #expect(Checksum(algorithm, base64: checksum.base64) == checksum)
             #expect(Checksum(algorithm, base64: checksum.base64.dropLast()) == nil)

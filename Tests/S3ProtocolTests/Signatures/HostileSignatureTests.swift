@@ -71,15 +71,14 @@ import Testing
             }
             let request = Self.text(changed)
             let now = Bool.random(using: &generator) ? Self.now : Self.now + 901
-            guard let signature = lines.lazy.compactMap({ request.signature(by: $0, now: now) }).first else { continue }
+            guard let payload = lines.lazy.compactMap({ request.payload(by: $0, now: now) }).first else { continue }
             accepted += 1
             guard request.isSigned(with: Self.secret, now: now, keys), let whole = try request.signature(now: now)
             else {
                 Issue.record("seed \(seed): \(changed.map { String(decoding: $0, as: UTF8.self) })")
                 continue
             }
-            #expect(signature.accessKey == whole.accessKey && signature.payload == whole.payload)
-            #expect(signature.scope == whole.scope && signature.stringToSign == whole.stringToSign)
+            #expect(payload == whole.payload)
         }
         #expect(accepted > 20, "seed \(seed)")
     }

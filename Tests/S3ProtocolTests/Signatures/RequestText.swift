@@ -32,14 +32,14 @@ struct RequestText {
     }
 
     /// What a known line makes of the request; `nil` also when the request has another one.
-    func signature(by line: SignedLine, now: UInt64) -> S3Signature? {
+    func payload(by line: SignedLine, now: UInt64) -> PayloadPromise? {
         guard let authorization = request.first("authorization"), authorization.starts(with: line.text) else {
             return nil
         }
         let provided = authorization.dropFirst(line.text.count)
         return request.bytes.withUnsafeBytes { bytes in
             func part(_ range: Range<Int>) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[range]) }
-            return line.signature(
+            return line.payload(
                 method: part(request.method), path: part(request.path.lowerBound..<request.query.upperBound),
                 provided: part(provided.startIndex..<provided.endIndex), now: now,
                 fields: { body in for field in request.fields { body(part(field.name), part(field.value)) } })

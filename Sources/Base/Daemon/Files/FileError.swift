@@ -16,7 +16,7 @@ package struct FileError: Error, Equatable, CustomStringConvertible {
 
     /// Runs a system call again while a signal interrupts it; -1 becomes an error.
     @discardableResult
-    static func check<Value: BinaryInteger>(
+    package static func check<Value: BinaryInteger>(
         _ operation: String, _ path: String, _ call: () -> Value
     ) throws(FileError) -> Value {
         while true {

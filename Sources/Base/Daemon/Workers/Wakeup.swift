@@ -1,13 +1,13 @@
 import Glibc
 
 /// Lets threads sleep until a time has passed or something has changed; a change before the sleep is not missed.
-final class Wakeup: @unchecked Sendable {
+package final class Wakeup: @unchecked Sendable {
     // Unchecked: `changes` is touched under `mutex` only.
     private let mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
     private let condition = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
     private var count: UInt64 = 0
 
-    init() {
+    package init() {
         var attributes = pthread_condattr_t()
         pthread_condattr_init(&attributes)
         pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC)
@@ -24,13 +24,14 @@ final class Wakeup: @unchecked Sendable {
     }
 
     /// Changes so far.
-    var changes: UInt64 {
+    package var changes: UInt64 {
         pthread_mutex_lock(mutex)
         defer { pthread_mutex_unlock(mutex) }
         return count
     }
 
-    func change() {
+    /// Wakes all who sleep.
+    package func change() {
         pthread_mutex_lock(mutex)
         count += 1
         pthread_cond_broadcast(condition)
@@ -38,7 +39,7 @@ final class Wakeup: @unchecked Sendable {
     }
 
     /// Returns when there were more changes than `seen`, and after `nanoseconds` at the latest; nil: no matter how long it takes.
-    func wait(after seen: UInt64, nanoseconds: UInt64?) {
+    package func wait(after seen: UInt64, nanoseconds: UInt64?) {
         var deadline = clockTime(CLOCK_MONOTONIC)
         if let nanoseconds {
             let sum = UInt64(deadline.tv_nsec) + nanoseconds % 1_000_000_000

@@ -101,7 +101,7 @@ package final class WorkerControl: Sendable {
     }
 
     /// A better estimate of the units of this pass.
-    package func note(total: Int64) {
+    package func note(total: Int64?) {
         progress.withLock { $0.note(total: total) }
     }
 

@@ -53,7 +53,7 @@ struct WorkerProgress: Sendable {
         lastPass = time
     }
 
-    mutating func note(total: Int64) { self.total = total }
+    mutating func note(total: Int64?) { self.total = total }
 
     mutating func note(error: String) {
         errors += 1

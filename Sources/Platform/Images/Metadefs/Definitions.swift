@@ -24,7 +24,17 @@ struct Definitions: Sendable {
                 Route("GET", one, .anybody("get_metadef_\(kind.schemaPath)")) { call in
                     try database.read { rows in
                         let namespace = try namespaces.find(call, rows).name
-                        return Reply(200, Self.view(try Self.find(kind, call, rows), kind, in: namespace))
+                        guard kind.isByName, let type = call.query("resource_type") else {
+                            return Reply(200, Self.view(try Self.find(kind, call, rows), kind, in: namespace))
+                        }
+                        // By the name that it has on a resource of this type.
+                        guard let prefix = try Self.prefix(on: type, of: namespace, rows),
+                            call["name"].hasPrefix(prefix)
+                        else { throw Fault.missing("metadata definition \(kind.schema.name)", call["name"]) }
+                        let name = String(call["name"].dropFirst(prefix.count))
+                        let own = call.with(parameters: ["namespace": namespace, "name": name])
+                        let view = Self.view(try Self.find(kind, own, rows), kind, in: namespace)
+                        return Reply(200, view.with([JSONMember("name", .string(call["name"]))]))
                     }
                 },
                 Route("PUT", one, rule("modify")) { try replace(kind, $0) },
@@ -62,6 +72,14 @@ struct Definitions: Sendable {
             views.map { view in
                 JSONMember(view["name"]?.string ?? "", .object((view.members ?? []).filter { $0.name != "name" }))
             })
+    }
+
+    /// What properties of a namespace begin with on a type of resource; `nil` where they are not for it.
+    static func prefix(on type: String, of namespace: String, _ rows: SQLConnection) throws -> String? {
+        let row = try rows.row(
+            "SELECT document FROM definition WHERE namespace = ? AND kind = ? AND name = ?",
+            [.text(namespace), .text(DefinitionKind.resourceTypes.path), .text(type)])
+        return try row?.text("document").map { try JSONValue(parsing: Array($0.utf8))["prefix"]?.string ?? "" }
     }
 
     private static func find(_ kind: DefinitionKind, _ call: Call, _ rows: SQLConnection) throws -> SQLRow {

@@ -88,17 +88,28 @@ struct Namespaces: Sendable {
     private static func whole(
         _ namespace: Namespace, _ rows: SQLConnection, prefixesFor type: String? = nil
     ) throws -> JSONValue {
-        var members = try DefinitionKind.all.map {
-            JSONMember($0.list, try Definitions.all($0, of: namespace.name, rows))
-        }
-        if let type, let properties = members.first?.value.members,
-            let association = members.last?.value.array?.first(where: { $0["name"]?.string == type }),
-            let prefix = association["prefix"]?.string
-        {
-            members[0] = JSONMember(
-                members[0].name, .object(properties.map { JSONMember(prefix + $0.name, $0.value) }))
+        let prefix = try type.flatMap { try Definitions.prefix(on: $0, of: namespace.name, rows) } ?? ""
+        let members = try DefinitionKind.all.map { kind in
+            JSONMember(kind.list, prefixed(try Definitions.all(kind, of: namespace.name, rows), kind, prefix))
         }
         return view(namespace.row).with(members)
+    }
+
+    /// Properties, also those of objects, with the names that they have on a resource.
+    private static func prefixed(_ definitions: JSONValue, _ kind: DefinitionKind, _ prefix: String) -> JSONValue {
+        func prefixed(_ properties: JSONValue?) -> JSONValue {
+            .object((properties?.members ?? []).map { JSONMember(prefix + $0.name, $0.value) })
+        }
+        guard !prefix.isEmpty else { return definitions }
+        if kind.path == DefinitionKind.properties.path { return prefixed(definitions) }
+        guard kind.path == DefinitionKind.objects.path else { return definitions }
+        return .array(
+            (definitions.array ?? []).map { object in
+                let required = object["required"]?.array?.compactMap(\.string).map { JSONValue.string(prefix + $0) }
+                return object.with(
+                    [JSONMember("properties", prefixed(object["properties"]))]
+                        + (required.map { [JSONMember("required", .array($0))] } ?? []))
+            })
     }
 
     private func list(_ call: Call) throws -> Reply {

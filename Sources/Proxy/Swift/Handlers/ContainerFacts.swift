@@ -31,6 +31,10 @@ package final class ContainerFacts: Sendable {
     let notifications: NotificationRules?
     /// To which other buckets new objects are copied.
     let replication: ReplicationRules?
+    /// Whether versions may be there, if none are kept any more.
+    let hasVersions: Bool
+    /// Whether others than the owner pay for what they ask.
+    let isRequesterPays: Bool
 
     convenience package init(of hash: PathHash, head: TableHead) {
         self.init(of: hash, head: head, account: nil, quotas: nil)
@@ -52,6 +56,8 @@ package final class ContainerFacts: Sendable {
         logging = head.logging
         notifications = head.notifications
         replication = head.replication
+        hasVersions = head.value(of: "X-Versions-Enabled") != nil
+        isRequesterPays = head.item(S3Item.payer) != nil
         let readACL = head.value(of: "X-Container-Read").map { ContainerACL(stored: $0, for: .read) }
         self.readACL = publicAccess?.ignoresACLs ?? false ? readACL?.withoutReferrers : readACL
         writeACL = head.value(of: "X-Container-Write").map { ContainerACL(stored: $0, for: .write) }
@@ -62,9 +68,6 @@ package final class ContainerFacts: Sendable {
 }
 
 extension ContainerFacts {
-    /// Whether versions may be there, if none are kept any more.
-    var hasVersions: Bool { head.value(of: "X-Versions-Enabled") != nil }
-
     /// Whether anything has to be done before an object is written into it.
     var hasPreparation: Bool {
         if case .archived = versioning { return true }

@@ -191,6 +191,9 @@ class ObjectCopy: ObjectRequest {
     /// Where the copy goes, if not to the object that the request names.
     func place(_ target: ObjectTarget) -> ObjectTarget { target }
 
+    /// What has to hold of the object that is there; `nil`: nothing.
+    var condition: ObjectUpload.Condition? { nil }
+
     /// Whether the source is as the request wants it.
     func allows(_ etag: [UInt8], _ timestamp: Timestamp) -> Bool {
         Preconditions(head).evaluate(etag: etag, timestamp: timestamp.ticks) == .proceed
@@ -234,7 +237,7 @@ class ObjectCopy: ObjectRequest {
         var place = place(target)
         place.creation = .copy
         let upload = ObjectUpload.make(
-            loop, place, metadata, expectedLength: size.map { Int64(clamping: $0) } ?? -1,
+            loop, place, metadata, condition: condition, expectedLength: size.map { Int64(clamping: $0) } ?? -1,
             completion: { [self] outcome, version in
                 versionID = version?.text
                 answer(outcome)

@@ -121,19 +121,23 @@ final class ObjectPost: ObjectRequest {
     private func update(_ target: ObjectTarget, _ given: ObjectHeaders) {
         var link: StoredType.Link?
         var version: VersionID?
+        var isLocked = false
         ObjectChanges.update(
             loop, target, at: signedTime,
             change: { [self] reply in
                 guard let object = live(reply) else { return nil }
                 link = object.link
                 version = object.currentVersion
+                // What is locked does not expire.
+                isLocked = given.deleteAt != nil && ObjectRemoval.isLocked(object, target, false, loop)
+                guard !isLocked else { return nil }
                 var metadata = object.metadata.posted(given)
                 if version != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
                 return object.with(metadata)
             },
             completion: { [self] outcome in
                 switch outcome {
-                case .missing: fail(SwiftError(404))
+                case .missing: fail(isLocked ? ObjectRemoval.locked : SwiftError(404))
                 case .unavailable(let failure): fail(failure)
                 case .stored:
                     if let version {

@@ -40,6 +40,32 @@ package final class SwiftApplication: HTTPApplication {
         if let internalHandler, head.withPathAndQuery({ $0.starts(with: Self.internalPath) }) {
             return internalHandler(head, exchange)
         }
+        if let question = api.question(of: head) { return ask(question, head, loop, exchange) }
+        return begin(head, loop, exchange)
+    }
+
+    /// Begins the request when it is known whose token or access key it has.
+    private func ask(
+        _ question: IdentityQuestion, _ head: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange
+    ) -> any HTTPRequestHandler {
+        let waiting = PostponedRequest(exchange)
+        let bound = NIOLoopBound((loop, waiting), eventLoop: loop.eventLoop)
+        api.users.distantIdentity?.ask(question, now: api.now()) { [self] isAnswered in
+            bound.eventLoop.execute { [self] in
+                let (loop, waiting) = bound.value
+                waiting.end {
+                    guard isAnswered else { return refuse(SwiftError(503), head, loop, exchange) }
+                    // There may be another one: that of a service.
+                    return api.question(of: head).map { ask($0, head, loop, exchange) } ?? begin(head, loop, exchange)
+                }
+            }
+        }
+        return waiting
+    }
+
+    private func begin(
+        _ head: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange
+    ) -> any HTTPRequestHandler {
         if let domains = loop.settings?.websiteDomains, let host = head.host,
             let bucket = domains.place(of: host)?.bucket
         {
@@ -123,7 +149,7 @@ package final class SwiftApplication: HTTPApplication {
             return accept(moved, loop, exchange, requestedPath: path)
         case .refused(let error): return refuse(error, head, loop, exchange)
         case .ask(let name):
-            let waiting = WaitingForName(exchange)
+            let waiting = PostponedRequest(exchange)
             let bound = NIOLoopBound((loop, waiting), eventLoop: loop.eventLoop)
             let isAsked = aliases?.find(name, on: loop.workers) { [self] in
                 bound.eventLoop.execute { [self] in

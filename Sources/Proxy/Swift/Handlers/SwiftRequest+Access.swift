@@ -99,7 +99,20 @@ extension SwiftRequest {
         func verify(_ header: KnownHeader) -> Identity?? {
             head.withFirst(header) { bytes in bytes.map { api.users.verify($0, now: now) } }
         }
-        return (verify(.authToken) ?? verify(.storageToken)) ?? nil
+        let identity = (verify(.authToken) ?? verify(.storageToken)) ?? nil
+        return identity.flatMap { isAllowed($0) ? $0 : nil }
+    }
+
+    /// Whether somebody may ask for this at all whose credential is good for some requests only. Those that are about more than their path says are none of them.
+    private func isAllowed(_ identity: Identity) -> Bool {
+        guard let rules = identity.allowedRequests else { return true }
+        let parameters = (try? QueryParameters(head)) ?? QueryParameters()
+        let isAboutMore =
+            head.method == .copy || head.contains(.copyFrom) || parameters.contains("bulk-delete")
+            || parameters.contains("extract-archive") || parameters.contains("multipart-manifest")
+        let path = PercentEncoding.decoded(head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") })
+        return !isAboutMore
+            && rules.contains { $0.allows("object-store", method: head.methodBytes, path: path) }
     }
 
     /// Whether the account is one that a service keeps for somebody, and the service is there.
@@ -109,7 +122,7 @@ extension SwiftRequest {
         var question = question
         question.service = Authorization.Service(
             account: StorageAccount.resellerPrefix + question.account.dropFirst(prefix.count),
-            isPresent: service?.isService ?? false)
+            isPresent: service.map { $0.isService && isAllowed($0) } ?? false)
         return question
     }
 
@@ -260,12 +273,17 @@ extension SwiftRequest {
     /// By the clock of this machine.
     var timestampNow: Timestamp { Timestamp(ticks: loop.timestamps.wallTicks()) }
 
+    /// A container that was looked up a moment ago.
+    func knownContainer(account: [UInt8], container: [UInt8]) -> ContainerFacts? {
+        api.facts.facts(of: loop.hash(account: account, container: container), now: .now())
+    }
+
     /// Finds a container, from the cache or from a majority of its replicas; `nil` when there is none, or no account for it.
     func find(
         account: [UInt8], container: [UInt8], then: @escaping (Result<ContainerFacts?, StorageFailure>) -> Void
     ) {
+        if let known = knownContainer(account: account, container: container) { return then(.success(known)) }
         let hash = loop.hash(account: account, container: container)
-        if let known = api.facts.facts(of: hash, now: .now()) { return then(.success(known)) }
         let generation = api.facts.generation
         checkAccount(account, mayBeUncertain: true) { [self] result in
             guard case .success(let standing) = result else { return then(result.map { _ in nil }) }

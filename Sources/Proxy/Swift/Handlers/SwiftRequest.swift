@@ -87,15 +87,13 @@ class SwiftRequest: HTTPRequestHandler {
     /// Headers that every answer begins with.
     func headers(capacity: Int = 384) -> ResponseHeaders {
         var headers = ResponseHeaders(capacity: capacity)
-        transactionID.withUnsafeBytes {
-            headers.append("X-Trans-Id", bytes: $0)
-            headers.append("X-Openstack-Request-Id", bytes: $0)
-        }
+        headers.append("X-Trans-Id", bytes: transactionID)
         if s3 != nil {
             headers.append("x-amz-request-id", bytes: transactionID)
             if let versionID { headers.append("x-amz-version-id", bytes: versionID) }
             return headers
         }
+        headers.append("X-Openstack-Request-Id", bytes: transactionID)
         if let contentLocation { headers.append("Content-Location", bytes: contentLocation) }
         if let versionID { headers.append("X-Object-Version-Id", bytes: versionID) }
         return headers
@@ -175,8 +173,12 @@ class SwiftRequest: HTTPRequestHandler {
         }
     }
 
+    /// The headers have the ETag as it is to be sent.
+    var hasQuotedETag = false
+
     private var quotesETags: Bool {
-        s3 != nil || (destination ?? facts)?.quotesETags ?? loop.settings?.quotesETags ?? false
+        guard !hasQuotedETag else { return false }
+        return s3 != nil || (destination ?? facts)?.quotesETags ?? loop.settings?.quotesETags ?? false
     }
 
     private func addCORS(to headers: inout ResponseHeaders) {

@@ -155,9 +155,7 @@ final class VersionDelete: ObjectRequest {
     override func run() {
         guard let (target, choice) = choice() else { return }
         guard case .version(let id) = choice else {
-            var target = target
-            if target.versioning == .kept { target.versioning = .off }
-            return ObjectRemoval.run(loop, target) { [self] in answer($0) }
+            return ObjectRemoval.runUnversioned(loop, target) { [self] in answer($0) }
         }
         versionID = id.text
         ObjectRemoval.run(loop, target, id) { [self] outcome, current in

@@ -1,8 +1,8 @@
 import HTTPServer
 import NIOCore
 
-/// A request of which nobody knows yet what it is about, since a name server has to be asked what its host stands for. Bound to its event loop.
-final class WaitingForName: HTTPRequestHandler {
+/// A request that can't begin yet: a name server has to be asked what its host stands for, or another node whose token it has. Bound to its event loop.
+final class PostponedRequest: HTTPRequestHandler {
     private let exchange: HTTPExchange
     private var handler: (any HTTPRequestHandler)?
     private var early = ByteBuffer()

@@ -1,0 +1,118 @@
+/// What a proxy wants to know that only the node with OpenStack's identity service can say.
+package enum IdentityQuestion: Hashable, Sendable {
+    /// Who has this token.
+    case token([UInt8])
+    /// Who signs with this access key, and with which secret.
+    case accessKey([UInt8])
+}
+
+/// What that node says: `identity` is `nil` for nobody.
+package struct IdentityAnswer: Equatable, Sendable {
+    package let identity: Identity?
+    /// Of an access key.
+    package let secret: [UInt8]
+    /// Of a token, in seconds since 1970.
+    package let expiry: UInt64
+
+    package init(identity: Identity?, secret: [UInt8] = [], expiry: UInt64 = .max) {
+        self.identity = identity
+        self.secret = secret
+        self.expiry = expiry
+    }
+}
+
+/// The two on their way between nodes. Links may be in the clear, and whoever reads a token can use it: both are sealed with the key of the cluster.
+package struct IdentityEnvelope: Sendable {
+    private let box: SealedBox
+
+    private static let (question, answer) = (Array("question".utf8), Array("answer".utf8))
+
+    package init(clusterKey: ClusterKey) { box = SealedBox(key: clusterKey.derive("identity questions")) }
+
+    package func seal(_ question: IdentityQuestion) throws(CryptographyError) -> [UInt8] {
+        let texts: [[UInt8]] =
+            switch question {
+            case .token(let token): [[0], token]
+            case .accessKey(let key): [[1], key]
+            }
+        return try box.seal(ByteStrings.encode(texts), context: Self.question)
+    }
+
+    /// `nil` for what no node of the cluster has sealed.
+    package func question(_ sealed: [UInt8]) -> IdentityQuestion? {
+        guard let opened = try? box.open(sealed, context: Self.question), let texts = ByteStrings.decode(opened),
+            texts.count == 2
+        else { return nil }
+        return switch texts[0] {
+        case [0]: .token(texts[1])
+        case [1]: .accessKey(texts[1])
+        default: nil
+        }
+    }
+
+    package func seal(_ answer: IdentityAnswer) throws(CryptographyError) -> [UInt8] {
+        var texts: [[UInt8]] = []
+        if let identity = answer.identity {
+            texts = [
+                answer.secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
+                ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(identity.groups),
+                ByteStrings.encode(identity.memberships.flatMap { [$0.project, $0.user] }),
+                withUnsafeBytes(of: answer.expiry.bigEndian) { Array($0) },
+            ]
+            // None at all is something else than no rule.
+            if let rules = identity.allowedRequests {
+                let words = rules.flatMap { [$0.service, $0.method, $0.path] }
+                texts.append(ByteStrings.encode(words.map { Array($0.utf8) }))
+            }
+        }
+        return try box.seal(ByteStrings.encode(texts), context: Self.answer)
+    }
+
+    /// `nil` for what no node of the cluster has sealed.
+    package func answer(_ sealed: [UInt8]) -> IdentityAnswer? {
+        guard let opened = try? box.open(sealed, context: Self.answer), let texts = ByteStrings.decode(opened) else {
+            return nil
+        }
+        guard !texts.isEmpty else { return IdentityAnswer(identity: nil) }
+        guard (7...8).contains(texts.count), texts[2].count == 2, texts[6].count == 8,
+            let accounts = ByteStrings.decode(texts[3]),
+            let groups = ByteStrings.decode(texts[4]), let pairs = ByteStrings.decode(texts[5]),
+            pairs.count.isMultiple(of: 2),
+            let words = ByteStrings.decode(texts.count > 7 ? texts[7] : []), words.count.isMultiple(of: 3)
+        else { return nil }
+        let rules = stride(from: 0, to: words.count, by: 3).map { place in
+            let words = words[place..<place + 3].map { String(decoding: $0, as: UTF8.self) }
+            return RequestRule(service: words[0], method: words[1], path: words[2])
+        }
+        let memberships = stride(from: 0, to: pairs.count, by: 2).map {
+            Identity.Membership(project: pairs[$0], user: pairs[$0 + 1])
+        }
+        let identity = Identity(
+            user: texts[1], ownedAccounts: accounts, groups: groups, memberships: memberships,
+            isResellerAdmin: texts[2][0] == 1, isService: texts[2][1] == 1,
+            allowedRequests: texts.count > 7 ? rules : nil)
+        return IdentityAnswer(
+            identity: identity, secret: texts[0], expiry: texts[6].reduce(0) { $0 << 8 | UInt64($1) })
+    }
+}
+
+/// Texts one after the other, each behind its length in four bytes.
+private enum ByteStrings {
+    static func encode(_ texts: [[UInt8]]) -> [UInt8] {
+        texts.flatMap { text in withUnsafeBytes(of: UInt32(text.count).bigEndian) { Array($0) } + text }
+    }
+
+    static func decode(_ bytes: [UInt8]) -> [[UInt8]]? {
+        var rest = bytes[...]
+        var texts: [[UInt8]] = []
+        while !rest.isEmpty {
+            guard rest.count >= 4 else { return nil }
+            let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+            rest = rest.dropFirst(4)
+            guard rest.count >= length else { return nil }
+            texts.append(Array(rest.prefix(length)))
+            rest = rest.dropFirst(length)
+        }
+        return texts
+    }
+}

@@ -1,0 +1,133 @@
+package import AMQP
+import Daemon
+package import Logging
+package import Ring
+import Synchronization
+
+/// Brings events to a message broker. What can't be delivered waits here.
+package final class EventSender: Sendable {
+    private struct State {
+        var waiting = EventQueue()
+        var isClosed = false
+        /// Some were given up, which has been reported.
+        var isFull = false
+    }
+
+    private let broker: @Sendable () -> BrokerAddress?
+    private let logger: Logger
+    private let senders = BrokerSenders(most: 1)
+    private let state = Mutex(State())
+    /// Rings when something is to be done.
+    private let bell = Wakeup()
+    private let thread = Mutex<ServiceThread?>(nil)
+
+    /// For each event, and after the broker was found to be away.
+    private static let (patience, rest) = (Duration.seconds(5), Duration.seconds(2))
+    /// The queue that listeners of oslo.messaging have.
+    static let queue = "notifications.info"
+
+    /// - Parameter broker: may change; nil while nobody wants to hear.
+    package init(logger: Logger, _ broker: @escaping @Sendable () -> BrokerAddress?) throws {
+        self.broker = broker
+        self.logger = logger
+        let started = try ServiceThread(named: "events") { [self] in run() }
+        thread.withLock { $0 = started }
+    }
+
+    /// Returns at once.
+    ///
+    /// - Parameter event: as oslo.messaging has notifications.
+    package func send(_ event: JSONValue) {
+        guard broker() != nil else { return }
+        let message = OsloMessage.seal(event)
+        let isFull = state.withLock { state in
+            let wasFull = state.isFull
+            state.isFull = state.waiting.append(message) || wasFull
+            return state.isFull && !wasFull
+        }
+        if isFull { logger.error("The message broker is away for so long that events are given up, the oldest first") }
+        bell.change()
+    }
+
+    /// What waits is lost.
+    package func close() {
+        state.withLock { $0.isClosed = true }
+        bell.change()
+        let thread = thread.withLock { thread in
+            defer { thread = nil }
+            return thread
+        }
+        thread?.join()
+    }
+
+    private func run() {
+        while !state.withLock({ $0.isClosed }) {
+            let seen = bell.changes
+            if deliverAll() {
+                bell.wait(after: seen, nanoseconds: nil)
+                continue
+            }
+            Deadline(after: Self.rest).sleep(bell) { state.withLock { $0.isClosed } }
+        }
+    }
+
+    /// False when the broker is away.
+    private func deliverAll() -> Bool {
+        while let (number, message) = state.withLock({ $0.isClosed ? nil : $0.waiting.first }) {
+            guard let address = broker() else {
+                state.withLock { $0.waiting = EventQueue() }
+                return true
+            }
+            do throws(BrokerSenders.Failure) {
+                try senders.send(.init(message, key: Self.queue), to: address, within: Self.patience)
+            } catch {
+                // Without a queue nobody listens.
+                guard case .refused = error else { return false }
+            }
+            state.withLock { state in
+                state.waiting.remove(upTo: number)
+                state.isFull = false
+            }
+        }
+        return true
+    }
+}
+
+/// Messages in order, as many as there may be.
+struct EventQueue {
+    private var messages: [[UInt8]] = []
+    /// Of `messages`: those before it have gone.
+    private var start = 0
+    private var bytes = 0
+    /// How many have gone since the beginning.
+    private var gone = 0
+
+    /// The oldest go first.
+    static let (most, mostBytes) = (10_000, 64 << 20)
+
+    /// The oldest message, and its number.
+    var first: (number: Int, message: [UInt8])? { start < messages.count ? (gone, messages[start]) : nil }
+
+    /// Whether others were given up for it.
+    mutating func append(_ message: [UInt8]) -> Bool {
+        messages.append(message)
+        bytes += message.count
+        let before = gone
+        while messages.count - start > Self.most || bytes > Self.mostBytes { removeFirst() }
+        return gone > before
+    }
+
+    /// Removes a message by its number, and those before it; they may have gone.
+    mutating func remove(upTo number: Int) { while gone <= number, start < messages.count { removeFirst() } }
+
+    private mutating func removeFirst() {
+        bytes -= messages[start].count
+        messages[start] = []
+        start += 1
+        gone += 1
+        if start > 1000, start > messages.count / 2 {
+            messages.removeFirst(start)
+            start = 0
+        }
+    }
+}

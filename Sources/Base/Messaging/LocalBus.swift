@@ -1,0 +1,192 @@
+import Daemon
+package import Logging
+package import Ring
+import Synchronization
+
+/// The services of one process speak to each other: what waits is in memory.
+package final class LocalBus: MessageBus {
+    fileprivate struct Letter {
+        var message: JSONValue
+        var deadline: Deadline
+    }
+
+    private struct State {
+        /// By name. They stay when their servers go, for those that come.
+        var queues: [String: [Letter]] = [:]
+        var servers: [Int: LocalServer] = [:]
+        var made = 0
+    }
+
+    private let state = Mutex(State())
+    private let pending = PendingCalls()
+    private let logger: Logger
+
+    /// Messages in one queue.
+    private static let most = 1000
+    /// How long a message without an answer waits for a server at most.
+    static let lifetime = Duration.seconds(3600)
+    private static let events = "notifications.info"
+
+    package init(logger: Logger) { self.logger = logger }
+
+    package func call(
+        _ topic: Topic, server: String?, _ call: MethodCall, within limit: Duration
+    ) throws(MessageError) -> JSONValue {
+        let (deadline, id, name) = (Deadline(after: limit), OsloMessage.makeID(), topic.queue(of: server))
+        let pendingCall = pending.begin(id)
+        defer { pending.forget(id) }
+        try send(call.message(reply: (id, "")), to: name, of: topic, lasting: deadline, by: deadline)
+        return try pendingCall.answer(by: deadline, from: name)
+    }
+
+    package func cast(
+        _ topic: Topic, to receiver: Receiver, _ call: MethodCall, within limit: Duration
+    ) throws(MessageError) {
+        let (message, lifetime) = (call.message(), Deadline(after: Self.lifetime))
+        let server: String?
+        switch receiver {
+        case .any: server = nil
+        case .server(let name): server = name
+        case .all:
+            let names = state.withLock { state in
+                state.servers.values.filter { $0.topic == topic }.map(\.ownQueue)
+            }
+            for name in names { _ = put(Letter(message: message, deadline: lifetime), into: name) }
+            return
+        }
+        try send(message, to: topic.queue(of: server), of: topic, lasting: lifetime, by: Deadline(after: limit))
+    }
+
+    private func send(
+        _ message: JSONValue, to name: String, of topic: Topic, lasting lifetime: Deadline, by deadline: Deadline
+    ) throws(MessageError) {
+        let queue = "\(topic.exchange)/\(name)"
+        while !put(Letter(message: message, deadline: lifetime), into: queue) {
+            guard deadline.pause() else { throw .undelivered("nobody serves \(queue), or too much waits there") }
+        }
+    }
+
+    /// False when there is no such queue, or when it is full.
+    private func put(_ letter: Letter, into queue: String) -> Bool {
+        let servers: [LocalServer]? = state.withLock { state in
+            guard var letters = state.queues.removeValue(forKey: queue) else { return nil }
+            defer { state.queues[queue] = letters }
+            if letters.count >= Self.most { letters.removeAll { $0.deadline.left == nil } }
+            guard letters.count < Self.most else { return nil }
+            letters.append(letter)
+            return state.servers.values.filter { $0.queues.contains(queue) }
+        }
+        for server in servers ?? [] { server.bell.change() }
+        return servers != nil
+    }
+
+    /// The oldest message of the first of these queues that has one.
+    fileprivate func take(from queues: [String]) -> JSONValue? {
+        state.withLock { state in
+            for queue in queues {
+                while state.queues[queue]?.isEmpty == false, let letter = state.queues[queue]?.removeFirst() {
+                    if letter.deadline.left != nil { return letter.message }
+                }
+            }
+            return nil
+        }
+    }
+
+    package func serve(
+        _ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]
+    ) throws -> any MessageServer {
+        let desk = Desk(endpoints: endpoints, logger: logger)
+        let queues = [topic.queue(of: name), topic.queue()].map { "\(topic.exchange)/\($0)" }
+        return try open(topic, queues, threads: threads) { [pending] message in
+            if let answer = desk.answer(message) { pending.receive(answer.message) }
+        }
+    }
+
+    package func notify(_ event: JSONValue) {
+        _ = put(Letter(message: event, deadline: Deadline(after: Self.lifetime)), into: Self.events)
+    }
+
+    package func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {
+        try open(nil, [Self.events], threads: threads, hear)
+    }
+
+    private func open(
+        _ topic: Topic?, _ queues: [String], threads: Int, _ take: @escaping @Sendable (JSONValue) -> Void
+    ) throws -> any MessageServer {
+        let server = state.withLock { state in
+            state.made += 1
+            let server = LocalServer(self, number: state.made, topic, queues, take)
+            for queue in server.queues { state.queues[queue] = state.queues[queue] ?? [] }
+            state.servers[state.made] = server
+            return server
+        }
+        try server.start(threads)
+        return server
+    }
+
+    fileprivate func remove(_ server: LocalServer) {
+        state.withLock { state in
+            state.servers[server.number] = nil
+            state.queues[server.ownQueue] = nil
+        }
+    }
+
+    package func close() {}
+}
+
+private final class LocalServer: MessageServer {
+    let number: Int
+    let topic: Topic?
+    /// For what goes to all servers.
+    let ownQueue: String
+    let queues: [String]
+    /// Rings when something has come, or when it is to end.
+    let bell = Wakeup()
+    private let bus: LocalBus
+    private let take: @Sendable (JSONValue) -> Void
+    private let threads = Mutex<[ServiceThread]>([])
+    private let isClosed = Atomic(false)
+
+    init(
+        _ bus: LocalBus, number: Int, _ topic: Topic?, _ queues: [String],
+        _ take: @escaping @Sendable (JSONValue) -> Void
+    ) {
+        self.bus = bus
+        self.number = number
+        self.topic = topic
+        ownQueue = "server \(number)"
+        self.queues = [ownQueue] + queues
+        self.take = take
+    }
+
+    func start(_ count: Int) throws {
+        do {
+            for _ in 0..<count {
+                let thread = try ServiceThread(named: topic?.name ?? "events") { [self] in work() }
+                threads.withLock { $0.append(thread) }
+            }
+        } catch {
+            close()
+            throw error
+        }
+    }
+
+    private func work() {
+        while true {
+            let seen = bell.changes
+            guard !isClosed.load(ordering: .acquiring) else { return }
+            if let message = bus.take(from: queues) { take(message) } else { bell.wait(after: seen, nanoseconds: nil) }
+        }
+    }
+
+    func close() {
+        isClosed.store(true, ordering: .releasing)
+        bell.change()
+        let threads = threads.withLock { threads in
+            defer { threads = [] }
+            return threads
+        }
+        for thread in threads { thread.join() }
+        bus.remove(self)
+    }
+}

@@ -1,0 +1,96 @@
+import Access
+import Daemon
+import Logging
+import SQL
+import Synchronization
+
+/// Opens the services of OpenStack beside a store: at once, or as soon as their database can be reached. The store does not wait for that.
+final class CloudStart: Sendable {
+    private struct State {
+        var cloud: CloudAssembly?
+        var isClosed = false
+    }
+
+    private let open: @Sendable () throws -> CloudAssembly
+    private let logger: Logger
+    private let state = Mutex(State())
+    /// Rings when it is to end.
+    private let bell = Wakeup()
+
+    /// Nanoseconds between two attempts.
+    private static let pause: UInt64 = 1_000_000_000
+
+    /// - Parameters:
+    ///   - waits: whether a database that can't be reached is waited for. Otherwise that is an error: somebody has just named it.
+    ///   - open: leaves nothing behind when it throws.
+    init(waits: Bool, logger: Logger, open: @escaping @Sendable () throws -> CloudAssembly) throws {
+        self.open = open
+        self.logger = logger
+        guard let problem = try attempt() else { return }
+        guard waits else { throw CommandError(problem) }
+        logger.error(
+            "The services of OpenStack begin when their database can be reached; the store works without them",
+            metadata: ["reason": "\(problem)"])
+        // Nobody waits for its end: a server that hangs would hold up the stop.
+        _ = try ServiceThread(named: "cloud start") { [self] in tryAgain(after: problem) }
+    }
+
+    /// Why the database can't be reached; `nil` when all is open.
+    private func attempt() throws -> String? {
+        do {
+            let cloud = try open()
+            let isLate = state.withLock { state in
+                if !state.isClosed { state.cloud = cloud }
+                return state.isClosed
+            }
+            if isLate { cloud.close() }
+            return nil
+        } catch let failure as SQLFailure where failure.kind == .unreachable {
+            return failure.message
+        }
+    }
+
+    private func tryAgain(after first: String) {
+        var last = first
+        while true {
+            let seen = bell.changes
+            guard !state.withLock({ $0.isClosed }) else { return }
+            bell.wait(after: seen, nanoseconds: Self.pause)
+            do {
+                guard let problem = try attempt() else {
+                    return logger.notice("The services of OpenStack have begun: their database can be reached")
+                }
+                if problem != last {
+                    logger.error(
+                        "The services of OpenStack still wait for their database", metadata: ["reason": "\(problem)"])
+                }
+                last = problem
+            } catch {
+                return logger.critical(
+                    "The services of OpenStack can't begin: start the node again when that is mended",
+                    metadata: ["reason": "\(error)"])
+            }
+        }
+    }
+
+    /// Lets running requests end.
+    func close() {
+        let cloud = state.withLock { state in
+            state.isClosed = true
+            return state.cloud
+        }
+        bell.change()
+        cloud?.close()
+    }
+}
+
+/// Stands in for the identity service as long as that can't be asked: requests with its tokens are told to come again.
+struct AwaitedIdentity: DistantIdentityProvider {
+    let revision: UInt64 = 0
+
+    func verify(_ token: UnsafeRawBufferPointer, now: UInt64) -> Identity? { nil }
+    func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? { nil }
+    func expiry(of token: [UInt8]) -> UInt64 { 0 }
+    func knows(_ question: IdentityQuestion, now: UInt64) -> Bool { false }
+    func ask(_ question: IdentityQuestion, now: UInt64, then: @escaping @Sendable (Bool) -> Void) { then(false) }
+}

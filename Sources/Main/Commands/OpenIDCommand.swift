@@ -1,0 +1,147 @@
+import ArgumentParser
+import Daemon
+import Glibc
+import Identity
+import Ring
+
+/// `ringfort identity openid`
+struct OpenIDCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "openid", abstract: "Say how the tokens of an identity provider are looked at (OpenID Connect).",
+        discussion: """
+            The provider's remote id is the issuer: the server asks it for its addresses and keys. Without options it prints what holds.
+            A running server goes by it at once.
+
+            Example:
+              openstack identity provider create --remote-id https://login.example.org corporate
+              openstack mapping create --rules rules.json corporate
+              openstack federation protocol create --identity-provider corporate --mapping corporate openid
+              ringfort identity openid --data /srv/ringfort --provider corporate --audience cloud
+            """)
+
+    @Option(help: "The data directory of the node that the service runs on.")
+    var data: String
+
+    @Option(help: "The identity provider's id.")
+    var provider: String
+
+    @Option(name: .customLong("protocol"), help: "The protocol's id.")
+    var way = "openid"
+
+    @Option(help: "Whom tokens have to be for (`aud`). Others are refused.")
+    var audience: String?
+
+    @Option(
+        help:
+            "What the provider knows this cloud as. Needed for tokens that only the provider can read; empty: nothing.")
+    var clientID: String?
+
+    @Option(help: "A file with the secret that belongs to it.")
+    var clientSecretFile: String?
+
+    @Option(
+        help:
+            "A file with the provider's public keys (JSON Web Key Set), instead of those that it publishes; empty: none."
+    )
+    var keys: String?
+
+    @Option(
+        help:
+            "Where users sign in with a browser, such as https://dashboard/auth/websso/; repeat it for several. Empty: nowhere."
+    )
+    var dashboard: [String] = []
+
+    @Flag(help: "Forget all of it: nobody can sign in that way any more.")
+    var forget = false
+
+    @Flag(help: "Print the result as JSON.")
+    var json = false
+
+    private static let largestFile = 1 << 20
+
+    func run() throws {
+        let path = try CloudAssembly.identityDatabase(of: data)
+        let client: OpenIDClient?
+        do {
+            client = try OpenIDClient.use(
+                path: path, secrets: CloudAssembly.secrets(ClusterDirectory(data)), provider: provider, protocol: way,
+                now: WallClock.system.seconds, change: change)
+        } catch let error as CommandError { throw error } catch {
+            throw CommandError("the settings can't be read or written: \(error)")
+        }
+        print(json ? document(client).text : text(client))
+    }
+
+    private func change(_ client: inout OpenIDClient?) throws {
+        guard !forget else {
+            client = nil
+            return
+        }
+        let hasOthers = !dashboard.isEmpty || [clientID, clientSecretFile, keys].contains { $0 != nil }
+        if client == nil, let audience { client = OpenIDClient(audience: audience) }
+        guard var changed = client else {
+            guard !hasOthers else { throw CommandError("say with --audience whom the provider's tokens are for") }
+            return
+        }
+        changed.audience = audience ?? changed.audience
+        guard !changed.audience.isEmpty else { throw CommandError("--audience can't be empty") }
+        if let clientID {
+            changed.id = clientID.isEmpty ? nil : clientID
+            if clientID.isEmpty { changed.secret = nil }
+        }
+        if let clientSecretFile {
+            let secret = String(decoding: try Self.read(clientSecretFile), as: UTF8.self)
+            changed.secret = String(secret.reversed().drop { $0.isNewline }.reversed())
+        }
+        if let keys {
+            do { changed.keys = keys.isEmpty ? JSONValue?.none : try JSONValue(parsing: try Self.read(keys)) } catch let
+                error as JSONError
+            {
+                throw CommandError("\(keys) is no JSON: \(error)")
+            }
+        }
+        if !dashboard.isEmpty {
+            changed.dashboards = dashboard.filter { !$0.isEmpty }
+            let isAddress = changed.dashboards.allSatisfy { address in
+                ["http://", "https://"].contains { address.hasPrefix($0) } && !address.contains { $0.isWhitespace }
+            }
+            guard isAddress else {
+                throw CommandError("--dashboard is an address such as https://dashboard/auth/websso/")
+            }
+        }
+        client = changed
+    }
+
+    private static func read(_ path: String) throws -> [UInt8] {
+        guard let bytes = try AtomicFile.read(path, limit: largestFile) else {
+            throw CommandError("there is no file \(path)")
+        }
+        return bytes
+    }
+
+    /// Without the secret.
+    private func document(_ client: OpenIDClient?) -> JSONValue {
+        func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
+        return .object([
+            JSONMember("provider", .string(provider)), JSONMember("protocol", .string(way)),
+            JSONMember("audience", text(client?.audience)), JSONMember("client_id", text(client?.id)),
+            JSONMember("has_client_secret", .bool(client?.secret != nil)),
+            JSONMember("has_own_keys", .bool(client?.keys != nil)),
+            JSONMember("dashboards", .array((client?.dashboards ?? []).map { .string($0) })),
+        ])
+    }
+
+    private func text(_ client: OpenIDClient?) -> String {
+        guard let client else {
+            return "Nobody can sign in by \(way) of \(provider): say with --audience whom its tokens are for."
+        }
+        let keys = client.keys == nil ? "the keys that it publishes" : "the keys of the file"
+        let question =
+            client.id != nil && client.secret != nil
+            ? "Tokens that only it can read are shown to it, as \(client.id ?? "")."
+            : "Tokens that only it can read are refused: that takes --client-id and --client-secret-file."
+        let places = client.dashboards.joined(separator: ", ")
+        let browsers = places.isEmpty ? "Nobody signs in with a browser." : "Users sign in with a browser at \(places)."
+        return "Tokens of \(provider) are good for \(client.audience), signed with \(keys).\n\(question)\n\(browsers)"
+    }
+}

@@ -1,0 +1,152 @@
+import PlatformKit
+import Ring
+import SQL
+
+/// What managers and readers of a domain may do in it, with a token for the domain: look after its users, groups and projects, and give the roles below their own.
+///
+/// Source: Keystone's default policy since 2023.2. Other than there, users and groups with rights in the whole cloud are for administrators alone: whoever sets the password of one would get his rights.
+struct DomainRights: Sendable {
+    let database: Database
+
+    /// What has to be in the domain: a place of the path, and its table.
+    private typealias Target = (parameter: String, table: String)
+
+    private enum Right {
+        /// One that is there. For managers, unless it is only looked at.
+        case use([Target], isReading: Bool)
+        /// A new one of this kind.
+        case create(String)
+        /// All of a kind; the parameter of a query that confines them.
+        case list(confinedBy: String)
+        /// Roles for somebody, somewhere.
+        case grant(isReading: Bool)
+        /// The roles themselves.
+        case roles
+    }
+
+    private static let (manager, reader) = ("manager", "reader")
+    /// Those that managers give and take.
+    private static let managed: Set<String> = [manager, "member", reader]
+    /// Those that open more than one domain.
+    private static let powerful = ["admin", "ResellerAdmin", "service"]
+
+    private static let rights: [String: Right] = {
+        let (user, group, project): (Target, Target, Target) = (("id", "user"), ("id", "user_group"), ("id", "project"))
+        let member: Target = ("user", "user")
+        return [
+            "list_users": .list(confinedBy: "domain_id"), "list_groups": .list(confinedBy: "domain_id"),
+            "list_projects": .list(confinedBy: "domain_id"), "list_domains": .list(confinedBy: "name"),
+            "list_role_assignments": .list(confinedBy: ""), "create_user": .create("user"),
+            "create_group": .create("group"), "create_project": .create("project"),
+            "get_user": .use([user], isReading: true), "update_user": .use([user], isReading: false),
+            "delete_user": .use([user], isReading: false), "list_groups_for_user": .use([user], isReading: true),
+            "list_user_projects": .use([user], isReading: true), "get_group": .use([group], isReading: true),
+            "update_group": .use([group], isReading: false), "delete_group": .use([group], isReading: false),
+            "list_users_in_group": .use([group], isReading: true),
+            "check_user_in_group": .use([group, member], isReading: true),
+            "add_user_to_group": .use([group, member], isReading: false),
+            "remove_user_from_group": .use([group, member], isReading: false),
+            "get_project": .use([project], isReading: true), "update_project": .use([project], isReading: false),
+            "delete_project": .use([project], isReading: false), "list_project_tags": .use([project], isReading: true),
+            "get_project_tag": .use([project], isReading: true),
+            "update_project_tags": .use([project], isReading: false),
+            "create_project_tag": .use([project], isReading: false),
+            "delete_project_tag": .use([project], isReading: false),
+            "delete_project_tags": .use([project], isReading: false), "list_grants": .grant(isReading: true),
+            "check_grant": .grant(isReading: true), "create_grant": .grant(isReading: false),
+            "revoke_grant": .grant(isReading: false), "list_roles": .roles, "get_role": .roles,
+        ]
+    }()
+
+    /// The same route, open to those as well who have such rights.
+    func extend(_ route: Route) -> Route {
+        guard let right = Self.rights[String(route.rule.action.dropFirst("identity:".count))],
+            !route.path.hasPrefix("/v3/system/")
+        else { return route }
+        let rule = Rule(route.rule.action) { caller, call in
+            route.rule.allows(caller, call) || (try? allows(right, caller, call, route)) ?? false
+        }
+        return Route(route.method, route.path, rule) { call in
+            guard let caller = call.caller, case .domain(let own) = caller.scope else { return try route.handler(call) }
+            let isConfined = !caller.isAdmin && !route.rule.allows(caller, call)
+            switch right {
+            case .list(let name) where isConfined && !name.isEmpty:
+                let value = name == "name" ? own.name : own.id
+                let isSaid = call.query.contains { $0 == (name, value) }
+                return try route.handler(isSaid ? call : call.with(query: call.query + [(name, value)]))
+            case .create(let kind): return try route.handler(Self.inDomain(own.id, call, kind))
+            case .list, .use, .grant, .roles: return try route.handler(call)
+            }
+        }
+    }
+
+    /// Where nobody says it, a new thing is in the domain of the token.
+    private static func inDomain(_ id: String, _ call: Call, _ kind: String) -> Call {
+        guard let object = call.body[kind], object.members != nil, object["domain_id"] ?? .null == .null,
+            !(object["is_domain"]?.bool ?? false)
+        else { return call }
+        let complete = object.with([JSONMember("domain_id", .string(id))])
+        return call.with(body: call.body.with([JSONMember(kind, complete)]))
+    }
+
+    private func allows(_ right: Right, _ caller: Caller, _ call: Call, _ route: Route) throws -> Bool {
+        guard case .domain(let own) = caller.scope, caller.roles.contains(Self.reader) else { return false }
+        // Whom an identity provider means with a user is for administrators: he gets the groups of that person.
+        let isManager = caller.roles.contains(Self.manager) && call.body["user"]?["federated"] == nil
+        switch right {
+        case .list: return true
+        case .roles: return try isManager && (call["id"].isEmpty || isManaged(role: call["id"]))
+        case .create(let kind):
+            let object = Self.inDomain(own.id, call, kind).body[kind]
+            return isManager && object?["domain_id"]?.string == own.id && !(object?["is_domain"]?.bool ?? false)
+        case .use(let targets, let isReading):
+            guard isReading || isManager, try targets.allSatisfy({ try isIn(own.id, $0, call) }) else { return false }
+            let actor = targets[0].table == "project" ? "" : call["id"]
+            return try isReading || !isPowerful(actor) && (call.body["user"]?["password"] == nil || !isFederated(actor))
+        case .grant(let isReading):
+            let actor = route.path.contains("/groups/{actor}") ? "user_group" : "user"
+            let isTarget =
+                try route.path.contains("/domains/{target}")
+                ? call["target"] == own.id : isIn(own.id, ("target", "project"), call)
+            guard isTarget, try isIn(own.id, ("actor", actor), call) else { return false }
+            return try isReading || isManager && isManaged(role: call["role"])
+        }
+    }
+
+    private func isIn(_ domain: String, _ target: Target, _ call: Call) throws -> Bool {
+        try database.read {
+            try $0.row(
+                "SELECT 1 FROM \(target.table) WHERE id = ? AND domain_id = ?",
+                [.text(call[target.parameter]), .text(domain)]) != nil
+        }
+    }
+
+    private func isManaged(role: String) throws -> Bool {
+        let row = try database.read {
+            try $0.row("SELECT name FROM role WHERE id = ? AND domain_id IS NULL", [.text(role)])
+        }
+        return row?.text("name").map(Self.managed.contains) ?? false
+    }
+
+    /// Whether an identity provider may say what somebody is in: with a password of the manager's he would get that too.
+    private func isFederated(_ user: String) throws -> Bool {
+        try database.read { try $0.row("SELECT 1 FROM federated_user WHERE user_id = ?", [.text(user)]) } != nil
+    }
+
+    /// Whether a user or a group has rights that are not for one domain alone, or had them from an identity provider, which gives them again.
+    private func isPowerful(_ actor: String) throws -> Bool {
+        let places = Self.powerful.map { _ in "?" }.joined(separator: ", ")
+        return try database.read {
+            try $0.row(
+                """
+                WITH RECURSIVE powerful(id) AS (
+                    SELECT id FROM role WHERE name IN (\(places))
+                    UNION SELECT prior FROM implied_role JOIN powerful ON implied = powerful.id)
+                SELECT 1 FROM assignment WHERE (target_kind = 'system' OR role_id IN (SELECT id FROM powerful)) AND actor_id IN (
+                    SELECT ? UNION SELECT group_id FROM membership WHERE user_id = ?
+                    UNION SELECT group_id FROM expiring_membership WHERE user_id = ?)
+                """,
+                Self.powerful.map { .text($0) } + [.text(actor), .text(actor), .text(actor)]) != nil
+        }
+    }
+}

@@ -1,0 +1,99 @@
+import PlatformKit
+import Ring
+import Synchronization
+
+/// Who may make, see, change and remove which properties of images, by roles. The file is Glance's `property_protection_file`:
+///
+///     [^license_]
+///     create = admin
+///     read = @
+///     update = admin
+///     delete = !
+///
+/// `@`: everybody; `!`: nobody. The first section counts whose regular expression is found in the name of a property. Others are for nobody.
+package final class PropertyProtections: Sendable {
+    package struct Malformed: Error, CustomStringConvertible {
+        package let description: String
+    }
+
+    enum Operation: String, CaseIterable { case create, read, update, delete }
+
+    private struct Section {
+        let pattern: String
+        var roles: [Operation: Set<String>] = [:]
+    }
+
+    private let sections: [Section]
+    /// Which section is for a property; -1: none.
+    private let known = Mutex<[String: Int]>([:])
+
+    private static let most = 10_000
+
+    /// - Parameter text: of the file.
+    package init(_ text: String) throws {
+        var sections: [Section] = []
+        for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+            func fail(_ reason: String) -> Malformed { Malformed(description: "line \(number + 1): \(reason)") }
+            let line = line.trimmed
+            guard let first = line.first, !"#;".contains(first) else { continue }
+            if first == "[", line.last == "]" {
+                let pattern = String(line.dropFirst().dropLast())
+                guard (try? Regex(pattern)) != nil else { throw fail("\(pattern) is no regular expression") }
+                sections.append(Section(pattern: pattern))
+                continue
+            }
+            let sides = line.split(maxSplits: 1) { $0 == "=" || $0 == ":" }.map(\.trimmed)
+            guard sides.count == 2, let operation = Operation(rawValue: String(sides[0])), !sections.isEmpty else {
+                throw fail("expected [PATTERN], or create, read, update or delete with roles, and not: \(line)")
+            }
+            let roles = sides[1].split(separator: ",").map { String($0.trimmed) }
+            guard roles.count == 1 || !roles.contains(where: ["@", "!"].contains) else {
+                throw fail("@ and ! stand alone: \(line)")
+            }
+            sections[sections.count - 1].roles[operation] = Set(roles)
+        }
+        for section in sections where section.roles.count < Operation.allCases.count {
+            throw Malformed(description: "[\(section.pattern)] has to say who may create, read, update and delete")
+        }
+        self.sections = sections
+    }
+
+    func allow(_ operation: Operation, _ name: String, for caller: Caller?) -> Bool {
+        guard let section = section(of: name), let roles = section.roles[operation] else { return false }
+        return roles.contains("@") || !roles.isDisjoint(with: caller?.roles ?? [])
+    }
+
+    private func section(of name: String) -> Section? {
+        if let index = known.withLock({ $0[name] }) { return index < 0 ? nil : sections[index] }
+        let index = sections.firstIndex { section in
+            (try? Regex(section.pattern).firstMatch(in: name)) != nil
+        }
+        known.withLock { known in
+            if known.count >= Self.most { known.removeAll() }
+            known[name] = index ?? -1
+        }
+        return index.map { sections[$0] }
+    }
+}
+
+extension Substring {
+    fileprivate var trimmed: Substring {
+        let start = drop(while: \.isWhitespace)
+        return start.lastIndex { !$0.isWhitespace }.map { start[...$0] } ?? ""
+    }
+}
+
+extension ImageStore {
+    /// Throws where a property is not for whoever asks.
+    func expect(_ operation: PropertyProtections.Operation, of name: String, _ call: Call) throws(Fault) {
+        guard let protections, !protections.allow(operation, name, for: call.caller) else { return }
+        throw Fault(403, "Property '\(name.prefix(255))' is protected")
+    }
+
+    /// An image as whoever asks may see it.
+    func view(_ image: Image, _ call: Call) -> JSONValue {
+        guard let protections else { return image.json }
+        let hidden = Set(image.properties.map(\.name).filter { !protections.allow(.read, $0, for: call.caller) })
+        return .object((image.json.members ?? []).filter { !hidden.contains($0.name) })
+    }
+}

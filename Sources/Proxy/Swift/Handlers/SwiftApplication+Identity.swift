@@ -1,0 +1,56 @@
+import Access
+import HTTPServer
+import NIOCore
+
+/// Tokens and key pairs of OpenStack's identity service, when it runs on another node: that is asked before the request begins.
+extension SwiftAPI {
+    /// Digits of an access key that it makes. The store's own are never like that.
+    private static let keyLength = 32
+
+    /// What has to be asked; `nil` for nearly all requests.
+    func question(of head: RequestHead) -> IdentityQuestion? {
+        guard let provider = users.distantIdentity else { return nil }
+        let now = now()
+        for header in [KnownHeader.authToken, .storageToken, .serviceToken] where head.contains(header) {
+            let token = head.withFirst(header) { value -> [UInt8]? in
+                value.flatMap { UserDirectory.isOfIdentityService($0) ? Array($0) : nil }
+            }
+            if let token, !provider.knows(.token(token), now: now) { return .token(token) }
+        }
+        guard let key = Self.accessKey(of: head), !provider.knows(.accessKey(key), now: now) else { return nil }
+        return .accessKey(key)
+    }
+
+    /// The one that a request says to be signed with, if it is of the identity service.
+    static func accessKey(of head: RequestHead) -> [UInt8]? {
+        if head.contains(.authorization) {
+            return head.withFirst(.authorization) { value -> [UInt8]? in
+                guard let value else { return nil }
+                return readKey(in: value, behind: "AWS4-HMAC-SHA256 Credential=", before: UInt8(ascii: "/"))
+                    ?? readKey(in: value, behind: "AWS ", before: UInt8(ascii: ":"))
+            }
+        }
+        guard S3Entry.isMeant(by: head) else { return nil }
+        let parameters = (try? QueryParameters(head)) ?? QueryParameters()
+        var key = parameters.all(from: "awsaccesskeyid").first?.value ?? []
+        if let credential = parameters.all(from: "x-amz-credential").first?.value {
+            key = Array(credential.prefix { $0 != UInt8(ascii: "/") })
+        }
+        return isKey(key) ? key : nil
+    }
+
+    private static func readKey(in value: UnsafeRawBufferPointer, behind start: StaticString, before end: UInt8)
+        -> [UInt8]?
+    {
+        let length = start.utf8CodeUnitCount
+        guard value.count > length + keyLength, value[length + keyLength] == end,
+            UnsafeRawBufferPointer(rebasing: value[..<length]).equals(start)
+        else { return nil }
+        let key = UnsafeRawBufferPointer(rebasing: value[length..<length + keyLength])
+        return isKey(key) ? Array(key) : nil
+    }
+
+    private static func isKey(_ text: some Collection<UInt8>) -> Bool {
+        text.count == keyLength && text.allSatisfy { ASCII.hexValue($0) != nil }
+    }
+}

@@ -1,0 +1,91 @@
+"""Tokens and key pairs of OpenStack's identity service at the nodes that it does not run on."""
+
+import json
+import time
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import ClientError
+from ringfort import call, free_port, ringfort
+from test_join import JoinTestCase, eventually
+
+
+class CloudNodeTests(JoinTestCase):
+    def setUp(self):
+        self.cloud_port = free_port()
+        self.options = ["--cloud-port", self.cloud_port]
+        super().setUp()
+        self.options = []
+        self.grow("two", "three")
+        self.agree()
+        self.token, answer = self.sign_in()
+        self.user, self.project = answer["user"]["id"], answer["project"]["id"]
+
+    def identity(self, method, path, body=None, **headers):
+        answer = call(self.cloud_port, method, f"/identity{path}", headers=headers, body=json.dumps(body).encode() if body else b"")
+        self.assertLess(answer.status, 300, answer.body)
+        return answer
+
+    def sign_in(self):
+        lines = (self.nodes[0].data / "openrc").read_text().splitlines()
+        password = dict(line.removeprefix("export ").split("=", 1) for line in lines)["OS_PASSWORD"]
+        domain = {"id": "default"}
+        who = {"name": "admin", "domain": domain, "password": password}
+        scope = {"project": {"name": "admin", "domain": domain}}
+        auth = {"identity": {"methods": ["password"], "password": {"user": who}}, "scope": scope}
+        answer = self.identity("POST", "/v3/auth/tokens", {"auth": auth})
+        return answer.headers["X-Subject-Token"], json.loads(answer.body)["token"]
+
+    def ask(self, node, method, token=None, container=""):
+        return call(node.port, method, f"/v1/AUTH_{self.project}{container}", headers={"X-Auth-Token": token or self.token}).status
+
+    def buckets(self, node, pair, secret=None):
+        client = boto3.client(
+            "s3", endpoint_url=node.url, region_name="us-east-1", aws_access_key_id=pair["access"],
+            aws_secret_access_key=secret or pair["secret"], config=Config(retries={"max_attempts": 1}),
+        )
+        return [bucket["Name"] for bucket in client.list_buckets()["Buckets"]]
+
+    def test_all_nodes_know_who_has_signed_in(self):
+        for node in self.nodes:
+            self.assertEqual(self.ask(node, "PUT", container=f"/{node.name}"), 201)
+            self.assertEqual(self.ask(node, "GET", token=self.token[:-8] + "AAAAAAAA"), 401)
+        pair = json.loads(self.identity(
+            "POST", f"/v3/users/{self.user}/credentials/OS-EC2", {"tenant_id": self.project}, **{"X-Auth-Token": self.token}
+        ).body)["credential"]
+        for node in self.nodes:
+            self.assertEqual(self.buckets(node, pair), ["one", "three", "two"])
+            with self.assertRaisesRegex(ClientError, "SignatureDoesNotMatch"):
+                self.buckets(node, pair, secret="x" * 32)
+            with self.assertRaisesRegex(ClientError, "InvalidAccessKeyId"):
+                self.buckets(node, {"access": "nobody", "secret": "x"})
+
+        other, _ = self.sign_in()
+        self.assertEqual(self.ask(self.nodes[1], "GET", other), 200)
+        self.identity("DELETE", "/v3/auth/tokens", **{"X-Auth-Token": self.token, "X-Subject-Token": other})
+        self.identity("DELETE", f"/v3/users/{self.user}/credentials/OS-EC2/{pair['access']}", **{"X-Auth-Token": self.token})
+        began = time.monotonic()
+        eventually(lambda: self.ask(self.nodes[1], "GET", other) == 401, "a revoked token opens nothing")
+
+        def is_gone():
+            try:
+                return self.buckets(self.nodes[1], pair) is None
+            except ClientError as error:
+                return error.response["Error"]["Code"] == "InvalidAccessKeyId"
+
+        eventually(is_gone, "a deleted key pair signs nothing")
+        self.assertLess(time.monotonic() - began, 15)
+
+    def test_who_is_known_goes_on_without_the_service(self):
+        other, _ = self.sign_in()
+        self.assertEqual(self.ask(self.nodes[1], "PUT", container="/kept"), 201)
+        # Until then it may have most replicas of something.
+        ringfort("rebalance", "status", "--data", self.nodes[0].data, "--watch")
+        self.assertEqual(self.ask(self.nodes[1], "GET", container="/kept"), 204)
+        self.nodes[0].kill()
+        until = time.monotonic() + 7
+        while time.monotonic() < until:
+            self.assertEqual(self.ask(self.nodes[1], "GET", container="/kept"), 204)
+            time.sleep(0.5)
+        # Nobody can say whether that one is good.
+        self.assertEqual(self.ask(self.nodes[1], "GET", other), 503)
