@@ -105,7 +105,7 @@ let package = Package(
             "Identity", "Platform/Identity", ["Ring", "Access", "Daemon", "SQL", "PlatformKit", "CCrypto", nioCore]),
         target(
             "Images", "Platform/Images",
-            ["Ring", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "CCrypto", nioCore]),
+            ["Ring", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "CCrypto", nioCore, logging]),
 
         // Floor 4
         .executableTarget(
@@ -154,9 +154,9 @@ let package = Package(
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
         tests("SQLTests", ["SQL", "TestDatabases"]),
         tests("MessagingTests", ["Messaging", "AMQP", "Ring", "Daemon", logging]),
-        tests("PlatformKitTests", ["PlatformKit", "HTTPServer", "Ring", "Daemon", nioCore, logging]),
+        tests("PlatformKitTests", ["PlatformKit", "HTTPServer", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
         tests(
-            "ImagesTests", ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore]),
+            "ImagesTests", ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore, logging]),
         tests(
             "IdentityTests",
             [

@@ -1,5 +1,6 @@
 import Glibc
 import HTTPServer
+import Logging
 import NIOCore
 import Ring
 import TestDatabases
@@ -17,17 +18,17 @@ final class ImageCaller {
     /// - Parameters:
     ///   - cache: how many bytes it may have.
     ///   - protections: of properties, as the file has them.
-    ///   - isBusy: whether no import ever gets its turn.
+    ///   - isBusy: whether no import gets its turn before a restart.
     ///   - prepare: is given the path of the database, before it is opened.
     init(
         _ stores: MemoryStores = MemoryStores(), _ pages: [String: Result<[UInt8], Fault>] = [:],
         limits: [String: Int64] = [:], cache: Int64 = 0, protections: String? = nil, isBusy: Bool = false,
         _ prepare: (String) throws -> Void = { _ in }
     ) throws {
-        func open(_ path: String, _ folder: String) throws -> ImagesService {
+        func open(_ path: String, _ folder: String, isBusy: Bool = false) throws -> ImagesService {
             try ImagesService(
                 path: path, stores: stores, pages: PagesInMemory(pages: pages),
-                work: { _, work in if !isBusy { work { true } } },
+                work: { _, work in if !isBusy { work { true } } }, logger: Logger(label: "test"),
                 services: { region, _ in region == "other" ? "http://b/" : nil },
                 cache: ImageCacheConfiguration(directory: folder, most: { cache }, report: { _, _ in }),
                 protections: try protections.map { try PropertyProtections($0) },
@@ -36,7 +37,7 @@ final class ImageCaller {
         }
         try prepare(database.path)
         let place = self.cache
-        service = try open(database.path, place)
+        service = try open(database.path, place, isBusy: isBusy)
         reopen = { [database] in try open(database.path, place) }
     }
 

@@ -62,35 +62,24 @@ final class ImageDataTests {
         }
     }
 
-    /// The database has written the end of an import down, and gone away before it could say so.
-    @Test(arguments: [(waits: true, status: "queued"), (waits: false, status: "active")])
-    func whatEndedWithoutAnAnswerIsNotStuck(waits: Bool, status: String) throws {
-        let (upload, way) = (
-            upload("u"),
-            ImageData.Way(
-                during: "importing", after: waits ? "importing" : "active", state: waits ? .fetched : .there, copies: 2)
-        )
+    /// The database has written the end of an upload down, and gone away before it could say so.
+    @Test func whatEndedWithoutAnAnswerStays() throws {
+        let (upload, way) = (upload("u"), ImageData.Way(during: "saving", after: "active", state: .there))
         try data.images.database.write { rows in
             try rows.run(
                 """
                 INSERT INTO image (id, status, visibility, min_disk, min_ram, protected, os_hidden, created_at, updated_at)
-                VALUES ('i', 'importing', 'shared', 0, 0, 0, 0, 0, 0)
+                VALUES ('i', 'saving', 'shared', 0, 0, 0, 0, 0, 0)
                 """)
-            for store in 0...1 { try ImageLocation.expect(store, of: "i", rows) }
             try data.expect(upload, rows)
         }
         let found = try data.take(source([1, 2, 3], by: 1), as: upload, raw, expected: nil)
-        try data.finish("i", upload, way, found)
+        try data.images.database.write { try data.finish("i", upload, way, found, $0) }
         data.giveUp("i", upload, way)
-        let (image, locations) = try data.images.database.read { rows in
-            (try rows.row("SELECT * FROM image WHERE id = 'i'"), try ImageLocation.all(of: "i", rows))
-        }
-        #expect(image?.text("status") == status)
-        #expect((image?.integer("size") == nil) == waits)
-        #expect(locations.contains { $0.state == .there } == !waits)
-        #expect(!locations.contains { $0.state == .awaited })
+        let image = try #require(try data.images.database.read { try data.images.image("i", $0) })
+        #expect(image.status == "active" && image.isIn(0))
         try data.sweep()
-        #expect(stores.all[0].isEmpty == waits)
+        #expect(!stores.all[0].isEmpty)
     }
 
     @Test func rangesAreThoseOfHTTP() throws {

@@ -129,6 +129,27 @@ struct ImageImportTests {
         #expect(try ask.bytes(of: image) == [1, 2, 3])
     }
 
+    @Test func otherRegionsAreNotAskedWithoutTheTokenOfTheClient() throws {
+        let ask = try open(isBusy: true)
+        let image = try ask.make()
+        let method: JSONValue = ["name": "glance-download", "glance_image_id": .string(image), "glance_region": "other"]
+        _ = try ask("POST", "/v2/images/\(image)/import", ["method": method])
+        try ask.restart()
+        try ask.service.sweep { true }
+        #expect(try status(ask, image) == "queued")
+        #expect(try tasks(ask, of: image).first?["message"]?.string?.hasSuffix("Begin it again.") == true)
+    }
+
+    @Test(arguments: [
+        ImportPlan.Origin.store, .web(address: "http://a/", sha512: "00"), .region("r", interface: "public", image: "i"),
+    ]) func plansAreReadAsTheyWereWritten(origin: ImportPlan.Origin) throws {
+        let plan = ImportPlan(
+            task: "t", project: "p", image: "m", origin: origin, source: 1, targets: [0, 3], keepsSource: false,
+            mustAllSucceed: true)
+        #expect(try ImportPlan(JSONValue(parsing: plan.json.encoded)) == plan)
+        #expect(throws: Fault.self) { try ImportPlan(plan.json.with([JSONMember("version", 2)])) }
+    }
+
     @Test func projectsKeepToTheirLimits() throws {
         let ask = try open(
             ["http://a/": .success([UInt8](repeating: 1, count: 600 << 10))],

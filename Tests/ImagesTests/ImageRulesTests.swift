@@ -1,4 +1,5 @@
 import HTTPServer
+import Logging
 import NIOCore
 import Ring
 import TestDatabases
@@ -20,7 +21,7 @@ final class ImageRulesTests {
     @Test func onlyMembersChangeThings() throws {
         let service = try ImagesService(
             path: database.path, stores: MemoryStores(), pages: PagesInMemory(), work: { _, _ in },
-            limit: { _, _ in nil },
+            logger: Logger(label: "test"), limit: { _, _ in nil },
             caller: { _ in nil }, now: { 0 }
         ).service
         var parser = HTTPRequestParser()

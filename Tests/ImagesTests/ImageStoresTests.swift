@@ -150,18 +150,40 @@ struct ImageStoresTests {
             try ask.status("POST", "/v2/images/\(image)/import", body.with([JSONMember("stores", ["safe"])])) == 413)
     }
 
-    @Test(arguments: [("glance-direct", "uploading"), ("web-download", "queued"), ("copy-image", "active")])
-    func anImportThatWasKilledCanBeginAnew(name: String, status: String) throws {
+    @Test(arguments: ["glance-direct", "web-download", "copy-image"])
+    func anImportThatWasKilledGoesOn(name: String) throws {
         let ask = try open(isBusy: true)
         let image = try make(ask, for: name)
         let body: JSONValue = ["method": method(name), "stores": ["deep", "safe"]]
         #expect(try ask.status("POST", "/v2/images/\(image)/import", body) == 202)
         #expect(try ask.show(image)["os_glance_importing_to_stores"] == "deep,safe")
         #expect(try ask.status("POST", "/v2/images/\(image)/import", body) == 409, "one at a time")
+        // It is ended once more, between its two stores.
+        stores["safe"].fail(.ending)
         try ask.restart()
+        try? ask.service.sweep { true }
+        #expect(try ask.show(image)["os_glance_importing_to_stores"]?.string?.hasSuffix("safe") == true)
+        stores["safe"].fail(nil)
+        try ask.restart()
+        try ask.service.sweep { true }
         let shown = try ask.show(image)
-        #expect(shown["status"]?.string == status && shown["os_glance_failed_import"] == "deep,safe")
-        #expect(try ask.status("POST", "/v2/images/\(image)/import", body) == 202)
+        #expect(shown["status"] == "active" && shown["os_glance_failed_import"] == "")
+        #expect(["fast", "deep", "safe"].map { stores[$0].count } == [name == "copy-image" ? 1 : 0, 1, 1])
+        #expect(try ask("GET", "/v2/images/\(image)/tasks").body?["tasks"]?.array?.map { $0["status"] } == ["success"])
+        #expect(try ask.bytes(of: image) == bytes)
+    }
+
+    @Test(arguments: ["glance-direct", "web-download", "copy-image"])
+    func anImageCanGoBetweenTwoSteps(name: String) throws {
+        let ask = try open()
+        let image = try make(ask, for: name)
+        stores["safe"].fail(.ending)
+        _ = try ask("POST", "/v2/images/\(image)/import", ["method": method(name), "stores": ["deep", "safe"]])
+        stores["safe"].fail(nil)
+        _ = try ask("DELETE", "/v2/images/\(image)")
+        try ask.service.sweep { true }
+        #expect(stores.all.map(\.count) == [0, 0, 0, 0])
+        #expect(try ask("GET", "/v2/tasks").body?["tasks"]?.array?.map { $0["status"] } == ["failure"])
     }
 
     /// Images of the time when there was one store have no number with them.

@@ -63,7 +63,7 @@ class ImageStoreTests(unittest.TestCase):
         self.wait(wide, "Policy-0,deep,safe")
         self.same("wide")
 
-    def test_a_killed_copy_leaves_nothing(self):
+    def test_a_killed_copy_goes_on(self):
         store = Cloud().start()
         self.addCleanup(store.remove)
         cloud = connect(store)
@@ -76,12 +76,9 @@ class ImageStoreTests(unittest.TestCase):
         self.assertEqual(cloud.image.get_image(image).properties["os_glance_importing_to_stores"], "Policy-0")
         store.kill()
         store.start()
-        found = cloud.image.get_image(image)
-        self.assertEqual((found.status, found.properties["stores"]), ("active", "deep"))
-        self.assertEqual(found.properties["os_glance_failed_import"], "Policy-0")
-        eventually(lambda: store.count("images", "leftover") == 0, "what was copied is gone", 60)
-        cloud.image.import_image(image, method="copy-image", stores=["Policy-0"])
         self.wait(image, "Policy-0,deep", cloud)
+        eventually(lambda: [task.status for task in cloud.image.image_tasks(image)] == ["success"], "the task is over", 60)
+        eventually(lambda: store.count("images", "leftover") == 0, "what was copied at first is gone", 60)
 
 
 if __name__ == "__main__":

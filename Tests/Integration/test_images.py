@@ -1,5 +1,6 @@
 """OpenStack's image service beside the store, as OpenStack's own clients see it."""
 
+import contextlib
 import hashlib
 import http.client
 import http.server
@@ -18,20 +19,30 @@ from ringfort import ROOT, ringfort
 from test_identity import Cloud
 
 MIB = 1 << 20
-KERNELS = sorted(pathlib.Path("/boot").glob("vmlinuz-*"))
 
 
 class Mirror(http.server.BaseHTTPRequestHandler):
     """Another web server with one disk. It sends to it from elsewhere, and breaks off at times."""
 
     disk = b""
+    # Counts those who have got half of `/slow`, and wait for the rest; `None`: it is there at once.
+    waiting = None
 
     def do_GET(self):
+        if self.path == "/slow" and (waiting := self.waiting):
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(self.disk)))
+            self.end_headers()
+            self.wfile.write(self.disk[: len(self.disk) // 2])
+            waiting.release()
+            with contextlib.suppress(OSError):
+                self.rfile.read(1)
+            return None
         if self.path == "/old":
             self.send_response(302)
             self.send_header("Location", "/disk?new=yes")
             return self.end_headers()
-        isThere = self.path in ("/disk?new=yes", "/half")
+        isThere = self.path in ("/disk?new=yes", "/half", "/slow")
         self.send_response(200 if isThere else 404)
         self.send_header("Content-Length", str(len(self.disk)))
         self.end_headers()
@@ -89,11 +100,12 @@ class ImageTests(unittest.TestCase):
         return connect(self.store, name, "secret", name), project.id
 
     def make_system(self):
-        """A disk with a file system: the kernels of this machine are on it or, where there are none, our documentation."""
+        """A disk with a file system: Debian's kernel and an initramfs are on it, which `make integration` has unpacked."""
         disk = self.scratch / "system.raw"
         with open(disk, "wb") as file:
-            file.truncate(256 * MIB if KERNELS else 16 * MIB)
-        tree = KERNELS[0].parent if KERNELS else ROOT / "Documentation"
+            file.truncate(48 * MIB)
+        tree = ROOT / ".build/boot"
+        self.assertTrue(list(tree.glob("vmlinuz-*")), "no kernel: run scripts/install-dependencies test")
         subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-d", tree, disk], check=True)
         return disk
 
@@ -164,13 +176,37 @@ class ImageTests(unittest.TestCase):
         self.cloud.image.download_image(image, output=str(back), stream=True)
         self.assertEqual(back.read_bytes(), self.disk.read_bytes())
 
-    def test_images_are_imported_from_the_web(self):
+    def open_mirror(self):
+        """Its address."""
         Mirror.disk = self.disk.read_bytes()
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Mirror)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        address = f"http://127.0.0.1:{server.server_port}"
+        return f"http://127.0.0.1:{server.server_port}"
+
+    def test_an_import_goes_on_when_the_service_is_back(self):
+        store = Cloud().start()
+        self.addCleanup(store.remove)
+        ringfort("settings", "set", "--data", store.data, "images.networks", "127.0.0.0/8")
+        cloud = connect(store)
+        image = cloud.image.create_image("patient", disk_format="raw", container_format="bare")
+        Mirror.waiting = threading.Semaphore(0)
+        cloud.image.import_image(image, method="web-download", uri=self.open_mirror() + "/slow")
+        self.assertTrue(Mirror.waiting.acquire(timeout=60))
+        store.kill()
+        store.start()
+        self.assertTrue(Mirror.waiting.acquire(timeout=60))
+        store.stop()
+        Mirror.waiting = None
+        store.start()
+        self.wait(cloud, image, "active")
+        self.assertEqual(cloud.image.download_image(image).content, Mirror.disk)
+        self.assertEqual([task.status for task in cloud.image.image_tasks(image)], ["success"])
+        self.wait_for_nothing_left(store)
+
+    def test_images_are_imported_from_the_web(self):
+        address = self.open_mirror()
         image = self.cloud.image.create_image("mirrored", disk_format="raw", container_format="bare")
 
         def fetch(path):

@@ -79,7 +79,7 @@ final class CloudAssembly: Sendable {
             let protections = try Self.protections("\(own)/property-protections.conf")
             images = try ImagesService(
                 path: Self.database(of: "images", directory, server: database), stores: proxy.stores(in: "images"),
-                pages: pages, work: { turns.submit(for: $0, $1) },
+                pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
                 services: { [identity] in try identity.url(of: "image", $1, in: $0) },
                 cache: ImageCacheConfiguration(
                     directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
@@ -236,7 +236,7 @@ final class CloudAssembly: Sendable {
         } catch {
             if wasWell {
                 logger.error(
-                    "The bytes of deleted images can't be removed, and are tried again",
+                    "Work on images in the background has failed, and is tried again",
                     metadata: ["reason": "\(error)"])
             }
             return false

@@ -15,7 +15,6 @@ final class ServicePages: WebPages {
     private let loop: NIOLoopBound<ProxyLoop>
     private let state = Mutex(State())
 
-    private static let ending = Fault(503, "The service is ending.")
 
     init(_ loop: NIOLoopBound<ProxyLoop>) {
         self.loop = loop
@@ -29,7 +28,7 @@ final class ServicePages: WebPages {
     ) throws -> Result {
         let page = Page()
         let inbox = Inbox { [eventLoop] in eventLoop.execute { page.download?.resume() } }
-        guard keep(inbox) else { throw Self.ending }
+        guard keep(inbox) else { throw Fault.ending }
         eventLoop.execute { [loop] in
             page.download = WebDownload(address, token: token, on: loop.value) { chunk in
                 if inbox.push(chunk) { page.download?.pause() }
@@ -55,7 +54,7 @@ final class ServicePages: WebPages {
                 detail: "\(question.address) can't be asked: \(reason)")
         }
         let inbox = Inbox {}
-        guard keep(inbox) else { throw Self.ending }
+        guard keep(inbox) else { throw Fault.ending }
         defer { state.withLock { $0.inboxes[ObjectIdentifier(inbox)] = nil } }
         let running = Exchange()
         eventLoop.execute { [loop] in
@@ -99,7 +98,7 @@ final class ServicePages: WebPages {
             state.isClosed = true
             return Array(state.inboxes.values)
         }
-        for inbox in inboxes { inbox.end(Self.ending) }
+        for inbox in inboxes { inbox.end(Fault.ending) }
     }
 
     /// A question under way. Belongs to the event loop.

@@ -45,6 +45,13 @@ struct ImageData: Sendable {
 
         /// What the bytes count for.
         var resource: ImageLimits.Resource { state == .staged ? .staged : .size }
+
+        /// From another server. The image can be used before the end of its import only where it needs no further copy.
+        static func fetching(copies: Int, mustAllSucceed: Bool) -> Way {
+            copies == 1 || mustAllSucceed
+                ? Way(during: "importing", after: "importing", state: .fetched, copies: Int64(copies))
+                : Way(during: "importing", after: "active", state: .there, copies: Int64(copies))
+        }
     }
 
     /// The client may say which store is to have them.
@@ -64,11 +71,14 @@ struct ImageData: Sendable {
         }
         guard let pipe = call.pipe else { throw Fault(500, "An unexpected error happened.", detail: "no body") }
         let upload = try Upload.make(in: store)
-        let format = try database.write { try begin(call, upload, way, $0) }
+        let format = try database.write { rows in
+            try expect(upload, rows)
+            return try begin(call, way, rows)
+        }
         do {
             let found = try take(
                 pipe.next, as: upload, format, expected: call.header("x-openstack-image-size"))
-            try finish(call["id"], upload, way, found)
+            try database.write { try finish(call["id"], upload, way, found, $0) }
         } catch {
             giveUp(call["id"], upload, way)
             throw error
@@ -85,22 +95,28 @@ struct ImageData: Sendable {
     }
 
     /// The image waits for its bytes: nobody else may send any.
-    func begin(_ call: Call, _ upload: Upload, _ way: Way, _ rows: SQLConnection) throws -> Format {
+    @discardableResult
+    func begin(_ call: Call, _ way: Way, _ rows: SQLConnection) throws -> Format {
         let image = try images.find(call, .change, rows)
         guard image.status == "queued" else {
             throw Fault.conflict("Image status transition from \(image.status) to \(way.during) is not allowed")
         }
-        guard let disk = image.row.text("disk_format"), let container = image.row.text("container_format") else {
-            throw Fault.invalid("disk_format and container_format have to be set before the bytes come.")
-        }
+        let format = try format(of: image, way, rows)
         let owner = image.row.text("owner")
         try limits.expectRoom(for: 1, .uploading, of: owner, rows)
         try limits.expectRoom(for: way.copies, way.resource, of: owner, rows)
-        let room = try limits.room(way.resource, of: owner, rows).map { $0 / way.copies } ?? Self.largest
         try ImageLocation.forgetFailures(image.id, rows)
-        try expect(upload, rows)
         try rows.run("UPDATE image SET status = ? WHERE id = ?", [.text(way.during), .text(image.id)])
-        return Format(disk: disk, container: container, most: min(Self.largest, room))
+        return format
+    }
+
+    /// What the bytes of an image have to be, with the room that its project has left.
+    func format(of image: Image, _ way: Way, _ rows: SQLConnection) throws -> Format {
+        var format = try Format(of: image)
+        if let room = try limits.room(way.resource, of: image.row.text("owner"), rows) {
+            format.most = min(format.most, room / way.copies)
+        }
+        return format
     }
 
     /// Whoever tidies up has to know of objects before they are there.
@@ -147,29 +163,27 @@ struct ImageData: Sendable {
     }
 
     /// The bytes are there.
-    ///
-    /// - Parameter note: happens with that, or neither does.
-    func finish(
-        _ id: String, _ upload: Upload, _ way: Way, _ found: Found, _ note: (SQLConnection) throws -> Void = { _ in }
-    ) throws {
-        try database.write { rows in
-            // Others may have come meanwhile.
-            let owner = try rows.row("SELECT owner FROM image WHERE id = ?", [.text(id)])?.text("owner")
-            try limits.expectRoom(for: found.size * way.copies, way.resource, of: owner, rows)
-            let changed = try rows.run(
-                """
-                UPDATE image SET status = ?, size = ?, virtual_size = ?, checksum = ?, os_hash_value = ?,
-                    updated_at = ? WHERE id = ? AND status = ? AND size IS NULL AND is_deleted = 0
-                """,
-                [
-                    .text(way.after), .integer(found.size), found.virtualSize.map { .integer($0) } ?? .null,
-                    .text(found.md5), .text(found.sha512), .integer(images.now()), .text(id), .text(way.during),
-                ])
-            guard changed == 1 else { throw Self.gone }
-            try ImageLocation.set(way.state, upload, of: id, rows)
-            try note(rows)
-            return try rows.run("DELETE FROM leftover WHERE upload = ?", [.text(upload.name)])
-        }
+    func finish(_ id: String, _ upload: Upload, _ way: Way, _ found: Found, _ rows: SQLConnection) throws {
+        // Others may have come meanwhile.
+        let owner = try rows.row("SELECT owner FROM image WHERE id = ?", [.text(id)])?.text("owner")
+        try limits.expectRoom(for: found.size * way.copies, way.resource, of: owner, rows)
+        let changed = try rows.run(
+            """
+            UPDATE image SET status = ?, size = ?, virtual_size = ?, checksum = ?, os_hash_value = ?,
+                updated_at = ? WHERE id = ? AND status = ? AND size IS NULL AND is_deleted = 0
+            """,
+            [
+                .text(way.after), .integer(found.size), found.virtualSize.map { .integer($0) } ?? .null,
+                .text(found.md5), .text(found.sha512), .integer(images.now()), .text(id), .text(way.during),
+            ])
+        guard changed == 1 else { throw Self.gone }
+        try keep(upload, way.state, of: id, rows)
+    }
+
+    /// Objects that were expected belong to an image now.
+    func keep(_ upload: Upload, _ state: ImageLocation.State, of id: String, _ rows: SQLConnection) throws {
+        try ImageLocation.set(state, upload, of: id, rows)
+        try rows.run("DELETE FROM leftover WHERE upload = ?", [.text(upload.name)])
     }
 
     /// The image can be used from now on.
@@ -181,21 +195,12 @@ struct ImageData: Sendable {
     static let gone = Fault(410, "The image was deleted while its bytes came.")
 
     /// The bytes don't come: the image waits for them again, and those that have come are to go.
-    ///
-    /// - Parameter more: is to happen with that. `isThere`: the end of the upload had been written down, and only the database's answer had not come.
-    func giveUp(
-        _ id: String, _ upload: Upload, _ way: Way,
-        _ more: @escaping @Sendable (_ isThere: Bool, SQLConnection) throws -> Void = { _, _ in }
-    ) {
+    /// Nothing changes where the end of the upload had been written down, and only the database's answer had not come.
+    func giveUp(_ id: String, _ upload: Upload, _ way: Way) {
         note { rows in
-            let changed = try rows.run(
+            try rows.run(
                 "UPDATE image SET status = 'queued' WHERE id = ? AND status = ? AND size IS NULL",
                 [.text(id), .text(way.during)])
-            let isThere = try changed == 0 && ImageLocation.all(of: id, rows).contains { $0.upload == upload }
-            if changed == 1 || isThere { try ImageLocation.failAwaited(id, rows) }
-            // Nobody brings the bytes to the other stores that the image waits for.
-            if isThere, way.state == .fetched { try takeBack(id, rows) }
-            try more(isThere, rows)
             try discard(upload, rows)
         }
     }
@@ -315,38 +320,12 @@ struct ImageData: Sendable {
             [.text(upload.name), .integer(size / piece + 1), .integer(Int64(upload.store))])
     }
 
-    /// To be called before there are clients: images whose bytes were on their way to a process that was killed wait for them again.
+    /// To be called before there are clients: images whose bytes a client was sending to a process that was killed wait for them again.
     func reset() throws {
         try database.write { rows in
-            try rows.run("UPDATE location SET state = 'failed' WHERE state = 'awaited'")
-            for row in try rows.rows("SELECT id FROM image WHERE status = 'importing' AND size IS NOT NULL") {
-                try takeBack(row.text("id") ?? "", rows)
-            }
-            try rows.run(
-                "UPDATE image SET status = 'queued' WHERE status IN ('saving', 'uploading', 'importing') AND size IS NULL"
-            )
+            try rows.run("UPDATE image SET status = 'queued' WHERE status IN ('saving', 'uploading') AND size IS NULL")
             return try rows.run("UPDATE leftover SET is_due = 1")
         }
-    }
-
-    /// An import of several copies has failed: the image has what a client has staged, or waits for bytes.
-    func takeBack(_ id: String, _ rows: SQLConnection) throws {
-        let size = try rows.row("SELECT size FROM image WHERE id = ?", [.text(id)])?.integer("size") ?? 0
-        let locations = try ImageLocation.all(of: id, rows)
-        let isStaged = locations.contains { $0.state == .staged }
-        for location in locations where location.state != .staged {
-            guard let upload = location.upload else { continue }
-            try abandon(upload, size: size, rows)
-            try ImageLocation.remove(location.store, of: id, rows)
-        }
-        try rows.run(
-            isStaged
-                ? "UPDATE image SET status = 'uploading' WHERE id = ?"
-                : """
-                UPDATE image SET status = 'queued', size = NULL, virtual_size = NULL, checksum = NULL, os_hash_value = NULL
-                WHERE id = ?
-                """,
-            [.text(id)])
     }
 
     /// Removes the bytes that no image has. What fails is left for the next time, and the first reason thrown at the end.
@@ -370,6 +349,16 @@ struct ImageData: Sendable {
             }
         }
         if let failure { throw failure }
+    }
+}
+
+extension ImageData.Format {
+    /// As an image says.
+    init(of image: Image) throws(Fault) {
+        guard let disk = image.row.text("disk_format"), let container = image.row.text("container_format") else {
+            throw .invalid("disk_format and container_format have to be set before the bytes come.")
+        }
+        self.init(disk: disk, container: container)
     }
 }
 

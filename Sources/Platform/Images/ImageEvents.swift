@@ -49,11 +49,7 @@ struct ImageEvents: Sendable {
 
     /// - Parameter types: of what has happened to the image.
     func events(_ types: [String], _ id: String) -> [Event] {
-        let image = try? images.database.read { rows -> Image? in
-            try rows.row("SELECT * FROM image WHERE id = ? AND is_deleted = 0", [.text(id)]).map {
-                try Image($0, rows, images.backends)
-            }
-        }
+        let image = try? images.database.read { try images.image(id, $0) }
         return image.map { image in types.map { Event($0, Self.payload(image, deletedAt: nil)) } } ?? []
     }
 

@@ -26,10 +26,7 @@ struct ImageStore: Sendable {
 
     func find(_ call: Call, _ intent: Intent, _ rows: SQLConnection) throws -> Image {
         let id = call["id"]
-        guard let row = try rows.row("SELECT * FROM image WHERE id = ? AND is_deleted = 0", [.text(id)]) else {
-            throw Self.missing(id)
-        }
-        let image = try Image(row, rows, backends)
+        guard let image = try image(id, rows) else { throw Self.missing(id) }
         guard !image.isOwned(by: call.caller) else { return image }
         var isVisible = ["public", "community"].contains(image.visibility)
         if image.visibility == "shared", let project = call.caller?.project {
@@ -40,6 +37,13 @@ struct ImageStore: Sendable {
         guard isVisible else { throw Self.missing(id) }
         guard intent == .see else { throw Fault(403, "You are not permitted to modify this image.") }
         return image
+    }
+
+    /// For the service itself, whoever may see it; `nil`: there is none.
+    func image(_ id: String, _ rows: SQLConnection) throws -> Image? {
+        try rows.row("SELECT * FROM image WHERE id = ? AND is_deleted = 0", [.text(id)]).map {
+            try Image($0, rows, backends)
+        }
     }
 
     // MARK: Changing

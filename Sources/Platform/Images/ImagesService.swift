@@ -1,4 +1,5 @@
 import Access
+package import Logging
 package import PlatformKit
 import Ring
 import SQL
@@ -26,7 +27,7 @@ package struct ImagesService: Sendable {
     ///   - caller: who has a token.
     ///   - now: seconds since 1970.
     package init(
-        path: String, stores: any BulkStores, pages: any WebPages, work: @escaping LongWork,
+        path: String, stores: any BulkStores, pages: any WebPages, work: @escaping LongWork, logger: Logger,
         services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
         cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
         limit: @escaping @Sendable (_ resource: String, _ project: String) throws -> Int64?,
@@ -47,9 +48,9 @@ package struct ImagesService: Sendable {
         }
         self.data = data
         imports = ImageImport(
-            data: data, tasks: ImageTasks(images: images), pages: pages, work: work, services: services, tell: tell)
+            data: data, tasks: ImageTasks(images: images), pages: pages,
+            workflows: Workflows(database: images.database, work: work, logger: logger), services: services, tell: tell)
         try data.reset()
-        try imports.tasks.reset()
         try StockDefinitions(definitions: Definitions(namespaces: Namespaces(images: images))).load()
         self.tell = tell
         self.caller = caller
@@ -60,14 +61,18 @@ package struct ImagesService: Sendable {
         try Database.move(from: path, to: address, migrations: Schema.migrations)
     }
 
-    /// Removes the bytes of deleted images, and of uploads that broke off. To be called again and again; blocks.
+    /// Goes on with imports that were interrupted, and removes the bytes of deleted images and of uploads that broke off.
+    /// To be called again and again; blocks.
     ///
     /// - Parameter goesOn: asked before each object.
     package func sweep(while goesOn: () -> Bool) throws {
         try imports.tasks.sweep()
         try backends.adopt(in: database)
         try caching?.goOn()
+        // Neither waits for what keeps the other from succeeding.
+        let resumed = Result { try imports.resume() }
         try data.sweep(while: goesOn)
+        try resumed.get()
     }
 
     package var service: Service {
@@ -120,7 +125,7 @@ package struct ImagesService: Sendable {
                 Route("PUT", "\(one)/file", .member("upload_image"), isStreaming: true, data.upload),
                 Route("PUT", "\(one)/stage", .member("upload_image"), isStreaming: true, data.stage),
                 Route("POST", "\(one)/import", .member("import_image"), imports.run),
-                Route("DELETE", "/v2/stores/{store}/{id}", .member("delete_image_location"), imports.copies.delete),
+                Route("DELETE", "/v2/stores/{store}/{id}", .member("delete_image_location"), data.deleteCopy),
                 Route("GET", "\(one)/file", .anybody("download_image"), data.download),
                 Route("PUT", "\(one)/tags/{tag}", .member("modify_image"), addTag),
                 Route("DELETE", "\(one)/tags/{tag}", .member("modify_image"), removeTag),
@@ -164,8 +169,8 @@ package struct ImagesService: Sendable {
             throw Fault.conflict("Image ID \(made) already exists!")
         }
         try images.set(members, of: made, call, isNew: true, rows)
-        return try Image(
-            try rows.row("SELECT * FROM image WHERE id = ?", [.text(made)]).unwrapped(made), rows, backends)
+        guard let image = try images.image(made, rows) else { throw ImageStore.missing(made) }
+        return image
     }
 
     /// An image and its import in one: what there was before imports.
@@ -181,7 +186,7 @@ package struct ImagesService: Sendable {
         let hasContainer = properties.contains { $0.name == "container_format" }
         let container = hasContainer ? [] : [JSONMember("container_format", "bare")]
         let described = call.with(body: .object(properties + format + container))
-        let task = try imports.fetch({ ImageOrigin(address: address) }, input, as: "import") { rows in
+        let task = try imports.fetch(.web(address: address, sha512: nil), input, as: "import") { rows in
             call.with(parameters: ["id": try make(described, rows).id])
         }
         let row = try database.read { try $0.row("SELECT * FROM task WHERE id = ?", [.text(task)]) }
@@ -267,14 +272,6 @@ package struct ImagesService: Sendable {
             guard removed == 1 else { throw Fault(404, "Could not find tag \(call["tag"].prefix(255)).") }
             return .done
         }
-    }
-}
-
-extension Optional {
-    /// Of a row that was just written.
-    fileprivate func unwrapped(_ id: String) throws -> Wrapped {
-        guard let self else { throw ImageStore.missing(id) }
-        return self
     }
 }
 

@@ -1,3 +1,5 @@
+import PlatformKit
+
 /// The tables. Scripts that were released are never changed: others follow them.
 enum Schema {
     static let migrations = [
@@ -69,5 +71,6 @@ enum Schema {
         ALTER TABLE leftover ADD COLUMN store INTEGER NOT NULL DEFAULT -1;
         ALTER TABLE task ADD COLUMN request_id TEXT;
         """,
+        Workflows.migration,
     ]
 }

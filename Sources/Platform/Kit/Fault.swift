@@ -1,5 +1,5 @@
 /// Why a request gets no answer of the kind that it asked for. Thrown anywhere; each service has its own way to say it.
-package struct Fault: Error {
+package struct Fault: Error, Equatable {
     package let status: UInt16
     /// For the client.
     package let message: String
@@ -16,6 +16,9 @@ package struct Fault: Error {
 
     /// The same for every reason: nobody learns which users and projects there are.
     package static let unauthorized = Fault(401, "The request you have made requires authentication.")
+
+    /// The process is about to end: nothing is wrong with what was asked for.
+    package static let ending = Fault(503, "The service is ending.")
 
     /// - Parameter action: such as `identity:list_users`.
     package static func forbidden(_ action: String) -> Fault {

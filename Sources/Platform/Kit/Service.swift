@@ -115,7 +115,7 @@ package final class ServiceApplication: HTTPApplication {
         // Where no token is needed passwords are proved, which takes long: few threads do that, and the others go on.
         workers.submit(inBackground: route(of: head)?.rule.isOpen ?? true) { [self] activity in
             defer { waiting.end() }
-            guard case .active = activity else { return then(Response(Self.ending, nil)) }
+            guard case .active = activity else { return then(Response(Fault.ending, nil)) }
             let target = RequestTarget(head)
             guard let name = target.path.first, let (service, router) = services[name] else {
                 return then(Response(Fault(404, "The resource could not be found."), nil))
@@ -127,7 +127,7 @@ package final class ServiceApplication: HTTPApplication {
                 movers.submit { [self] activity in
                     defer { transfer.end() }
                     do {
-                        guard case .active = activity else { throw Self.ending }
+                        guard case .active = activity else { throw Fault.ending }
                         then(try response(to: call, by: route, of: service))
                     } catch {
                         then(refusal(error, head, target, service))
@@ -139,7 +139,6 @@ package final class ServiceApplication: HTTPApplication {
         }
     }
 
-    private static let ending = Fault(503, "The service is ending.")
 
     /// Sends the body of an answer.
     func send(

@@ -92,7 +92,7 @@ struct ImageCaching: Sendable {
         let sources = try data.images.backends.sorted(image.locations, preferred: nil).map(data.source)
         try withoutActuallyEscaping(goesOn) { goesOn in
             try ImageData.give(0..<size, from: sources) { bytes in
-                guard goesOn() else { throw Fault(503, "The service is ending.") }
+                guard goesOn() else { throw Fault.ending }
                 bytes.withUnsafeReadableBytes { hash.update($0) }
                 try draft.write(bytes)
             }

@@ -31,7 +31,7 @@ extension ImageImport {
         let address = try address(call.body["url"]?.string)
         let input: JSONValue = ["loc_url": .string(address)]
         let hash = try expectedHash(call)
-        _ = try fetch({ ImageOrigin(address: address, sha512: hash) }, input, as: "location_import") { _ in call }
+        _ = try fetch(.web(address: address, sha512: hash), input, as: "location_import") { _ in call }
         return Reply(202)
     }
 

@@ -35,22 +35,21 @@ extension ImageImport {
         guard let other = method?["glance_image_id"]?.string, UUIDText.isOne(other.lowercased()) else {
             throw Fault.invalid("'glance_image_id' needs to be set: the remote image id does not look like a UUID")
         }
-        let interface = method?["glance_service_interface"]?.string ?? "public"
-        let token = call.header("x-auth-token") ?? ""
+        let interface = String((method?["glance_service_interface"]?.string ?? "public").prefix(50))
         let input = Self.input(
             "glance-download", ["glance_region": .string(region), "glance_image_id": .string(other)])
         _ = try fetch(
-            { try origin(of: other.lowercased(), region, interface, token) }, to: targets, input, as: "api_image_import"
+            .region(region, interface: interface, image: other.lowercased()), to: targets, input, as: "api_image_import"
         ) { _ in call }
         return Reply(202)
     }
 
     /// Asks the other service about an image.
-    private func origin(
+    func origin(
         of image: String, _ region: String, _ interface: String, _ token: String
     ) throws -> ImageOrigin {
         guard let service = try services(region, interface) else {
-            throw Fault(400, "The catalog has no \(interface.prefix(50)) endpoint of images in the region \(region).")
+            throw Fault(400, "The catalog has no \(interface) endpoint of images in the region \(region).")
         }
         let address = "\(service.hasSuffix("/") ? String(service.dropLast()) : service)/v2/images/\(image)"
         let document = try pages.read(address, token: token) { next in

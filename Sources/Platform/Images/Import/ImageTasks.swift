@@ -154,15 +154,6 @@ struct ImageTasks: Sendable {
             ])
     }
 
-    /// To be called before there are clients: nobody works on what another process has begun.
-    func reset() throws {
-        try images.database.write { rows in
-            for row in try rows.rows("SELECT id FROM task WHERE status = 'processing'") {
-                try end(row.text("id") ?? "", "The service ended before the import.", rows)
-            }
-        }
-    }
-
     /// Forgets those that are over for long.
     func sweep() throws {
         let now = SQLValue.integer(images.now())

@@ -1,0 +1,161 @@
+package import Logging
+package import Ring
+package import SQL
+import Synchronization
+
+/// Runs the workflows of a service. Each has a row until it is over, and that row alone says what comes next.
+///
+/// One process at a time works on a database. The service limits how many workflows there are.
+package final class Workflows: Sendable {
+    /// One of the migrations of a service that has workflows.
+    package static let migration = """
+        CREATE TABLE workflow (
+            id TEXT PRIMARY KEY, input TEXT NOT NULL,
+            -- What is done or undone next; NULL when all steps are undone.
+            step TEXT,
+            -- How often that step has begun.
+            attempts INTEGER NOT NULL,
+            -- Why it is undone; NULL as long as it goes forward.
+            problem TEXT);
+        """
+
+    /// Of one step: what ends the process each time is given up.
+    static let mostAttempts: Int64 = 10
+
+    private let database: Database
+    private let work: LongWork
+    private let logger: Logger
+    /// Those that run here, or wait for their turn.
+    private let claimed = Mutex<Set<String>>([])
+
+    package init(database: Database, work: @escaping LongWork, logger: Logger) {
+        self.database = database
+        self.work = work
+        self.logger = logger
+    }
+
+    /// Writes a workflow down together with what `prepare` changes, and has it run.
+    ///
+    /// - Parameters:
+    ///   - prepare: gives `nil` where there is nothing more to do.
+    ///   - recorded: is called between the transaction and the first step.
+    package func begin(_ prepare: (SQLConnection) throws -> Workflow?, recorded: () -> Void = {}) throws {
+        var workflow: Workflow?
+        do {
+            try database.write { rows in
+                guard let new = try prepare(rows), let first = new.steps.first else { return }
+                try rows.run(
+                    "INSERT INTO workflow (id, input, step, attempts) VALUES (?, ?, ?, 0)",
+                    [.text(new.id), .text(new.input.text), .text(first.name)])
+                if claim(new.id) { workflow = new }
+            }
+        } catch {
+            if let workflow { release(workflow.id) }
+            throw error
+        }
+        recorded()
+        if let workflow { submit(workflow) }
+    }
+
+    /// Goes on with those that nobody works on: their process has ended, or the database was away. To be called again and again.
+    ///
+    /// - Parameter make: gives the workflow of an input. What it throws keeps none of the others waiting, and is thrown at the end.
+    package func resume(_ make: (_ input: JSONValue) throws -> Workflow) throws {
+        var failure: (any Error)?
+        for row in try database.read({ try $0.rows("SELECT id, input FROM workflow") }) {
+            guard let id = row.text("id"), claim(id) else { continue }
+            do { submit(try make(JSONValue(parsing: Array((row.text("input") ?? "").utf8)))) } catch {
+                release(id)
+                failure = failure ?? error
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    private func claim(_ id: String) -> Bool { claimed.withLock { $0.insert(id).inserted } }
+
+    private func release(_ id: String) { claimed.withLock { _ = $0.remove(id) } }
+
+    private func submit(_ workflow: Workflow) {
+        work(workflow.project) { [self] goesOn in
+            defer { release(workflow.id) }
+            do {
+                while goesOn(), try advance(workflow, goesOn) {}
+            } catch {
+                logger.warning("A workflow goes on later", metadata: ["id": "\(workflow.id)", "reason": "\(error)"])
+            }
+        }
+    }
+
+    // MARK: One step
+
+    /// Where a workflow stands after an action.
+    private enum Place {
+        case step(String)
+        case undone
+        case over
+    }
+
+    /// Does what is next; false when the workflow is over.
+    private func advance(_ workflow: Workflow, _ goesOn: @escaping () -> Bool) throws -> Bool {
+        let (id, steps) = (SQLValue.text(workflow.id), workflow.steps)
+        // As a write, this also waits for an earlier one whose answer was lost.
+        let row = try database.write { rows in
+            try rows.run("UPDATE workflow SET attempts = attempts + 1 WHERE id = ?", [id])
+            return try rows.row("SELECT step, attempts, problem FROM workflow WHERE id = ?", [id])
+        }
+        guard let row else { return false }
+        guard let name = row.text("step") else {
+            try perform({ try workflow.fail(row.text("problem") ?? "", $0) }, id, then: .over, goesOn)
+            return false
+        }
+        guard let index = steps.firstIndex(where: { $0.name == name }) else {
+            throw Fault(500, "The step \(name) is of another version of Ringfort.")
+        }
+        guard row.text("problem") == nil else {
+            try perform(steps[index].undo, id, then: index > 0 ? .step(steps[index - 1].name) : .undone, goesOn)
+            return true
+        }
+        do {
+            guard row.integer("attempts") ?? 0 <= Self.mostAttempts else {
+                throw Fault(500, "The work was interrupted \(Self.mostAttempts) times, and is given up.")
+            }
+            let next: Place = index + 1 < steps.count ? .step(steps[index + 1].name) : .over
+            try perform(steps[index].act, id, then: next, goesOn)
+        } catch  where !Workflow.isInterruption(error) {
+            try turnBack(workflow, at: name, because: error)
+        }
+        return true
+    }
+
+    private func perform(
+        _ action: Workflow.Action, _ id: SQLValue, then next: Place, _ goesOn: @escaping () -> Bool
+    ) throws {
+        var isComplete = false
+        let attempt = Workflow.Attempt(goesOn: goesOn) { [database] change in
+            try database.write { rows in
+                try change(rows)
+                let move = "UPDATE workflow SET step = ?, attempts = 0 WHERE id = ?"
+                switch next {
+                case .step(let name): return try rows.run(move, [.text(name), id])
+                case .undone: return try rows.run(move, [.null, id])
+                case .over: return try rows.run("DELETE FROM workflow WHERE id = ?", [id])
+                }
+            }
+            isComplete = true
+        }
+        try action(attempt)
+        if !isComplete { try attempt.complete { _ in } }
+    }
+
+    private func turnBack(_ workflow: Workflow, at step: String, because error: any Error) throws {
+        let fault = error as? Fault ?? Fault(500, "An unexpected error has ended the work.", detail: "\(error)")
+        if let detail = fault.detail {
+            logger.error(
+                "A workflow has failed", metadata: ["id": "\(workflow.id)", "step": "\(step)", "reason": "\(detail)"])
+        }
+        try database.write {
+            try $0.run("UPDATE workflow SET problem = ? WHERE id = ?", [.text(fault.message), .text(workflow.id)])
+        }
+    }
+}
