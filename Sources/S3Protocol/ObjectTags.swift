@@ -22,8 +22,13 @@ package struct TagSet: Equatable, Sendable {
         guard let document, document.has("Tagging"), let set = document.child("TagSet") else {
             throw S3Error(.malformedXML)
         }
+        try self.init(list: set, most: most)
+    }
+
+    /// An element with a `Tag` for each.
+    package init(list: XMLElement, most: Int) throws(S3Error) {
         var tags: [Tag] = []
-        for tag in set.all("Tag") {
+        for tag in list.all("Tag") {
             guard let key = tag.value(of: "Key"), let value = tag.value(of: "Value") else {
                 throw S3Error(.malformedXML)
             }

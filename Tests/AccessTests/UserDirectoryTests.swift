@@ -66,16 +66,15 @@ import Testing
     }
 
     /// Within the second in which the file has been looked at.
-    @Test func usersThatAreHandedOverCountAtOnce() throws {
+    @Test func usersThatAreReloadedCountAtOnce() throws {
         try withStore { store in
             let users = try UserDirectory(store: store, clusterKey: clusterKey, now: 10)
             let token = try #require(users.authenticate(qualifiedName: name, key: key, now: 10))
             #expect(users.verify(token.text, now: 10) != nil)
-            let file = try store.edit { file throws(UserFile.Failure) in
+            try store.edit { file throws(UserFile.Failure) in
                 try file.remove(account: test, name: tester, now: 11)
-                return file
             }
-            users.use(file, version: try store.version())
+            users.reload()
             #expect(users.verify(token.text, now: 10) == nil)
             #expect(users.authenticate(qualifiedName: name, key: key, now: 10) == nil)
             #expect(users.verify(token.text, now: 11) == nil)

@@ -1,10 +1,14 @@
 """Objects that S3's clients send in parts, and what becomes of the parts."""
 
+import base64
 import concurrent.futures
 import hashlib
+import http.client
 import io
 import os
+import time
 import unittest
+import urllib.parse
 
 from botocore.exceptions import ClientError
 
@@ -35,6 +39,54 @@ class Upload:
 
 
 class UploadTests(S3TestCase):
+    def test_a_part_that_comes_late_changes_nothing(self):
+        upload = Upload(self.bucket, "o")
+        upload.send(1, b"first")
+        url = self.s3.generate_presigned_url("upload_part", {"Bucket": self.name, "PartNumber": 1, **upload.named})
+        url = urllib.parse.urlsplit(url)
+        late = http.client.HTTPConnection(url.netloc, timeout=30)
+        self.addCleanup(late.close)
+        late.request("PUT", f"{url.path}?{url.query}", b"sec", {"Content-Length": "6"})
+        # Until the store has seen that the upload is still there.
+        time.sleep(0.5)
+        upload.complete()
+        late.send(b"ond")
+        late.getresponse().read()
+        self.assertEqual(self.get("o"), b"first")
+
+    def test_two_completions_leave_one_of_their_objects(self):
+        for _ in range(20):
+            upload = Upload(self.bucket, "o")
+            for number in (1, 2):
+                upload.send(number, b"%d" % number)
+            with concurrent.futures.ThreadPoolExecutor(2) as pool:
+                ends = [pool.submit(upload.complete, [part]) for part in upload.parts.items()]
+            etags = {end.result()["ETag"] for end in ends if not end.exception()}
+            self.assertEqual(etags, {self.bucket.head_object(Key="o")["ETag"]})
+            self.assertIn(self.get("o"), (b"1", b"2"))
+
+    def test_copies_have_checksums(self):
+        for body in (b"small", os.urandom(1 << 20)):
+            wanted = base64.b64encode(hashlib.sha256(body).digest()).decode()
+            source = {"CopySource": f"{self.name}/source"}
+            crc = self.put("source", body)["ChecksumCRC32"]
+            self.assertEqual(self.bucket.copy_object(Key="o", **source)["CopyObjectResult"]["ChecksumCRC32"], crc)
+            self.bucket.copy_object(Key="o", ChecksumAlgorithm="SHA256", **source)
+            self.assertEqual(self.bucket.head_object(Key="o", ChecksumMode="ENABLED")["ChecksumSHA256"], wanted)
+            upload = Upload(self.bucket, "o", ChecksumAlgorithm="SHA256")
+            part = self.bucket.upload_part_copy(PartNumber=1, **source, **upload.named)["CopyPartResult"]
+            self.assertEqual(part["ChecksumSHA256"], wanted)
+            parts = {"MultipartUpload": {"Parts": [{"PartNumber": 1, "ETag": part["ETag"]}]}, **upload.named}
+            self.assertRefused("BadDigest", self.bucket.complete_multipart_upload, ChecksumSHA256=wanted, **parts)
+            self.assertTrue(self.bucket.complete_multipart_upload(**parts)["ChecksumSHA256"].endswith("-1"))
+
+    def test_who_names_no_checksum_gets_one(self):
+        plain = connect(self.store, request_checksum_calculation="when_required")
+        self.addCleanup(plain.close)
+        # The check value of CRC-64/NVME.
+        answer = plain.put_object(Bucket=self.name, Key="o", Body=b"123456789")
+        self.assertEqual(base64.b64decode(answer["ChecksumCRC64NVME"]).hex(), "ae8b14860a799888")
+
     def test_parts_in_any_order(self):
         upload = Upload(self.bucket, "o", Metadata={"a": "b"}, ContentType="text/x-large")
         bodies = {number: os.urandom(PART + number) for number in (1, 4, 7)} | {10_000: b"end"}

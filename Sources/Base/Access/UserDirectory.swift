@@ -56,6 +56,8 @@ package final class UserDirectory: TokenVerifier {
     private let sessions: SealedBox
     private let lifetime: UInt64
     private let state: Mutex<State>
+    /// Held from reading the file to using it: what was read earlier does not replace what was read later.
+    private let reloading = Mutex(())
     private let identityService = Mutex<(any IdentityProvider)?>(nil)
     private let distant = Mutex<(any DistantIdentityProvider)?>(nil)
     /// Whether there is one: every request asks that.
@@ -84,10 +86,17 @@ package final class UserDirectory: TokenVerifier {
         state.withLock { $0.lastFailure }
     }
 
-    /// Works with these users at once.
-    /// - Parameter version: of the file that they were read from.
-    package func use(_ users: UserFile, version: UserStore.Version?) {
-        state.withLock { $0.use(users, version: version) }
+    /// Works with what the file has now, at once. Blocks.
+    package func reload() {
+        reloading.withLock { _ in
+            do throws(UserStore.Failure) {
+                let version = try store.version()
+                let users = try store.load(knowing: state.withLock { $0.users })
+                state.withLock { $0.use(users, version: version) }
+            } catch {
+                state.withLock { $0.lastFailure = error }
+            }
+        }
     }
 
     /// A token for `account:name` when `key` is right.
@@ -166,11 +175,8 @@ package final class UserDirectory: TokenVerifier {
         _ change: (inout UserFile) throws(UserFile.Failure) -> Result
     ) throws(UserStore.Failure) -> Result {
         let known = state.withLock { $0.users }
-        let (result, users) = try store.edit(knowing: known) { users throws(UserFile.Failure) in
-            (try change(&users), users)
-        }
-        // Somebody may have changed the file since: it is read again when it is looked at next.
-        use(users, version: nil)
+        let result = try store.edit(knowing: known, change)
+        reload()
         return result
     }
 

@@ -148,7 +148,7 @@ final class Member: Sendable {
         }
         if let proxy {
             storage.handler.usesProxy { proxy.oldestRings }
-            users.onChange { proxy.users.use($0, version: $1) }
+            users.onChange { proxy.users.reload() }
         }
         let settler = Settler(self.map, handler: storage.handler)
         running.withLock {

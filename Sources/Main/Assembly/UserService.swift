@@ -27,7 +27,7 @@ final class UserService: Sendable {
         /// Of the file that was read last, sound or not.
         var version: UserStore.Version?
         var peers: [String: Peer] = [:]
-        var listeners: [@Sendable (UserFile, UserStore.Version?) -> Void] = []
+        var listeners: [@Sendable () -> Void] = []
         var isLooking = false
         /// By the node that they came from, so that each is reported once.
         var problems: [String: String] = [:]
@@ -66,8 +66,8 @@ final class UserService: Sendable {
         try disk.start()
     }
 
-    /// Called with the users whenever they have changed, on a thread that may block.
-    func onChange(_ listener: @escaping @Sendable (UserFile, UserStore.Version?) -> Void) {
+    /// Called whenever the users have changed, on a thread that may block.
+    func onChange(_ listener: @escaping @Sendable () -> Void) {
         state.withLock { $0.listeners.append(listener) }
     }
 
@@ -120,7 +120,7 @@ final class UserService: Sendable {
                 state.version = version
                 return state.listeners
             }
-            for listener in listeners { listener(users, version) }
+            for listener in listeners { listener() }
             note(nil, from: map.nodeID)
             return true
         } catch {

@@ -67,9 +67,10 @@ extension ServiceRequest {
         guard parts.count == 6, parts[4].elementsEqual(StorageAccount.name(of: account)),
             let name = parts[5].split(separator: UInt8(ascii: "/")).dropFirst().last.map({ Array($0) })
         else { throw .accessDenied }
-        if name != own { try allow("sts:AssumeRole", on: role) }
         let user = api.users.users(now: api.now()) { $0[account + [UInt8(ascii: ":")] + name] }
         guard let user, user.roles.isSubset(of: try signer.roles) else { throw .accessDenied }
+        // By the path that he has, whichever was asked for.
+        if name != own { try allow("sts:AssumeRole", on: Self.arn(account, "role", path: user.path, name: name)) }
         let credentials = try begin(user.qualifiedName, name: session, policy: policy, lifetime)
         answer { xml in
             xml.add(credentials)

@@ -7,6 +7,10 @@ extension ServiceRequest {
     private static let pageSize: UInt64 = 100
 
     func performForUser(_ action: String) throws(ServiceError) {
+        // With a new key it would outlast its end.
+        guard try signer.session?.name.isEmpty != true else {
+            throw ServiceError("AccessDenied", 403, "Keys of GetSessionToken are not for IAM: sign with the user's own.")
+        }
         switch action {
         case "ListUsers": try listUsers()
         case "GetUser": try getUser()
@@ -41,16 +45,16 @@ extension ServiceRequest {
         let (account, caller) = place
         let given = fields.value(of: "UserName").map { Array($0) }
         let name = given ?? caller
-        try allow("iam:" + action, on: Self.arn(account, path: UserFile.User.root, name: name))
         let user = api.users.users(now: api.now()) { $0[account + [UInt8(ascii: ":")] + name] }
+        try allow("iam:" + action, on: Self.arn(account, path: user?.path ?? UserFile.User.root, name: name))
         guard let user, !user.isRoot || given == nil else { throw ServiceError(.noSuchUser) }
         let own = try signer.roles
         guard !changes || user.roles.isSubset(of: own) else { throw .accessDenied }
         return user
     }
 
-    static func arn(_ account: [UInt8], path: [UInt8], name: [UInt8]) -> [UInt8] {
-        Array("arn:aws:iam::".utf8) + StorageAccount.name(of: account) + Array(":user".utf8) + path + name
+    static func arn(_ account: [UInt8], _ kind: String = "user", path: [UInt8], name: [UInt8]) -> [UInt8] {
+        Array("arn:aws:iam::".utf8) + StorageAccount.name(of: account) + Array(":\(kind)".utf8) + path + name
     }
 
     static func arn(of user: UserFile.User) -> [UInt8] {
@@ -95,6 +99,7 @@ extension ServiceRequest {
         let user = try subject("UpdateUser", changes: true)
         let path = fields.value(of: "NewPath").map { Array($0) }
         let name = fields.value(of: "NewUserName").map { Array($0) } ?? user.name
+        try allow("iam:UpdateUser", on: Self.arn(user.account, path: path ?? user.path, name: name))
         let now = api.timestamps.wallTicks()
         edit { users throws(UserFile.Failure) in
             if let path { try users.setPath(path, account: user.account, name: user.name, now: now) }

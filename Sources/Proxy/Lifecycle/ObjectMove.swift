@@ -136,11 +136,11 @@ final class ObjectMove {
     private func commit(_ text: [UInt8]) {
         // Whoever takes the move for one that was cut off removes the note first.
         let head = ObjectHead(note, etag: BodyDigest.md5([]), size: 0, metadata: StoredType.move(to: policy))
-        UploadCompletion.begin(loop, target, id, head) { [self] result in
-            switch result {
-            case .success(true): write(text)
-            case .success(false): completion(.passed)
-            case .failure(let failure): completion(.unavailable(failure))
+        UploadCompletion.begin(loop, target, id, head, choice: id) { [self] outcome in
+            switch outcome {
+            case .begun: write(text)
+            case .missing, .isCompleting: completion(.passed)
+            case .unavailable(let failure): completion(.unavailable(failure))
             }
         }
     }

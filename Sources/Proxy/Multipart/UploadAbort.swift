@@ -97,16 +97,9 @@ final class UploadAbort {
     }
 
     private func removeParts() {
-        let query = ListTable(table: table.address(0), limit: ListTable.maximumLimit, prefix: UploadName.parts(of: id))
-        TablePage.read(loop, table, query) { [self] result in
-            switch result {
-            case .failure(let failure): completion(.unavailable(failure))
-            case .success(let page):
-                Self.remove(page.rows.map(\.name), beside: target, loop) { [self] failure in
-                    completion(failure.map { .unavailable($0) } ?? .done)
-                }
-            }
-        }
+        UploadParts(loop: loop, target: target, id: id).remove(then: { [self] failure in
+            completion(failure.map { .unavailable($0) } ?? .done)
+        })
     }
 
     /// Deletes objects that only the store has names for.

@@ -1,8 +1,11 @@
+import StorageWire
+
 /// The names of what belongs to uploads in parts, beside the other objects of their container: no client can give a name with a zero byte, and all of them come
 /// before those of versions (`VersionName`).
 ///
 ///     ␀␀u photos/cat.jpg ␀ 6f1b…       an upload that has begun, with the metadata that the object is to have
-///     ␀␀p 6f1b… ␀ 00001                 its first part
+///     ␀␀p 6f1b… ␀ 00001                 its first part, as the store has copied it
+///     ␀␀p 6f1b… ␀ 00001 . 3w5e…         the same as a client has sent it, once
 ///     ␀␀p 6f1b… ␀ 00001 ␀ 2             the same where it is kept in another storage policy than its container's
 enum UploadName {
     /// Above all of them, below those of versions.
@@ -26,6 +29,11 @@ enum UploadName {
         let name =
             parts(of: id) + Array(repeating: UInt8(ascii: "0"), count: max(0, numberLength - digits.count)) + digits
         return policy.map { name + [0] + Array(String($0).utf8) } ?? name
+    }
+
+    /// Each time that a client sends a part it has another name: one that comes late can't replace bytes of the finished object.
+    static func part(_ number: Int, of id: [UInt8], attempt: Timestamp) -> [UInt8] {
+        part(number, of: id) + Array(".\(String(attempt.rawValue, radix: 36))".utf8)
     }
 
     private static let numberLength = 5

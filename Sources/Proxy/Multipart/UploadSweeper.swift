@@ -150,6 +150,7 @@ package final class UploadSweeper: @unchecked Sendable {
             // The mark goes last: it is what the parts are found by.
             remove(rows.map(\.name), container, head) { [self] isDone in
                 guard isDone else { return then(false) }
+                guard rows.count < query.limit else { return remove(gone, from: container, head, then: then) }
                 remove([upload.mark], container, head) { [self] isDone in
                     guard isDone else { return then(false) }
                     remove(Array(gone.dropFirst()), from: container, head, then: then)

@@ -108,6 +108,11 @@ final class S3BucketLocation: SwiftRequest {
 final class S3BucketPut: S3DocumentRequest {
     private var grants: AccessControlList?
     private var ownership: ObjectOwnership?
+    private var tags: TagSet?
+
+    private var isLocking: Bool {
+        head.value(of: "x-amz-bucket-object-lock-enabled")?.equalsIgnoringCase("true") ?? false
+    }
 
     override func run() {
         guard S3Address.isBucketName(container ?? []) else {
@@ -131,6 +136,9 @@ final class S3BucketPut: S3DocumentRequest {
             }
             self.ownership = ownership
         }
+        if let list = document?.child("Tags") { tags = try TagSet(list: list, most: TagSet.mostOfBucket) }
+        if let grants, grants != .owned(by: account) { try expectRight("PutBucketAcl", in: account) }
+        if isLocking { try expectRight("PutBucketObjectLockConfiguration", in: account) }
         BucketIndex.find(container, for: self) { [self] result in
             switch result {
             case .failure(let error): fail(error)
@@ -138,6 +146,14 @@ final class S3BucketPut: S3DocumentRequest {
             case .success(_?): make(account, container)
             case .success(nil): claim(nil, account, container)
             }
+        }
+    }
+
+    /// Whom a policy lets make buckets can't have them made as he could not change them.
+    private func expectRight(_ action: StaticString, in account: [UInt8]) throws(S3Error) {
+        let verdict = ownVerdict(on: action)
+        guard verdict == .allowed || verdict == .silent && (owns(account) || s3?.isLetIn != true) else {
+            throw S3Error(.accessDenied)
         }
     }
 
@@ -170,14 +186,19 @@ final class S3BucketPut: S3DocumentRequest {
             case .unavailable(let failure): fail(failure)
             // Made again by its owner it stays as it is, which has to be what he wants.
             case .state(let state) where state.isLive:
-                guard state.head?.item(S3Item.accessControlList) == grants?.stored else {
+                let usual = AccessControlList.owned(by: account).stored
+                guard state.head?.item(S3Item.accessControlList) ?? usual == grants?.stored ?? usual else {
                     return fail(S3Error(.bucketAlreadyExists, "The bucket is there, with other rights."))
+                }
+                guard !isLocking || state.head?.lock != nil, tags == nil || state.head?.item(S3Item.tags) ?? [] == tags?.query else {
+                    return fail(S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, without that lock or those tags."))
                 }
                 created(container)
             case .state(let state):
                 var metadata =
                     grants.map { [ObjectHead.Header(name: S3Item.accessControlList, value: $0.stored)] } ?? []
-                if head.value(of: "x-amz-bucket-object-lock-enabled")?.equalsIgnoringCase("true") ?? false {
+                if let tags { metadata.append(.init(name: S3Item.tags, value: tags.query)) }
+                if isLocking {
                     metadata.append(.init(name: S3Item.lock, value: LockConfiguration().stored))
                     metadata.append(.init(name: Array("X-Versions-Enabled".utf8), value: Array("True".utf8)))
                 }

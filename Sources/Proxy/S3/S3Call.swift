@@ -19,10 +19,10 @@ final class S3Call {
     /// A policy of the bucket allows the request, whoever owns what.
     var isLetIn = false
 
-    /// A policy allows to lock the new object.
-    var mayLock = false
+    /// What a policy has allowed beside the request itself, such as `PutObjectRetention` for a new object.
+    var alsoAllowed: Set<String> = []
 
-    /// Of a form, instead of headers.
+    /// Of a form or a document, instead of headers.
     var fields: [MetadataItem]?
 
     /// Those that the body has; `nil`: they are in a header.

@@ -33,6 +33,8 @@ enum S3Item {
     static let redirect = Array("s3-redirect".utf8)
     /// Of an object, where that is not the owner of the bucket.
     static let owner = Array("s3-owner".utf8)
+    /// Of an upload in parts: the user who has begun it.
+    static let initiator = Array("s3-initiator".utf8)
 
     static func isOne(_ name: [UInt8]) -> Bool { name.first == UInt8(ascii: "s") }
 }

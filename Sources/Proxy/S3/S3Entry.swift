@@ -54,6 +54,12 @@ struct S3Entry {
             // What a browser asks first is not signed, whatever its URL says.
             if received.method != .options { try identify(call, received, bucket, loop) }
             let isPresigned = call.signed?.isPresigned ?? false
+            if isPresigned, call.signed?.isVersion4 == false, let part = S3Operation.part(call.parameters),
+                !S3Signature.version2Covers(part)
+            {
+                // Whoever has the URL may have added it.
+                throw S3Error(.accessDenied, "A URL with ?\(part) needs a signature of version 4")
+            }
             let head = isPresigned ? try Self.withSignedHeaders(received, call.parameters) : received
             let operation = try S3Operation.find(head, call.address, call.parameters)
             let request = make(operation.handler, head, call)

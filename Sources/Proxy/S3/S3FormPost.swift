@@ -165,8 +165,10 @@ final class S3FormPost: ObjectRequest {
         let encryption = try Encryption(fields)
         if let text = form.value(of: "tagging") {
             let tags = try TagSet(try XMLElement.parse(text), most: TagSet.mostOfObject)
-            s3?.newTags = tags
             if !tags.tags.isEmpty { metadata.items.set(MetadataItem(name: S3Item.tags, value: tags.query)) }
+        }
+        if let tags = metadata.items.first(where: { $0.name == S3Item.tags }) {
+            s3?.newTags = try TagSet(query: tags.value)
         }
         // Its checksum comes as a field.
         var described = SignableRequest(

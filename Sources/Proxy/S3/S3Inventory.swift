@@ -1,3 +1,4 @@
+import Access
 import HTTPServer
 import S3Protocol
 import StorageWire
@@ -59,13 +60,21 @@ final class S3InventoryPut: S3DocumentRequest {
                         .accessDenied,
                         "The policy of the destination bucket does not let s3.amazonaws.com put objects there"))
             }
-            readBucket { [self] bucket in
-                let all = bucket.inventories.filter { $0.id != inventory.id } + [inventory]
-                guard all.count <= InventoryConfiguration.most else {
-                    return fail(S3Error(.invalidArgument, "There are too many inventory configurations"))
-                }
-                change(S3Item.inventory, InventoryConfiguration.stored(all)) { [self] in respond(.ok, headers()) }
+            guard inventory.account == account else { return keep(inventory) }
+            // Buckets of one account take each other's lists, but not all of its users may write into all of them.
+            reach(ObjectName(account: account, container: inventory.bucket, object: place), .write) { [self] result in
+                if case .failure(let error) = result { fail(error) } else { keep(inventory) }
             }
+        }
+    }
+
+    private func keep(_ inventory: InventoryConfiguration) {
+        readBucket { [self] bucket in
+            let all = bucket.inventories.filter { $0.id != inventory.id } + [inventory]
+            guard all.count <= InventoryConfiguration.most else {
+                return fail(S3Error(.invalidArgument, "There are too many inventory configurations"))
+            }
+            change(S3Item.inventory, InventoryConfiguration.stored(all)) { [self] in respond(.ok, headers()) }
         }
     }
 }

@@ -24,11 +24,19 @@ extension ObjectHead {
     }
 
     func addLock(to headers: inout ResponseHeaders) {
-        if let retention {
-            headers.append("x-amz-object-lock-mode", bytes: Array(retention.mode.rawValue.utf8))
-            headers.append("x-amz-object-lock-retain-until-date", bytes: SwiftTimestamp.s3(seconds: retention.until))
-        }
+        for field in retention?.fields ?? [] { headers.append(field) }
         if let hold = item(S3Item.legalHold) { headers.append("x-amz-object-lock-legal-hold", bytes: hold) }
+    }
+}
+
+extension Retention {
+    /// As headers say it.
+    fileprivate var fields: [MetadataItem] {
+        [
+            MetadataItem(name: Array("x-amz-object-lock-mode".utf8), value: Array(mode.rawValue.utf8)),
+            MetadataItem(
+                name: Array("x-amz-object-lock-retain-until-date".utf8), value: SwiftTimestamp.s3(seconds: until)),
+        ]
     }
 }
 
@@ -54,7 +62,8 @@ extension SwiftRequest {
         guard retention != nil || hold != nil else { return [] }
         guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
         // Who may only write can't keep others from deleting what he has written.
-        guard s3?.mayLock ?? false || owns(facts.head.account) else { throw S3Error(.accessDenied) }
+        let rights = (retention == nil ? [] : ["PutObjectRetention"]) + (hold == nil ? [] : ["PutObjectLegalHold"])
+        guard s3?.alsoAllowed.isSuperset(of: rights) ?? false || owns(facts.head.account) else { throw S3Error(.accessDenied) }
         guard hold.map({ $0.equals("ON") || $0.equals("OFF") }) ?? true else {
             throw S3Error(.invalidArgument, "Legal Hold must be either of 'ON' or 'OFF'")
         }
@@ -113,7 +122,10 @@ final class S3RetentionPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
         let retention = try Retention.parse(document, now: seconds)
-        askToBypassGovernance(facts, key: s3?.address.key) { [self] in set(retention, isBypassing: $0) }
+        s3?.fields = retention?.fields ?? []
+        consultPolicyAsOwner("PutObjectRetention") { [self] in
+            askToBypassGovernance(facts, key: s3?.address.key) { [self] in set(retention, isBypassing: $0) }
+        }
     }
 
     private func set(_ retention: Retention?, isBypassing: Bool) {
@@ -152,8 +164,11 @@ final class S3LegalHoldPut: S3DocumentRequest {
         guard let document, document.has("LegalHold"), status.equals("ON") || status.equals("OFF") else {
             throw S3Error(.malformedXML)
         }
-        changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
-            if isFound { respond(.ok, headers()) } else { fail(SwiftError(404)) }
+        s3?.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
+        consultPolicyAsOwner("PutObjectLegalHold") { [self] in
+            changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
+                if isFound { respond(.ok, headers()) } else { fail(SwiftError(404)) }
+            }
         }
     }
 }

@@ -26,6 +26,7 @@ extension ObjectMetadata {
         self.init(contentType: Array("binary/octet-stream".utf8))
         var failure: S3Error?
         var size = 0
+        var isTagged = false
         headers.forEachField { name, value in
             // All names that matter begin with one of these letters, and many others don't.
             guard failure == nil, let first = name.first, "cex".utf8.contains(first | 32) else { return }
@@ -51,6 +52,9 @@ extension ObjectMetadata {
                 }
             } else if name.equalsIgnoringCase("x-amz-tagging") {
                 do throws(S3Error) {
+                    // Policies would look at other tags than those that are stored.
+                    guard !isTagged else { throw S3Error(.invalidArgument, "x-amz-tagging is given more than once") }
+                    isTagged = true
                     let tags = try TagSet(query: Array(value))
                     if !tags.tags.isEmpty { items.set(MetadataItem(name: S3Item.tags, value: tags.query)) }
                 } catch {

@@ -15,10 +15,20 @@ class S3ObjectCopy: ObjectCopy {
     private var sourceKey: CustomerKey?
     /// `nil`: as the bucket wants it.
     final var encryption: Encryption?
+    /// Of the checksum that is asked for.
+    final var algorithm: ChecksumAlgorithm?
+    private var running: RunningChecksum?
+    /// Of the copy; not to be asked for before its end.
+    private(set) final lazy var checksum: ObjectChecksum? = algorithm.flatMap { algorithm in
+        (running?.finish()).map { ObjectChecksum(Checksum(algorithm, $0)) }
+    }
+    /// The object that is replaced is not there, and has to be.
+    private var isMissing = false
 
     override func run() {
         do throws(S3Error) {
             encryption = try Encryption(head)
+            algorithm = try ChecksumKind(head)?.algorithm
             start()
         } catch {
             fail(error)
@@ -64,7 +74,7 @@ class S3ObjectCopy: ObjectCopy {
                 details: [S3Error.Detail("ArgumentName", "x-amz-metadata-directive".utf8)])
         }
         let changes: [StaticString] = [
-            "x-amz-server-side-encryption", "x-amz-storage-class", "x-amz-website-redirect-location",
+            "x-amz-server-side-encryption", "x-amz-storage-class", "x-amz-website-redirect-location", "x-amz-checksum-algorithm",
         ]
         guard !changes.contains(where: { head.contains(prefix: $0) }) else { return nil }
         let isItself = source.bucket == destination.bucket && source.key == destination.key && source.version == nil
@@ -99,6 +109,8 @@ class S3ObjectCopy: ObjectCopy {
             case .success(nil):
                 fail(S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", source.bucket)]))
             case .success(let facts?):
+                let expected = head.value(of: "x-amz-source-expected-bucket-owner")
+                guard expected == nil || expected == facts.head.account else { return fail(S3Error(.accessDenied)) }
                 let name = ObjectName(
                     account: facts.head.account, container: facts.head.container, object: source.key)
                 open(name, to: destinationName)
@@ -134,13 +146,34 @@ class S3ObjectCopy: ObjectCopy {
         if owner != destinationName.account { metadata.items.append(MetadataItem(name: S3Item.owner, value: owner)) }
         if let grants { metadata.items.append(MetadataItem(name: S3Item.accessControlList, value: grants.stored)) }
         metadata.items += locks
+        algorithm = checksumAlgorithm(for: object)
+        running = algorithm.map { RunningChecksum($0) }
         return metadata
     }
+
+    /// Which checksum the copy gets.
+    func checksumAlgorithm(for source: ObjectHead) -> ChecksumAlgorithm? {
+        algorithm ?? source.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }?.algorithm ?? .crc64nvme
+    }
+
+    override func note(_ bytes: ByteBuffer) { bytes.withUnsafeReadableBytes { running?.update($0) } }
+
+    override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
+        var metadata = metadata
+        if let checksum { metadata.items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
+        return metadata
+    }
+
+    override func contradicted() { fail(isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed)) }
 
     override var condition: ObjectUpload.Condition? {
         let conditions = Preconditions(head)
         guard conditions.hasTags else { return nil }
-        return { [self] reply in conditions.allowsWrite(over: reply.flatMap { live($0) }?.visibleETag) }
+        return { [self] reply in
+            let etag = reply.flatMap { live($0) }?.visibleETag
+            isMissing = etag == nil
+            return conditions.allowsWrite(over: etag)
+        }
     }
 
     /// By the headers that speak of the source; those of the usual names are about the destination.
@@ -162,6 +195,7 @@ class S3ObjectCopy: ObjectCopy {
         var xml = XMLWriter(resultName)
         xml.add("LastModified", SwiftTimestamp.s3(timestamp.ticks))
         xml.add("ETag", ManifestStore.quoted(etag))
+        if let checksum { xml.add(checksum) }
         var headers = headers()
         headers.append("Content-Type", "application/xml")
         headers.add(encryption, nil)

@@ -80,8 +80,7 @@ class S3ObjectGet: ObjectGet {
             fail(S3Error(.methodNotAllowed), headers)
         } else if let choice {
             versionID = nil
-            let id = if case .version(let id) = choice { id.text } else { Array("null".utf8) }
-            fail(S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", id)]))
+            fail(S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", choice.text)]))
         } else {
             findMark()
         }

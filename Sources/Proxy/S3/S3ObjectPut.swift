@@ -32,11 +32,14 @@ class S3ObjectPut: ObjectPut {
         }
     }
 
+    /// Where the client names none, as with Amazon.
+    var defaultAlgorithm: ChecksumAlgorithm? { .crc64nvme }
+
     /// Pieces of the body may come before it is known whether there is a bucket for them.
     func preparedPayload() throws(S3Error) -> S3Payload {
         if let payload { return payload }
         guard head.isChunked || head.contentLength != nil else { throw S3Error(.missingContentLength) }
-        let payload = try S3Payload(self)
+        let payload = try S3Payload(self, defaultAlgorithm: defaultAlgorithm)
         if case .known(let bytes) = payload.length, bytes > Self.largest {
             throw S3Error(
                 .entityTooLarge,

@@ -168,9 +168,9 @@ struct S3Operation {
         case (.put, "tagging"): S3Operation(S3ObjectTagsPut.self, .open)
         case (.delete, "tagging"): S3Operation(S3ObjectTagsDelete.self, .owner, "DeleteObjectTagging")
         case (.get, "retention"): S3Operation(S3RetentionGet.self, .object(.read), "GetObjectRetention")
-        case (.put, "retention"): S3Operation(S3RetentionPut.self, .owner, "PutObjectRetention")
+        case (.put, "retention"): S3Operation(S3RetentionPut.self, .open)
         case (.get, "legal-hold"): S3Operation(S3LegalHoldGet.self, .object(.read), "GetObjectLegalHold")
-        case (.put, "legal-hold"): S3Operation(S3LegalHoldPut.self, .owner, "PutObjectLegalHold")
+        case (.put, "legal-hold"): S3Operation(S3LegalHoldPut.self, .open)
         default: nil
         }
     }

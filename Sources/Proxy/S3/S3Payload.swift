@@ -10,8 +10,10 @@ struct S3Payload {
     /// Of the body, once it is whole; `nil` when the client wants none.
     private(set) var checksum: Checksum?
 
-    /// - Parameter describesBody: whether checksums in the headers are the body's, and not those of an object that the request makes of others.
-    init(_ request: SwiftRequest, describesBody: Bool = true) throws(S3Error) {
+    /// - Parameters:
+    ///   - defaultAlgorithm: of the checksum, where the client names none.
+    ///   - describesBody: whether checksums in the headers are the body's, and not those of an object that the request makes of others.
+    init(_ request: SwiftRequest, defaultAlgorithm: ChecksumAlgorithm? = nil, describesBody: Bool = true) throws(S3Error) {
         let signed = request.s3?.signed
         let payload = signed?.payload ?? .unsigned
         // A body in chunks of HTTP ends where it ends, unless there are others inside.
@@ -23,7 +25,7 @@ struct S3Payload {
             chunks = try ChunkedPayload(
                 description, of: whole.signature, secret: whole.secret, keys: request.api.signingKeys)
         }
-        check = BodyCheck(description, defaultAlgorithm: nil)
+        check = BodyCheck(description, defaultAlgorithm: defaultAlgorithm)
     }
 
     /// Bytes of what is in the body.

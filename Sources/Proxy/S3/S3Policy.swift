@@ -17,15 +17,28 @@ extension SwiftRequest {
         }
     }
 
+    /// The same once its document is read, which conditions may look at: for the owner, and for whom a policy lets in.
+    func consultPolicyAsOwner(_ action: StaticString, then: @escaping () -> Void) {
+        consultPolicy(action) { [self] in
+            guard isOwner || s3?.isLetIn ?? false else { return fail(S3Error(.accessDenied)) }
+            isOwner = true
+            then()
+        }
+    }
+
     /// What the sender's own policies say of a request that is about no bucket yet.
     func consultOwnPolicies(_ action: StaticString?, then: () -> Void) {
-        guard let action, let s3, let policies = s3.policies else { return then() }
+        follow(action.map(ownVerdict) ?? .silent, then)
+    }
+
+    /// The same of anything else that he does with the bucket of that name.
+    func ownVerdict(on action: StaticString) -> PolicyVerdict {
+        guard let s3, let policies = s3.policies else { return .silent }
         let caller = s3.caller
-        follow(
-            policies.judge(
-                PolicyQuestion(
-                    action: "s3:\(action)", resource: s3.address.bucket ?? [], caller: caller,
-                    values: { [self] in conditionValues($0, caller, nil) })), then)
+        return policies.judge(
+            PolicyQuestion(
+                action: "s3:\(action)", resource: s3.address.bucket ?? [], caller: caller,
+                values: { [self] in conditionValues($0, caller, nil) }))
     }
 
     private func follow(_ verdict: PolicyVerdict, _ then: () -> Void) {
@@ -51,15 +64,15 @@ extension SwiftRequest {
         let isPart = s3.map { $0.uploadEncryption == nil && $0.parameters.contains("uploadId") } ?? false
         let looksAtUpload = isPart && looks(at: S3Call.encryption)
         guard let key, looksAtTags || looksAtUpload, let target = facts.target(key, in: loop.cluster) else {
-            return then(judge(action, facts, key: key, tags: nil))
+            return then(judge(action, facts, key: key, version: version, tags: nil))
         }
         if looksAtUpload {
             return findUploadEncryption(target) { [self] in
                 consultPolicy(action, facts, key: key, version: version, then: then)
             }
         }
-        guard looksAtTags else { return then(judge(action, facts, key: key, tags: nil)) }
-        func end(_ object: ObjectHead?) { then(judge(action, facts, key: key, tags: object?.tagSet)) }
+        guard looksAtTags else { return then(judge(action, facts, key: key, version: version, tags: nil)) }
+        func end(_ object: ObjectHead?) { then(judge(action, facts, key: key, version: version, tags: object?.tagSet)) }
         func look(at id: VersionID) {
             ObjectRemoval.find(loop, target.version(id)) { found in
                 if case .found(_, let version) = found { end(version) } else { end(nil) }
@@ -101,17 +114,18 @@ extension SwiftRequest {
             }
         }
         var wanted: [String] = []
-        if isSaid("x-amz-acl", "x-amz-grant-", "acl") { wanted.append("PutObjectAcl") }
-        if isSaid("x-amz-tagging", "tagging") { wanted.append("PutObjectTagging") }
-        let locks = ["PutObjectLegalHold", "PutObjectRetention"]
-        if isSaid("x-amz-object-lock-legal-hold") { wanted.append(locks[0]) }
-        if isSaid("x-amz-object-lock-mode", "x-amz-object-lock-retain") { wanted.append(locks[1]) }
+        // These give nobody anything, and rclone sends the first one unasked.
+        let canned = header(Array("x-amz-acl".utf8)).map { !$0.equals("private") && !$0.equals("bucket-owner-full-control") }
+        if canned ?? false || isSaid("x-amz-grant-") { wanted.append("PutObjectAcl") }
+        if requestedTags != nil { wanted.append("PutObjectTagging") }
+        if isSaid("x-amz-object-lock-legal-hold") { wanted.append("PutObjectLegalHold") }
+        if isSaid("x-amz-object-lock-mode", "x-amz-object-lock-retain") { wanted.append("PutObjectRetention") }
         func next(_ rest: ArraySlice<String>) {
             guard let action = rest.first else { return then() }
             consultPolicy("s3:" + action, facts, key: key) { [self] verdict in
                 let isSilent = verdict == .silent && (owns(facts.head.account) || !(s3?.isLetIn ?? false))
                 guard verdict == .allowed || isSilent else { return fail(S3Error(.accessDenied)) }
-                if verdict == .allowed, locks.contains(action) { s3?.mayLock = true }
+                if verdict == .allowed { s3?.alsoAllowed.insert(action) }
                 next(rest.dropFirst())
             }
         }
@@ -137,10 +151,12 @@ extension SwiftRequest {
         find(account: place.account, container: place.container) { [self] result in
             guard case .success(let facts?) = result else { return then(nil) }
             let name = action == .write ? "PutObject" : s3.sourceVersion == nil ? "GetObject" : "GetObjectVersion"
-            consultPolicy("s3:" + name, facts, key: place.object) { verdict in
+            consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : s3.sourceVersion) { verdict in
                 switch verdict {
                 case .denied: then(.failure(SwiftError(403)))
-                case .allowed: then(.success(facts))
+                case .allowed:
+                    s3.alsoAllowed.insert(name)
+                    then(.success(facts))
                 case .silent: then(nil)
                 }
             }
@@ -148,14 +164,17 @@ extension SwiftRequest {
     }
 
     private func judge(
-        _ action: String, _ facts: ContainerFacts, key: [UInt8]?, tags: TagSet?
+        _ action: String, _ facts: ContainerFacts, key: [UInt8]?, version: VersionChoice?, tags: TagSet?
     ) -> PolicyVerdict {
         var caller = s3?.caller
         let isOwn = caller?.belongs(to: facts.head.account) ?? false
         func question() -> PolicyQuestion {
             PolicyQuestion(
                 action: action, resource: facts.head.container + (key.map { [UInt8(ascii: "/")] + $0 } ?? []),
-                caller: caller, values: { [self, caller] in conditionValues($0, caller, tags) })
+                caller: caller, values: { [self, caller] name in
+                    if name == "s3:versionid", let version { return [version.text] }
+                    return conditionValues(name, caller, tags)
+                })
         }
         let own = s3?.policies?.judge(question()) ?? .silent
         guard own != .denied else { return .denied }
@@ -208,7 +227,7 @@ extension SwiftRequest {
         }
         func value(in tags: TagSet?, after prefix: String) -> [[UInt8]]? {
             let name = Array(key.dropFirst(prefix.count).utf8)
-            return tags?.tags.first { $0.key.map(ASCII.lower) == name }.map { [$0.value] }
+            return tags?.tags.filter { $0.key.map(ASCII.lower) == name }.map(\.value)
         }
         if key.hasPrefix(S3Call.existingTag) { return value(in: tags, after: S3Call.existingTag) }
         if key.hasPrefix(S3Call.requestTag) { return value(in: requestedTags, after: S3Call.requestTag) }
@@ -233,7 +252,7 @@ extension SwiftRequest {
     }
 
     private var requestedTags: TagSet? {
-        s3?.newTags ?? head.value(of: "x-amz-tagging").flatMap { try? TagSet(query: $0) }
+        s3?.newTags ?? header(Array("x-amz-tagging".utf8)).flatMap { try? TagSet(query: $0) }
     }
 }
 
@@ -250,7 +269,8 @@ extension S3Call {
     /// What policies call an operation: another name where it is about one version.
     func versionedAction(_ action: StaticString) -> String {
         let name = "\(action)"
-        guard parameters.contains("versionId") else { return "s3:" + name }
+        // A new object is no version that could be named.
+        guard parameters.contains("versionId"), name != "PutObject" else { return "s3:" + name }
         for verb in ["GetObject", "PutObject", "DeleteObject"] where name.hasPrefix(verb) {
             let rest = String(name.dropFirst(verb.count))
             if ["", "Acl", "Tagging", "Attributes"].contains(rest) { return "s3:\(verb)Version\(rest)" }

@@ -48,11 +48,7 @@ final class S3ObjectTagsPut: S3DocumentRequest {
         let tags = try TagSet(document, most: TagSet.mostOfObject)
         // Policies may look at them.
         s3?.newTags = tags
-        consultPolicy("PutObjectTagging") { [self] in
-            guard isOwner || s3?.isLetIn ?? false else { return fail(S3Error(.accessDenied)) }
-            isOwner = true
-            set(tags)
-        }
+        consultPolicyAsOwner("PutObjectTagging") { [self] in set(tags) }
     }
 
     private func set(_ tags: TagSet) {

@@ -8,6 +8,8 @@ import StorageWire
 final class S3UploadComplete: S3DocumentRequest {
     private var upload: ObjectUpload?
     private var isMissing = false
+    /// Those that the client wants, by their numbers.
+    private var wanted: [Int: Part] = [:]
     /// Of the object.
     private var checksum: ObjectChecksum?
 
@@ -43,25 +45,51 @@ final class S3UploadComplete: S3DocumentRequest {
         guard zip(parts, parts.dropFirst()).allSatisfy({ $0.number < $1.number }) else {
             throw S3Error(.invalidPartOrder)
         }
+        wanted = Dictionary(uniqueKeysWithValues: parts.map { ($0.number, $0) })
         findUpload(otherwise: { [self] in answerAgain($0, $1) }) { [self] id, metadata, target in
-            listParts(id) { [self] rows in
+            listParts(id, by: { [self] row, _ in isWanted(row) }) { [self] rows in
                 do throws(S3Error) {
                     try checkKey(of: metadata, rows)
                     let segments = try segments(parts, rows, id, target)
-                    UploadCompletion.begin(loop, target, id, metadata) { [self] result in
-                        guard !isGone else { return }
-                        switch result {
-                        case .failure(let failure): fail(failure)
-                        case .success(false): failWithoutUpload(id)
-                        case .success(true): store(segments, rows, id, metadata, target)
-                        }
-                    }
+                    try check(rows.filter(isWanted), metadata)
+                    begin(id, metadata, parts, target) { [self] in store(segments, rows, id, metadata, target) }
                 } catch {
                     guard error.code == .invalidPart else { return fail(error) }
                     // Parts that are not there may have gone with the upload.
                     findUpload(otherwise: { [self] in answerAgain($0, $1) }) { [self] _, _, _ in fail(error) }
                 }
             }
+        }
+    }
+
+    /// Whether an attempt has the bytes of a part of the object.
+    private func isWanted(_ row: TableRow) -> Bool {
+        UploadName.number(ofPart: row.name).flatMap { wanted[$0] }?.etag == row.etag
+    }
+
+    private func begin(_ id: [UInt8], _ upload: ObjectHead, _ parts: [Part], _ target: ObjectTarget, then: @escaping () -> Void) {
+        let choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
+        UploadCompletion.begin(loop, target, id, upload, choice: choice) { [self] outcome in
+            guard !isGone else { return }
+            switch outcome {
+            case .unavailable(let failure): fail(failure)
+            case .missing: answerAgain(id, target)
+            case .isCompleting: fail(S3Error(.operationAborted, "The upload is being completed of other parts."))
+            case .begun: then()
+            }
+        }
+    }
+
+    /// Finds the checksum of the object, and compares that and its size with what the client says.
+    private func check(_ used: [TableRow], _ upload: ObjectHead) throws(S3Error) {
+        let size = UInt64(clamping: used.reduce(0) { $0 + $1.bytes })
+        if let said = head.value(of: "x-amz-mp-object-size"), said.decimal != size {
+            throw S3Error(.invalidRequest, "The provided 'x-amz-mp-object-size' header does not match what was computed.")
+        }
+        checksum = ObjectChecksum(of: used, upload.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) })
+        guard let expected = expectedChecksum else { return }
+        guard let checksum, checksum.algorithm == expected.algorithm, checksum.text == expected.text else {
+            throw S3Error(.badDigest, "The \(expected.algorithm.rawValue) you specified did not match the calculated checksum.")
         }
     }
 
@@ -115,28 +143,11 @@ final class S3UploadComplete: S3DocumentRequest {
         guard let (text, sum) = StaticManifest.encode(Self.entries(segments, rows)) else {
             return fail(S3Error(.entityTooLarge))
         }
-        if let size = head.value(of: "x-amz-mp-object-size"), size.decimal.map({ Int64(clamping: $0) }) != sum.size {
-            return fail(
-                S3Error(.invalidRequest, "The provided 'x-amz-mp-object-size' header does not match what was computed.")
-            )
-        }
         let digests = segments.flatMap { ByteText.bytes(hex: $0.etag ?? []) ?? [] }
         let etag = ByteText.hex(BodyDigest.md5(digests)) + Array("-\(segments.count)".utf8)
         encryption = given.bodyLock?.method
         var metadata = given.metadata
-        let used = Set(segments.map(\.object))
-        let kind = given.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) }
-        let checksum = ObjectChecksum(of: rows.filter { used.contains($0.name) }, kind)
-        metadata.items.removeAll { $0.name == S3Item.checksum || $0.name == UploadCompletion.item }
-        if let wanted = expectedChecksum, let checksum, wanted.algorithm == checksum.algorithm,
-            wanted.text != checksum.text
-        {
-            return fail(
-                S3Error(
-                    .badDigest,
-                    "The \(checksum.algorithm.rawValue) you specified did not match the calculated checksum."))
-        }
-        self.checksum = checksum
+        metadata.items.removeAll { [S3Item.checksum, S3Item.initiator, UploadCompletion.item].contains($0.name) }
         if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
         let whole = StoredType.Whole(size: sum.size, etag: etag, upload: id)
         metadata.contentType = StoredType(visible: StoredType(given.contentType).visible, whole: whole).bytes
@@ -153,7 +164,7 @@ final class S3UploadComplete: S3DocumentRequest {
             switch outcome {
             case .conditionFailed, .refused: fail(isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed))
             case .unavailable(let failure): fail(failure)
-            case .stored: complete(id, etag, unused(rows, segments), target)
+            case .stored: complete(id, etag, target)
             }
         }
         self.upload = upload
@@ -188,23 +199,22 @@ final class S3UploadComplete: S3DocumentRequest {
         return conditions.allowsWrite(over: etag)
     }
 
-    private func unused(_ rows: [TableRow], _ segments: [SegmentObject]) -> [[UInt8]] {
-        let used = Set(segments.map(\.object))
-        return rows.map(\.name).filter { !used.contains($0) }
-    }
-
     /// The object is there: what the upload leaves behind goes.
-    private func complete(_ id: [UInt8], _ etag: [UInt8], _ unused: [[UInt8]], _ target: ObjectTarget) {
+    private func complete(_ id: [UInt8], _ etag: [UInt8], _ target: ObjectTarget) {
         CompletedUpload.write(loop, target, id, etag: etag, checksum) { [self] failure in
             if let failure {
                 // It stays as an upload, which can be completed again and not be aborted.
                 log(failure)
                 return answer(etag, target)
             }
-            UploadAbort.remove(unused + [UploadName.upload(target.object, id)], beside: target, loop) {
+            UploadAbort.remove([UploadName.upload(target.object, id)], beside: target, loop) {
                 [self] failure in
                 if let failure { log(failure) }
-                answer(etag, target)
+                // Other attempts with the same bytes stay: who completes it at the same time may have taken those.
+                UploadParts(loop: loop, target: target, id: id).remove(except: isWanted) { [self] failure in
+                    if let failure { log(failure) }
+                    answer(etag, target)
+                }
             }
         }
     }

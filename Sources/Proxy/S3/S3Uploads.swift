@@ -5,7 +5,7 @@ import S3Protocol
 import StorageWire
 
 extension ObjectRequest {
-    /// The upload that the request is about: its id and what it is to become; answers the request when there is none.
+    /// The upload that the request is about: its id and what it is to become; answers the request when there is none, or it is another one's.
     ///
     /// - Parameter otherwise: answers instead for an id that may have been one.
     func findUpload(
@@ -20,15 +20,17 @@ extension ObjectRequest {
             switch found {
             case .unavailable(let failure): fail(failure)
             case .missing: if let otherwise { otherwise(id, target) } else { failWithoutUpload(id) }
-            case .found(_, let upload): then(id, upload, target)
+            case .found(_, let upload): if hasBegun(upload) { then(id, upload, target) } else { fail(S3Error(.accessDenied)) }
             }
         }
     }
 
     /// Whether an upload is the sender's, or in a bucket of his: others who may write there have no say in it.
-    func hasBegun(_ upload: ObjectHead) -> Bool {
+    private func hasBegun(_ upload: ObjectHead) -> Bool {
         guard !isOwner, let s3 else { return true }
-        return s3.home == upload.owner || s3.canonicalIDs?.contains(upload.owner) ?? false
+        // Earlier programs have noted the account alone.
+        let isInitiator = upload.item(S3Item.initiator).map { $0 == s3.initiator } ?? (s3.home == upload.owner)
+        return isInitiator || s3.canonicalIDs?.contains(upload.owner) ?? false
     }
 
     func failWithoutUpload(_ id: [UInt8]) {
@@ -36,12 +38,16 @@ extension ObjectRequest {
     }
 
     /// The parts of an upload that have been sent, in order; answers the request when they can't be had.
-    func listParts(_ id: [UInt8], then: @escaping ([TableRow]) -> Void) {
-        guard let facts else { return fail(SwiftError(404)) }
-        let table = TableTarget(cluster: loop.cluster, account: facts.head.account, container: facts.head.container)
-        let query = ListTable(table: table.address(0), limit: ListTable.maximumLimit, prefix: UploadName.parts(of: id))
-        read(table, query) { _, entries in
-            then(entries.compactMap { if case .row(let row) = $0 { row } else { nil } })
+    ///
+    /// - Parameter isBetter: of two attempts of a part, whether the first one counts.
+    func listParts(_ id: [UInt8], by isBetter: @escaping (TableRow, TableRow) -> Bool, then: @escaping ([TableRow]) -> Void) {
+        guard let target = target() else { return }
+        UploadParts(loop: loop, target: target, id: id).list(by: isBetter) { [self] result in
+            guard !isGone else { return }
+            switch result {
+            case .failure(let failure): fail(failure)
+            case .success(let rows): then(rows)
+            }
         }
     }
 }
@@ -54,6 +60,7 @@ final class S3UploadCreate: ObjectRequest {
         guard let target = target(), let s3 else { return }
         do throws(S3Error) {
             var metadata = try metadata(of: target)
+            metadata.items.set(MetadataItem(name: S3Item.initiator, value: s3.initiator))
             let kind = try ChecksumKind(head)
             if let kind { metadata.items.set(MetadataItem(name: S3Item.checksum, value: kind.stored)) }
             if let owner = metadata.items.first(where: { $0.name == S3Item.owner })?.value {
@@ -95,6 +102,9 @@ final class S3UploadCreate: ObjectRequest {
 extension S3Call {
     static let mostParts = 10_000
 
+    /// Who an upload belongs to. All who have not signed are one.
+    fileprivate var initiator: [UInt8] { identity?.user ?? [UInt8(ascii: "-")] }
+
     var partNumber: Int {
         get throws(S3Error) {
             guard let number = parameters.value(of: "partNumber")?.decimal, 1...UInt64(Self.mostParts) ~= number else {
@@ -117,7 +127,7 @@ final class S3PartPut: S3ObjectPut {
             let given = try Encryption(head)
             findUpload { [self] id, upload, target in
                 do throws(S3Error) {
-                    var part = target.beside(UploadName.part(number, of: id))
+                    var part = target.beside(UploadName.part(number, of: id, attempt: loop.timestamps.next()))
                     encryption = try partEncryption(of: upload, given)
                     part.encryption = encryption
                     let metadata = ObjectMetadata(contentType: Array("binary/octet-stream".utf8))
@@ -130,6 +140,9 @@ final class S3PartPut: S3ObjectPut {
             fail(error)
         }
     }
+
+    /// The parts of an object have the same kind, which its client chooses.
+    override var defaultAlgorithm: ChecksumAlgorithm? { nil }
 
     /// In place of a type, which no part has: so it is told by the listing.
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
@@ -167,7 +180,8 @@ final class S3PartCopy: S3ObjectCopy {
             findUpload { [self] id, upload, _ in
                 do throws(S3Error) {
                     encryption = try partEncryption(of: upload, given)
-                    part = UploadName.part(number, of: id)
+                    part = UploadName.part(number, of: id, attempt: loop.timestamps.next())
+                    algorithm = upload.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) }?.algorithm
                     start()
                 } catch {
                     fail(error)
@@ -207,6 +221,13 @@ final class S3PartCopy: S3ObjectCopy {
         return wanted.first..<wanted.last + 1
     }
 
+    /// That of the upload, and not that of the source.
+    override func checksumAlgorithm(for source: ObjectHead) -> ChecksumAlgorithm? { algorithm }
+
+    override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
+        checksum.map { ObjectMetadata(contentType: $0.stored) } ?? metadata
+    }
+
     override var resultName: StaticString { "CopyPartResult" }
 
     /// The object is not there yet.
@@ -217,8 +238,7 @@ final class S3PartCopy: S3ObjectCopy {
 final class S3PartList: ObjectRequest {
     override func run() {
         findUpload { [self] id, upload, target in
-            guard hasBegun(upload) else { return fail(S3Error(.accessDenied)) }
-            listParts(id) { [self] rows in
+            listParts(id, by: { $0.timestamp > $1.timestamp }) { [self] rows in
                 do throws(S3Error) {
                     try answer(id, target, rows, owner: upload.owner)
                 } catch {
@@ -277,8 +297,10 @@ extension TableRow {
 /// AbortMultipartUpload.
 final class S3UploadAbort: ObjectRequest {
     override func run() {
-        findUpload { [self] id, upload, target in
-            guard hasBegun(upload) else { return fail(S3Error(.accessDenied)) }
+        findUpload { [self] id, _, target in
+            guard head.first("x-amz-if-match-initiated-time") == nil else {
+                return fail(S3Error(.notImplemented, details: [S3Error.Detail("Header", "x-amz-if-match-initiated-time".utf8)]))
+            }
             UploadAbort.run(loop, target, id, now: api.now()) { [self] outcome in
                 switch outcome {
                 case .done: respond(.noContent, headers())

@@ -2,7 +2,7 @@ internal import CDigest
 internal import CISAL
 
 /// A checksum over bytes that go by. It may be taken over several pieces in turn.
-struct RunningChecksum {
+package struct RunningChecksum {
     private enum State {
         case crc32(UInt32)
         /// Not inverted, as ISA-L has it.
@@ -13,7 +13,7 @@ struct RunningChecksum {
 
     private var state: State
 
-    init(_ algorithm: ChecksumAlgorithm) {
+    package init(_ algorithm: ChecksumAlgorithm) {
         state =
             switch algorithm {
             case .crc32: .crc32(0)
@@ -24,7 +24,8 @@ struct RunningChecksum {
             }
     }
 
-    mutating func update(_ bytes: UnsafeRawBufferPointer) {
+    /// Takes the next bytes.
+    package mutating func update(_ bytes: UnsafeRawBufferPointer) {
         guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return }
         switch state {
         case .crc32(let value):
@@ -44,7 +45,7 @@ struct RunningChecksum {
     }
 
     /// The value, highest byte first; the checksum is of no more use after this.
-    func finish() -> [UInt8] {
+    package func finish() -> [UInt8] {
         switch state {
         case .crc32(let value): Self.bytes(value)
         case .crc32c(let value): Self.bytes(~value)

@@ -140,7 +140,7 @@ struct PolicyCondition: Sendable {
 
     /// Whether it lets in only who comes from a certain place or is somebody certain.
     var isNarrow: Bool {
-        guard !isNegated, !ifExists, comparison != .null else { return false }
+        guard !isNegated, !ifExists, quantifier != .all, comparison != .null else { return false }
         return switch key {
         case "aws:sourceip":
             !wanted.contains { AddressRange(String(decoding: $0, as: UTF8.self))?.isVast ?? false }

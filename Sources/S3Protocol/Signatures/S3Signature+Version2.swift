@@ -10,6 +10,11 @@ extension S3Signature {
             "versions", "website",
         ].map { Array($0.utf8)[...] })
 
+    /// Whether a signature of version 2 covers a query parameter.
+    package static func version2Covers(_ name: StaticString) -> Bool {
+        signedParameters.contains { $0.elementsEqual(name) }
+    }
+
     /// Of an `Authorization` header: `AK:base64`
     static func version2(
         _ text: ArraySlice<UInt8>, _ query: QueryFields, _ request: SignableRequest, _ bucketOfHost: [UInt8]?,
@@ -86,10 +91,13 @@ extension S3Signature {
         for field in request.fields where request.bytes[field.name].starts(with: "x-amz-") {
             lines.append((request.bytes[field.name], request.bytes[field.value]))
         }
-        for field in query?.fields ?? [] where field.name.starts(with: "x-amz-") {
+        for field in query?.fields ?? [] {
+            // However it is spelled: as it is understood later.
+            let name = PercentText.decoded(field.name).lowercased[...]
+            guard name.starts(with: "x-amz-") else { continue }
             let value = PercentText.decoded(field.value ?? [])
             // With a line end in it one parameter would pass for several headers.
-            lines.append((field.name, value.contains(10) ? field.value ?? [] : value[...]))
+            lines.append((name.contains(10) || name.contains(UInt8(ascii: ":")) ? field.name : name, value.contains(10) ? field.value ?? [] : value[...]))
         }
         var last: ArraySlice<UInt8>?
         // The sort is stable, so that what is repeated stays in its order.
@@ -108,7 +116,8 @@ extension S3Signature {
 
     /// `?acl&versionId=1`: what counts of the query, in order and decoded.
     private static func parameters(_ query: QueryFields) -> [UInt8] {
-        let fields = query.fields.filter { signedParameters.contains($0.name) }
+        let fields = query.fields.map { (name: PercentText.decoded($0.name)[...], value: $0.value) }
+            .filter { signedParameters.contains($0.name) }
             .sorted { $0.name.lexicographicallyPrecedes($1.name) }
         var text = [UInt8]()
         for (index, field) in fields.enumerated() {

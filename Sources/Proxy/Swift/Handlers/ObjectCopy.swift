@@ -188,6 +188,15 @@ class ObjectCopy: ObjectRequest {
             head, keepsManifest: keepsManifest, now: loop.timestamps.wallTicks(), constraints: api.constraints)
     }
 
+    /// Is shown the bytes of the copy, in order.
+    func note(_ bytes: ByteBuffer) {}
+
+    /// The metadata with what is only known when all of them have gone by.
+    func amended(_ metadata: ObjectMetadata) -> ObjectMetadata { metadata }
+
+    /// `condition` does not hold.
+    func contradicted() { fail(SwiftError(412)) }
+
     /// Where the copy goes, if not to the object that the request names.
     func place(_ target: ObjectTarget) -> ObjectTarget { target }
 
@@ -238,6 +247,7 @@ class ObjectCopy: ObjectRequest {
         place.creation = .copy
         let upload = ObjectUpload.make(
             loop, place, metadata, condition: condition, expectedLength: size.map { Int64(clamping: $0) } ?? -1,
+            amend: { [self] in amended($0) },
             completion: { [self] outcome, version in
                 versionID = version?.text
                 answer(outcome)
@@ -245,7 +255,9 @@ class ObjectCopy: ObjectRequest {
         self.upload = upload
         if case .own = view.body, let body = reply.body {
             let start = body.readerIndex + Int(range?.lowerBound ?? 0)
-            upload.write(body.getSlice(at: start, length: Int(size ?? 0)) ?? ByteBuffer())
+            let bytes = body.getSlice(at: start, length: Int(size ?? 0)) ?? ByteBuffer()
+            note(bytes)
+            upload.write(bytes)
             return upload.finish()
         }
         let whole = Int64(0)..<(view.size.map { Int64(clamping: $0) } ?? Int64.max)
@@ -263,6 +275,7 @@ class ObjectCopy: ObjectRequest {
                 guard sent <= Int64(api.constraints.maxFileSize) else {
                     return stop(SwiftError(413, "Your request is too large."))
                 }
+                note(chunk)
                 upload.write(chunk)
             },
             onEnd: { [self] whole in
@@ -312,7 +325,7 @@ class ObjectCopy: ObjectRequest {
 
     private func answer(_ outcome: ObjectUpload.Outcome) {
         switch outcome {
-        case .conditionFailed, .refused: fail(SwiftError(412))
+        case .conditionFailed, .refused: contradicted()
         case .unavailable(let failure): fail(failure)
         case .stored(let timestamp, let etag, _): created(timestamp, ByteText.hex(etag))
         }

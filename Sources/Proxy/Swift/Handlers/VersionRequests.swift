@@ -30,7 +30,9 @@ extension ObjectRequest {
     /// Versions are the owner's, whoever else may read the current one.
     private func checkVersions(of account: [UInt8]) throws(SwiftError) {
         let question = Authorization.Question(action: .read, target: .object, account: account)
-        guard isOwner || Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true) else {
+        // Of a copy, `isOwner` may be about the destination.
+        let isLetIn = isOwner && account == self.account && s3?.isLetIn != true || s3?.alsoAllowed.contains("GetObjectVersion") ?? false
+        guard isLetIn || Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true) else {
             throw SwiftError(identity == nil ? 401 : 403)
         }
     }
@@ -58,6 +60,9 @@ enum VersionChoice: Equatable {
     /// `null`: what is there without being a version.
     case unversioned
     case version(VersionID)
+
+    /// As clients write it.
+    var text: [UInt8] { if case .version(let id) = self { id.text } else { Array("null".utf8) } }
 }
 
 /// GET and HEAD with `version-id`.
