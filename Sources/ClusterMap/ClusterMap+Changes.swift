@@ -49,7 +49,7 @@ extension ClusterMap {
         case .removeDevice(let id, let force): try remove(id, force: force)
         case .replaceDevice(let id, let path):
             let index = try indexOfDevice(id)
-            guard devices[index].path != path else { throw MapRefusal("device \(id) is at \(path) already") }
+            if let same = devices(of: devices[index].node).first(where: { $0.path == path }) { throw MapRefusal("device \(same.id) is at \(path) already") }
             devices[index].path = path
             return false
         case .setWeight(let id, let weight):
@@ -159,8 +159,7 @@ extension ClusterMap {
 
     // MARK: Devices
 
-    /// What each device of a new machine weighs when nobody says: all together they get as much as the other machines have on average. With less, another machine would
-    /// get two replicas of the same objects, and they would be lost together.
+    /// What each device of a new machine weighs when nobody says: all together they get as much as the other machines have on average.
     package func usualWeight(ofNewDevices count: Int) -> Double {
         let others = nodes.map { node in
             devices(of: node.id).filter { $0.state == .active }.reduce(0) { $0 + $1.weight }
@@ -250,8 +249,14 @@ extension ClusterMap {
     /// majority of their replicas could be empty. When nothing is under way, every partition may move.
     private mutating func rebalance(now: Int) throws(RingBuilderError) -> PerRing<Int> {
         let isSettled = previous == nil
+        let machines = Set(devices.filter { $0.state == .active && $0.weight > 0 }.map(\.node)).count
         func rebalance(_ builder: inout RingBuilder, seed: UInt64) throws(RingBuilderError) -> Int {
             if isSettled { builder.pretendMinPartHoursPassed() }
+            // With a machine for each replica any of them may fail, whatever they weigh.
+            if Double(machines) >= builder.replicas {
+                let needed = try builder.requiredOverload()
+                if needed > builder.overload { try builder.setOverload(needed) }
+            }
             return try builder.rebalance(now: now, seed: seed).movedParts
         }
         let account = try rebalance(&builders.account, seed: 1)

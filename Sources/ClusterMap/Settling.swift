@@ -60,6 +60,20 @@ package struct Settling: Sendable {
         }
     }
 
+    /// Why the other devices may lack what one has; `nil` also when that one is lost already: its node runs without it.
+    package static func obstacle(toLosing device: MapDevice, _ statuses: [String: NodeStatus], in map: ClusterMap) -> String? {
+        let devices = Settling(map, statuses: statuses).devices
+        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status == nil }) { return nil }
+        for other in devices where other.device != device {
+            let name = "device \(other.node.name)/\(other.device.name)"
+            guard let status = other.status else { return "\(name) does not answer" }
+            guard statuses[other.node.id]?.ringsVersion == map.version, status.behindPartitions == 0 else {
+                return "\(name) is behind"
+            }
+        }
+        return nil
+    }
+
     private static func obstacle(_ device: DeviceStatus, version: UInt64) -> String? {
         if device.behindPartitions > 0 { return "is behind in \(device.behindPartitions) partitions" }
         let left = device.misplacedObjects + device.misplacedTables

@@ -108,7 +108,7 @@ package final class ContainerServer: StorageHandler {
         case .full: StorageFailure(.full, "the device is full")
         case .tooLarge: StorageFailure(.malformed, "larger than the format allows")
         case .io: StorageFailure(.io, "\(error)")
-        case .refused, .inUse, .closed: StorageFailure(.closing, "\(error)")
+        case .refused, .unknownFormat, .inUse, .closed: StorageFailure(.closing, "\(error)")
         }
     }
 }

@@ -58,7 +58,7 @@ package final class DeviceLog: Sendable {
 
     /// Opens or creates the device in a directory, and recovers it.
     ///
-    /// Throws `.refused` when the directory belongs to another cluster, device or format, `.inUse` when it is open
+    /// Throws `.refused` when the directory belongs to another cluster or device, `.unknownFormat` when to another program, `.inUse` when it is open
     /// already.
     ///
     /// - Parameter isNewcomer: if the directory is empty, the device joins others that have data: it is behind everywhere until `place`.
@@ -177,10 +177,10 @@ package final class DeviceLog: Sendable {
         } catch {
             switch error {
             case .corrupt: logger.error("The index is damaged and is rebuilt from the log")
-            case .refused(let reason):
+            case .unknownFormat(let reason):
                 logger.notice("The index is rebuilt from the log", metadata: ["reason": "\(reason)"])
             // A full disk, say, is no damage.
-            case .wouldBlock, .quarantined, .full, .busy, .tooLarge, .io, .inUse, .closed: throw error
+            case .wouldBlock, .quarantined, .full, .busy, .tooLarge, .io, .refused, .inUse, .closed: throw error
             }
             do { try RunIndex.destroy(directory.index, directory.fileSystem) } catch { throw DeviceLogError(error) }
             return try open()

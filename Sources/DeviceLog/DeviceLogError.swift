@@ -15,8 +15,10 @@ package enum DeviceLogError: Error, Equatable, Sendable {
     case tooLarge
     /// A system call failed. After a failed write the device takes no more writes until it is opened again.
     case io(errno: Int32)
-    /// The directory belongs to another cluster, device or format.
+    /// The directory belongs to another cluster or device.
     case refused(reason: String)
+    /// Another program has written it.
+    case unknownFormat(reason: String)
     /// Another process, or this one, has the directory open.
     case inUse
     case closed
@@ -26,7 +28,7 @@ extension DeviceLogError {
     /// A file of a format that this program can't read: what it says must be neither guessed nor taken for damage.
     static func otherFormat(_ path: String, _ found: some BinaryInteger, known: some BinaryInteger) -> DeviceLogError {
         let writer = Int(found) > Int(known) ? "a newer" : "an older"
-        return .refused(
+        return .unknownFormat(
             reason:
                 "\(path) has format \(found), and this program knows \(known): \(writer) ringfort wrote it. Start that one, "
                 + "or empty the device's directory, and the device is filled by the others")

@@ -280,6 +280,11 @@ extension DeviceLog {
         standing.setMembers(space, partPower: partPower, all)
     }
 
+    /// The device may have missed anything: it is behind as a newcomer is, and has to be placed. Durable on return; blocks.
+    package func fallBehind() throws(DeviceLogError) {
+        try standing.change { $0.everywhere = true }
+    }
+
     /// Every space was placed: a newcomer is behind in those partitions and nowhere else. Durable on return; blocks.
     package func placed() throws(DeviceLogError) {
         try standing.change { $0.everywhere = false }

@@ -113,7 +113,7 @@ extension StorageFailure {
         case .busy: self.init(.busy, "the commit queue is full")
         case .tooLarge: self.init(.malformed, "larger than the format allows")
         case .io: self.init(.io, "\(error)")
-        case .refused, .inUse, .closed: self.init(.closing, "\(error)")
+        case .refused, .unknownFormat, .inUse, .closed: self.init(.closing, "\(error)")
         }
     }
 }

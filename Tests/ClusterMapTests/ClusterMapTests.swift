@@ -68,13 +68,13 @@ struct ClusterMapTests {
         #expect(try ClusterMap(decoding: old.encoded()).nodes.map(\.number) == [0, 1, 2])
     }
 
-    /// The first has four devices, the others have one or two each: whoever joins without a weight gets as much as a machine has.
-    @Test(arguments: [1, 2]) func anyMachineMayFail(devices: Int) throws {
+    /// The first has four devices, the others have one or two each: they weigh as usual, less or more.
+    @Test(arguments: [1, 2], [1, 0.1, 7]) func anyMachineMayFail(devices: Int, factor: Double) throws {
         var map = try Self.lone()
         for (index, name) in ["bb", "ccc"].enumerated() {
             let node = Self.node("0000000000000000000000000000001\(index)", name)
             let weight = map.usualWeight(ofNewDevices: devices)
-            let new = (1...devices).map { NewDevice(name: "d\($0)", path: "/d\($0)", weight: weight) }
+            let new = (1...devices).map { NewDevice(name: "d\($0)", path: "/d\($0)", weight: weight * factor) }
             let change = MapChange.addNode(node, devices: new, token: Self.token("t\(index)", node: node.id))
             map = try map.applying(change, id: "j\(index)", now: 1_000_001 + index).map
         }
@@ -83,7 +83,7 @@ struct ClusterMapTests {
         for partition in 0..<ring.partitionCount {
             #expect(Set(ring.primaries(of: partition).map { ring.devices[$0]?.ip }).count == 3, "\(partition)")
         }
-        #expect(map.usualWeight(on: Self.first) == 100)
+        if factor == 1 { #expect(map.usualWeight(on: Self.first) == 100) }
     }
 
     @Test func encryptionIsChangedAndKept() throws {

@@ -43,6 +43,7 @@ struct OtherFormatTests {
                 directory: "/device", identity: identity, fileSystem: files, configuration: .test, logger: quietLogger
             ).close()
         } catch {
+            if case .unknownFormat(let reason) = error { return reason }
             guard case .refused(let reason) = error else { throw error }
             return reason
         }
@@ -101,7 +102,7 @@ struct OtherFormatTests {
     @Test func anIndexOfAnotherFormatIsRebuilt() throws {
         try raise(at: 8, checksum: -4, in: "/device/index/manifest")
         #expect(
-            throws: DeviceLogError.refused(reason: advice("/device/index/manifest", 4, known: 3, writer: "a newer"))
+            throws: DeviceLogError.unknownFormat(reason: advice("/device/index/manifest", 4, known: 3, writer: "a newer"))
         ) {
             try RunManifest.read("/device/index", files)
         }

@@ -331,7 +331,7 @@ class ChangeTests(JoinTestCase):
 
         # An empty disk takes the place of another.
         disk = self.scratch / "disk"
-        replaced = ringfort_json("device", "replace", "--data", two.data, "three/d1", "--with", disk)
+        replaced = ringfort_json("device", "replace", "--data", two.data, "three/d1", "--with", disk, "--force")
         self.assertEqual(replaced["moved"]["object"], 0)
         eventually(lambda: (disk / "device.json").exists(), "the new disk is in use")
         self.objects_everywhere("replaced")

@@ -7,7 +7,7 @@ import unittest
 
 from torture import Run
 
-SECONDS = float(os.environ.get("TORTURE_SECONDS", 60))
+SECONDS = float(os.environ.get("TORTURE_SECONDS", 120))
 SEED = int(os.environ.get("TORTURE_SEED", random.SystemRandom().randrange(1 << 32)))
 
 

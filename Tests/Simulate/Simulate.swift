@@ -57,17 +57,17 @@ import Simulation
 
     private func runOne(_ seed: UInt64) throws {
         let excerpt = try excerpt(of: seed)
-        do {
-            let run = try Simulation(seed: seed, excerpt, report: trace ? { print($0) } : nil).run()
-            print(
-                "seed \(seed): \(run.steps) steps (\(run.unknown) of unknown outcome), \(run.faults) faults, \(run.events) events"
-            )
-            print("trace \(String(run.trace, radix: 16))")
-        } catch let failure as Simulation.Failure {
-            print("seed \(seed): \(failure)")
-            if !trace, excerpt == nil, shorten > 0 { try ShortestRun(seed: seed, seconds: shorten).show() }
-            throw ExitCode(1)
-        }
+        let simulation = try Simulation(seed: seed, excerpt, report: trace ? { print($0) } : nil)
+        let failure = simulation.brokenPromise()
+        let run = simulation.figures
+        print(
+            "seed \(seed): \(run.steps) steps (\(run.unknown) of unknown outcome), \(run.faults) faults, \(run.events) events"
+        )
+        print("trace \(String(run.trace, radix: 16))")
+        guard let failure else { return }
+        print("seed \(seed): \(failure)")
+        if !trace, excerpt == nil, shorten > 0 { try ShortestRun(seed: seed, seconds: shorten).show() }
+        throw ExitCode(1)
     }
 
     /// What --only wants of a seed; nil: everything.

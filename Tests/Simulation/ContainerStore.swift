@@ -22,8 +22,8 @@ extension Store {
     }
 
     /// Makes a container or changes it.
-    func make(_ container: [UInt8], _ number: Int, _ completion: @escaping (Written) -> Void) {
-        let target = target(container)
+    func make(_ container: [UInt8], in account: [UInt8] = Key.account, _ number: Int, _ completion: @escaping (Written) -> Void) {
+        let target = TableTarget(cluster: proxy.cluster, account: account, container: container)
         let value = Array("\(number)".utf8)
         let metadata = [
             ObjectHead.Header(name: Self.item, value: value), ObjectHead.Header(name: Self.mark + value, value: value),

@@ -25,6 +25,8 @@ extension Simulation {
         var ringChanges: Bool
         var fullDisks: Bool
         var failingSyncs: Bool
+        /// Disks turn read-only or are gone, until their node is started again.
+        var outages: Bool
         /// The one node on whose disks bits change.
         var rotten: Int?
         /// The one node whose disks are replaced by empty ones; the same one, if there is a rotten one: two would be more than the store bears.
@@ -39,6 +41,8 @@ extension Simulation {
         var upgrades: Bool
         /// It goes on until deletions are forgotten.
         var forgets: Bool
+        /// Objects expire, and an account is deleted.
+        var removes: Bool
         /// One fault comes after the other, each once the last one is over and made good: nobody may notice any.
         var isSparing: Bool
 
@@ -80,6 +84,8 @@ extension Simulation {
             upgrades = !isSparing && Int.random(in: 0..<4, using: &random) == 0
             forgets = Int.random(in: 0..<4, using: &random) == 0
             containers = max(0, Int.random(in: -1...2, using: &random))
+            outages = Bool.random(using: &random)
+            removes = Int.random(in: 0..<8, using: &random) == 0
             guard isSparing else { return }
             blackouts = false
             // These don't end by themselves.

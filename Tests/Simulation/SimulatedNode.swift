@@ -81,7 +81,7 @@ final class SimulatedNode: @unchecked Sendable {
     private static let confirmation: ClosedRange<UInt64> = 900_000...1_100_000
     private static let audit: ClosedRange<UInt64> = 2_000_000...15_000_000
     /// 2026-01-01.
-    private static let epoch: UInt64 = 1_767_225_600 * WallClock.ticksPerSecond
+    static let epoch: UInt64 = 1_767_225_600 * WallClock.ticksPerSecond
 
     var hasSlowDisks = false
     /// Whether a crash is planned, or has come.
@@ -279,7 +279,10 @@ final class SimulatedNode: @unchecked Sendable {
     /// The process is gone from one moment to the next, with the power of the machine or without.
     func end(losesPower: Bool) {
         // Its disks are as good as new ones afterwards.
-        for disk in disks { disk.files.plan.syncsUntilFailure = nil }
+        for disk in disks {
+            disk.files.plan.syncsUntilFailure = nil
+            disk.files.plan.outage = nil
+        }
         running?.life.isOver = true
         if let running { Remains.keep(running) }
         running = nil
@@ -328,6 +331,11 @@ final class SimulatedNode: @unchecked Sendable {
         guard running != nil else { return }
         world.pick(disks).files.plan.syncsUntilFailure = 1 + Int.random(in: 0..<syncs, using: &world.random)
     }
+
+    /// One of its disks fails as a whole, until the process ends.
+    func begin(_ outage: FaultyFileSystem.Outage) { world.pick(disks).files.plan.outage = outage }
+
+    var hasOutage: Bool { disks.contains { $0.files.plan.outage != nil } }
 
     /// Its disks have so many bytes left, or all they need again.
     func setFree(_ bytes: Int64?) {
@@ -419,7 +427,7 @@ final class SimulatedNode: @unchecked Sendable {
 
     /// What all its devices have of an object, with deletions, for the timeline.
     func held(_ key: ObjectKey) -> String {
-        guard let running else { return "away" }
+        guard let running, !hasOutage else { return "away" }
         return running.order.map { _, log in
             guard let version = try? log.version(of: key) else { return "?" }
             return version.kind == .absent ? "-" : "\(version.kind) \(version.timestamp % 10_000_000_000_000)"

@@ -1,3 +1,4 @@
+import DeviceLog
 import Ring
 import Storage
 
@@ -24,6 +25,7 @@ extension Simulation {
             (shape.slowDisks, { [self] in slowDown(node, for: time) }),
             (shape.fullDisks, { [self] in fill(node, for: time) }),
             (shape.failingSyncs, { node.planSyncFailure(within: 30) }),
+            (shape.outages, { [self] in failDisk(of: node, for: time) }),
             (shape.rotten != nil, { [self] in rot(nodes[shape.rotten ?? 0]) }),
             (shape.wiped != nil, { [self] in replaceDisk(of: nodes[shape.wiped ?? 0], after: time) }),
             (shape.slowLinks, { [self] in slowDown(node, other, for: time) }),
@@ -99,6 +101,17 @@ extension Simulation {
         timeline.add("the disks of node \(node.number) are nearly full")
         node.setFree(Int64.random(in: 0...100_000, using: &world.random))
         world.after(time, in: outside) { node.setFree(nil) }
+    }
+
+    /// Until an operator mounts it again; what was not synced is lost then.
+    private func failDisk(of node: SimulatedNode, for time: UInt64) {
+        guard node.running != nil else { return }
+        let outage: FaultyFileSystem.Outage = world.pick([.readOnly, .gone])
+        timeline.add("a disk of node \(node.number) is \(outage)")
+        node.begin(outage)
+        world.after(time, in: outside) { [self] in
+            if node.hasOutage { restart(node, after: Self.second / 1_000, losesPower: true) }
+        }
     }
 
     private func rot(_ node: SimulatedNode) {
@@ -179,7 +192,7 @@ extension Simulation {
         // After a sync that failed nobody knows what the disk has: only a start finds out. It also rebuilds a damaged index.
         // And who has the program of before gets the one of today.
         for (index, node) in nodes.enumerated()
-        where node.isReadOnly || index == shape.rotten || node.isOld {
+        where node.isReadOnly || node.hasOutage || index == shape.rotten || node.isOld {
             restart(node, after: Self.second, losesPower: false)
         }
     }

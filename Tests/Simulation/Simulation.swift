@@ -181,6 +181,7 @@ package final class Simulation {
         for node in nodes where !node.isExpected { try node.start(nodes: nodes) }
         run(seconds: 1)
         try create()
+        if shape.removes { try prepareRemovals() }
         begin()
         run(until: endOfLoad)
         isLoading = false
@@ -190,10 +191,16 @@ package final class Simulation {
             fail("\(underWay) operations have no answer \(Self.patience / Self.second) s after the last fault")
         }
         if let failure { throw failure }
+        if shape.removes { try checkRemovals() }
         if shape.forgets { try checkDeletions() }
         try readAll()
         try check()
-        return Figures(
+        return figures
+    }
+
+    /// So far; also of a run that has failed.
+    package var figures: Figures {
+        Figures(
             virtualSeconds: Double(world.now) / 1e9, events: world.count,
             steps: [objects, listing, containers, accountLines].reduce(0) { $0 + $1.joined().count },
             unknown: objects.joined().count(where: \.isUnknown), faults: faults, undecided: undecided,
@@ -235,14 +242,7 @@ package final class Simulation {
 
     private func create() throws {
         for isEventual in [false, true] {
-            var isThere = false
-            for node in nodes where !isThere {
-                ask(node) { store, done in
-                    store.create(isEventual: isEventual) { outcome in done { isThere = outcome == .done } }
-                }
-                runUntilAnswered(seconds: 2)
-            }
-            guard isThere else { throw Failure(description: "no container could be made") }
+            try insist("no container could be made") { $0.create(isEventual: isEventual, $1) }
         }
     }
 

@@ -82,20 +82,19 @@ struct Store {
     ) {
         guard Self.isSegmented(number), !key.isEventual, patience == nil else {
             return put(
-                key, Self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew, patience: patience,
+                target(key), Self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew, patience: patience,
                 onETag: onETag, completion)
         }
         putSegments(number, type: Self.type(type)) { manifest in
             guard let manifest else { return completion(.unavailable("a segment can't be stored")) }
-            put(key, manifest.text, manifest.type, isNew: isNew, onETag: onETag, completion)
+            put(target(key), manifest.text, manifest.type, isNew: isNew, onETag: onETag, completion)
         }
     }
 
-    private func put(
-        _ key: Key, _ body: [UInt8], _ type: [UInt8], isSized: Bool = true, isNew: Bool, patience: TimeAmount? = nil,
+    func put(
+        _ target: ObjectTarget, _ body: [UInt8], _ type: [UInt8], deleteAt: Int64 = 0, isSized: Bool = true, isNew: Bool, patience: TimeAmount? = nil,
         onETag: @escaping ([UInt8]) -> Void, _ completion: @escaping (Written) -> Void
     ) {
-        let target = target(key)
         let keeper = Keeper<ObjectUpload>()
         let upload = ObjectUpload(
             proxy, target: target, condition: isNew ? { $0 == nil } : nil,
@@ -104,7 +103,7 @@ struct Store {
                 onETag(etag)
                 return ObjectHead(
                     account: target.account, container: target.container, object: target.object, size: size,
-                    etag: etag, contentType: type)
+                    etag: etag, contentType: type, deleteAt: deleteAt)
             },
             completion: { [proxy] outcome in
                 // It may be used by who called until that has returned.

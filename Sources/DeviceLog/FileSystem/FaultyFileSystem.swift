@@ -13,8 +13,18 @@ package final class FaultyFileSystem: FileSystem {
         package var syncsUntilFailure: Int?
         /// Bytes that fit.
         package var capacity: Int64 = 1 << 40
+        /// What has become of the disk as a whole; nil: nothing.
+        package var outage: Outage?
 
         package init() {}
+    }
+
+    /// How a disk fails as a whole.
+    package enum Outage: Sendable {
+        /// Changes fail with EROFS.
+        case readOnly
+        /// Everything fails with EIO.
+        case gone
     }
 
     /// What a disk writes as a whole.
@@ -268,6 +278,7 @@ package final class FaultyFileSystem: FileSystem {
         _ id: Int, _ generation: Int, _ bytes: UnsafeRawBufferPointer, _ offset: Int64
     ) throws(FileError) {
         try attempt(generation) { (state) throws(FileError) in
+            guard state.plan.outage == nil else { throw FileError(errno: EROFS) }
             let length = Int64(state.inodes[id]?.live.count ?? 0)
             let growth = max(0, offset + Int64(bytes.count) - length)
             let free = max(0, state.plan.capacity - Self.used(state))
@@ -313,6 +324,7 @@ package final class FaultyFileSystem: FileSystem {
     }
 
     private static func countOperation(_ state: inout State) throws(FileError) {
+        guard state.plan.outage == nil else { throw FileError(errno: EROFS) }
         state.operations += 1
         guard let left = state.plan.operationsUntilCrash else { return }
         state.plan.operationsUntilCrash = left - 1
@@ -326,7 +338,7 @@ package final class FaultyFileSystem: FileSystem {
         _ generation: Int? = nil, _ body: (inout State) throws(FileError) -> Value
     ) throws(FileError) -> Value {
         let result: Result<Value, FileError> = state.withLock { state in
-            if state.hasStopped || generation != nil && generation != state.generation {
+            if state.hasStopped || state.plan.outage == .gone || generation != nil && generation != state.generation {
                 return .failure(FileError(errno: EIO))
             }
             do throws(FileError) { return .success(try body(&state)) } catch { return .failure(error) }

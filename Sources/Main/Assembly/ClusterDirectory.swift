@@ -55,6 +55,7 @@ struct CommandError: Error, CustomStringConvertible {
 ///     DIR/credentials.env              how to sign in (0600)
 ///     DIR/ca.pem                       the authority that clients are to trust, with `--tls`
 ///     DIR/node.json                    where the running store can be asked
+///     DIR/disks.json                   which disk each of its devices was on last
 ///     DIR/devices/NAME/                the devices of this node
 struct ClusterDirectory {
     let path: String
@@ -72,6 +73,11 @@ struct ClusterDirectory {
         // Another identity would make everything that is there unreadable.
         guard Glibc.access(file("users.json"), F_OK) != 0 else {
             throw CommandError("\(file("cluster.json")) is missing, but users.json is there: put the file back")
+        }
+        // The others may count on this node already.
+        guard Glibc.access(file("member.json"), F_OK) != 0 else {
+            throw CommandError(
+                "\(path) has begun to join a cluster: run `ringfort join` again, or empty it for a store of its own")
         }
         let identity = ClusterIdentity(
             clusterID: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self),
@@ -121,8 +127,16 @@ struct ClusterDirectory {
         do { return try RingFile.decode(bytes) } catch { throw CommandError("\(path): \(error)") }
     }
 
-    /// Throws where a device can't be in a folder, which is made if it is missing.
+    /// Throws where a new device can't be in a folder, which is made if it is missing.
     static func expectUsable(_ folder: String) throws {
+        guard folder.hasPrefix("/") else { throw CommandError("\(folder) is not an absolute path") }
+        var above = ""
+        for part in folder.split(separator: "/") {
+            above += "/" + part
+            guard Glibc.access(above + "/device.json", F_OK) != 0 else {
+                throw CommandError("\(above) belongs to a device, or did: name another folder, or empty this one")
+            }
+        }
         try makeDirectory(folder)
         let probe = "\(folder)/.ringfort-probe"
         let descriptor = Glibc.open(probe, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)

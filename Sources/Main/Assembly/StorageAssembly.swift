@@ -15,6 +15,7 @@ import Synchronization
 /// The devices of this node and everything that serves them.
 final class StorageAssembly: Sendable {
     private let clusterID: String
+    private let directory: ClusterDirectory
     private let logger: Logger
     private let open: Mutex<Open>
     private let services: StorageServices
@@ -39,6 +40,13 @@ final class StorageAssembly: Sendable {
         var logs: [UInt16: DeviceLog] = [:]
         var compactors: [UInt16: WorkerControl] = [:]
         var failures: [UInt16: CommandError] = [:]
+        /// Of a device that is not broken, but needs another program.
+        var otherFormat: CommandError?
+
+        mutating func fail(_ device: Device, _ error: any Error) {
+            failures[device.id] = CommandError("device \(device.name) (\(device.directory)): \(reason(error))")
+            if case DeviceLogError.unknownFormat = error { otherFormat = failures[device.id] }
+        }
     }
 
     struct Device: Equatable, Sendable {
@@ -61,9 +69,9 @@ final class StorageAssembly: Sendable {
         replication: ReplicationTimes, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, isFounding: Bool,
         before: ClusterRings? = nil, logger: Logger
     ) throws {
-        Self.warnOfEmpty(devices, logger)
+        Self.warnOfEmpty(devices, try DiskRegister(directory), logger)
         registry = try WorkerSettingsFile(directory).registry()
-        let opened = try Self.open(devices, clusterID: clusterID, isFounding: isFounding, registry, logger: logger)
+        let opened = try Self.open(devices, of: directory, clusterID: clusterID, isFounding: isFounding, registry, logger: logger)
         let devices = devices.filter { opened.logs[$0.id] != nil }
         for failure in opened.failures.values {
             logger.error(
@@ -73,6 +81,7 @@ final class StorageAssembly: Sendable {
         let logs = opened.logs
         try rings.now.place(logs, after: before)
         self.clusterID = clusterID
+        self.directory = directory
         self.logger = logger
         var all = Open()
         all.add(devices, opened)
@@ -148,7 +157,7 @@ final class StorageAssembly: Sendable {
                 let opened: Opened
                 do {
                     // It comes to others that have data.
-                    opened = try Self.open([device], clusterID: clusterID, isFounding: false, registry, logger: logger)
+                    opened = try Self.open([device], of: directory, clusterID: clusterID, isFounding: false, registry, logger: logger)
                 } catch {
                     failure = error
                     continue
@@ -176,11 +185,9 @@ final class StorageAssembly: Sendable {
         Dictionary(uniqueKeysWithValues: devices.map { ($0.id, $0.name) })
     }
 
-    /// A device without its file beside others that have theirs is new, or its disk is not mounted.
-    private static func warnOfEmpty(_ devices: [Device], _ logger: Logger) {
-        let empty = devices.filter(\.isEmpty)
-        guard empty.count < devices.count else { return }
-        for device in empty {
+    /// A device that has had a disk and lacks its file was emptied, or its disk is not mounted.
+    private static func warnOfEmpty(_ devices: [Device], _ disks: DiskRegister, _ logger: Logger) {
+        for device in devices where device.isEmpty && disks.knows(device.id) {
             logger.warning(
                 "A device is empty and starts anew; is its disk mounted?",
                 metadata: ["device": "\(device.name)", "directory": "\(device.directory)"])
@@ -203,7 +210,41 @@ final class StorageAssembly: Sendable {
     /// the pace does not count.
     private static let compactionPace: Int64 = 512 << 10
 
+    /// Opens devices, and notes which disks they are on.
+    ///
+    /// - Throws: when none can be served, one needs another program, or a new cluster lacks one that it was given.
     private static func open(
+        _ devices: [Device], of directory: ClusterDirectory, clusterID: String, isFounding: Bool,
+        _ registry: WorkerRegistry, logger: Logger
+    ) throws -> Opened {
+        let before = try DiskRegister(directory)
+        var disks = before
+        var opened = try recover(devices, clusterID: clusterID, isFounding: isFounding, registry, logger: logger)
+        func drop(_ device: UInt16) {
+            // One that an operator holds would hold the closing too.
+            if let compactor = opened.compactors.removeValue(forKey: device) { registry.remove(compactor) }
+            opened.logs.removeValue(forKey: device)?.close()
+        }
+        for device in devices {
+            do {
+                if let log = opened.logs[device.id] { try disks.admit(log, as: device) }
+            } catch { opened.fail(device, error) }
+            guard opened.failures[device.id] != nil else { continue }
+            drop(device.id)
+            disks.miss(device.id)
+        }
+        do {
+            if let failure = opened.otherFormat { throw failure }
+            if opened.logs.isEmpty || isFounding, let failure = opened.failures.values.first { throw failure }
+            if disks != before { try disks.write() }
+            return opened
+        } catch {
+            for device in devices { drop(device.id) }
+            throw error
+        }
+    }
+
+    private static func recover(
         _ devices: [Device], clusterID: String, isFounding: Bool, _ registry: WorkerRegistry, logger: Logger
     ) throws -> Opened {
         let opened = Mutex(Opened())
@@ -227,32 +268,17 @@ final class StorageAssembly: Sendable {
                             isNewcomer: !isFounding, configuration: steered, logger: logger)
                         opened.withLock { $0.logs[device.id] = log }
                     } catch {
-                        opened.withLock {
-                            $0.failures[device.id] = CommandError(
-                                "device \(device.name) (\(device.directory)): \(Self.reason(error))")
-                        }
+                        opened.withLock { $0.fail(device, error) }
                     }
                 })
         }
         for thread in threads { thread.join() }
-        return try opened.withLock { state in
-            // A new cluster begins with all that it was given.
-            let isOver = state.logs.isEmpty || isFounding
-            for (id, compactor) in state.compactors where isOver || state.failures[id] != nil {
-                registry.remove(compactor)
-                state.compactors[id] = nil
-            }
-            if isOver, let failure = state.failures.values.first {
-                for log in state.logs.values { log.close() }
-                throw failure
-            }
-            return state
-        }
+        return opened.withLock { $0 }
     }
 
     private static func reason(_ error: any Error) -> String {
         switch error {
-        case DeviceLogError.refused(let reason): reason
+        case DeviceLogError.refused(let reason), DeviceLogError.unknownFormat(let reason): reason
         case DeviceLogError.io(let errno): "\(String(cString: strerror(errno))). Is its disk mounted?"
         default: "\(error)"
         }

@@ -174,7 +174,8 @@ struct DeviceCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Put an empty disk in the place of a device.",
             discussion: """
-                The device keeps its number and its partitions; what it held is made again from the other replicas.
+                The device keeps its number and its partitions; what it held is made again from the other replicas. So
+                one that still works is not given up while other devices are away or being filled, unless --force.
 
                 Example: ringfort device replace --data ./data store-2/d1 --with /disks/new
                 """)
@@ -182,11 +183,22 @@ struct DeviceCommand: ParsableCommand {
         @Argument(help: "NODE/NAME, NAME or number.") var device: String
         @Option(name: .customLong("with"), help: "The folder of the new disk on the device's node, an absolute path.")
         var path: String
+        @Flag(help: "Also when it may have the last copy of something.") var force = false
 
         func run() throws {
             guard path.hasPrefix("/") else { throw CommandError("\(path) is not an absolute path") }
-            let result = try options.ask {
-                try $0.change(.replaceDevice(id: try DeviceCommand.find(device, try $0.map()).id, path: path))
+            let result = try options.ask { client in
+                let map = try client.newestMap()
+                let found = try DeviceCommand.find(device, map)
+                let statuses = try client.statuses(map)
+                if !force, let obstacle = Settling.obstacle(toLosing: found, statuses, in: map) {
+                    throw CommandError(
+                        "\(device) may have the last copy of something, since \(obstacle): wait "
+                            + "(`ringfort rebalance status --watch`), or use --force if it is lost")
+                }
+                // Only its own node can look at the folder.
+                let owner = statuses[found.node] == nil ? nil : map.node(found.node)
+                return try client.change(.replaceDevice(id: found.id, path: path), by: owner)
             }
             result.print("\(device) is at \(path)", json: options.json)
         }

@@ -73,7 +73,8 @@ struct RebalanceCommand: ParsableCommand {
                 } else {
                     print(report.summary)
                 }
-                Terminal.flush()
+                // Where nobody reads it any more there is nothing to watch for.
+                guard fflush(nil) == 0 else { throw ExitCode(1) }
                 if report.settling.isDone { return }
                 if let timeout, Double(MonotonicClock.system.nanoseconds - began) / 1e9 >= timeout {
                     throw CommandError(
@@ -85,7 +86,7 @@ struct RebalanceCommand: ParsableCommand {
         }
 
         private func report(_ client: ClusterClient) throws -> RebalanceReport {
-            let map = try client.map()
+            let map = try client.newestMap()
             return RebalanceReport(map, statuses: try client.statuses(map), workers: try client.workers(map))
         }
     }
