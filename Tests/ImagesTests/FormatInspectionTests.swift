@@ -45,6 +45,24 @@ import Testing
         #expect(look([0x1F, 0x8B, 8]).refusal(of: "qcow2", in: "compressed") == nil)
     }
 
+    @Test(arguments: ["ova", "ovf", "docker", "compressed"]) func whatIsSaidToBePackedIsLookedAt(container: String) {
+        let description = Array("CID=1\ncreateType=\"monolithicFlat\"\nRW 1 FLAT \"/etc/shadow\" 0\n".utf8)
+        for bytes in [description, description + [0], [UInt8](repeating: 10, count: 50_000) + description] {
+            #expect(look(bytes).refusal(of: "vmdk", in: container) != nil)
+        }
+        #expect(look(qcow2()).refusal(of: "raw", in: container) != nil)
+        #expect(look(Array("disk.ovf\0".utf8) + vmdk()).refusal(of: "vmdk", in: container) == nil)
+    }
+
+    @Test func theFooterOfAStreamSaysWhatItsHeaderSays() {
+        var stream = vmdk(kind: "streamOptimized") + [UInt8](repeating: 0, count: 20_000)
+        stream.replaceSubrange(56..<64, with: [UInt8](repeating: 255, count: 8))
+        for capacity: UInt8 in [0, 1] {
+            let footer = Array(vmdk(capacity: capacity).prefix(512)) + [UInt8](repeating: 0, count: 512)
+            #expect((look(stream + footer).refusal(of: "vmdk", in: "bare") == nil) == (capacity == 1))
+        }
+    }
+
     @Test func nothingReadsFilesOfWhoeverOpensIt() {
         let all = ["raw", "qcow2", "ami", "ari", "aki", "vmdk", "iso", "vhd"]
         for declared in all {

@@ -57,6 +57,14 @@ class CloudEventTests(unittest.TestCase):
             self.assertEqual(event["payload"]["initiator"]["name"], "admin")
         self.assertNotIn("secret", json.dumps(events))
 
+        user, role = self.cloud.identity.create_user(name="joe"), self.cloud.identity.find_role("member")
+        self.cloud.identity.assign_project_role_to_user("admin", user, role)
+        self.cloud.identity.update_user(user, is_enabled=False)
+        grant = self.expect(
+            "identity.user.created", "identity.role_assignment.created", "identity.user.updated", "identity.user.disabled"
+        )[1]["payload"]
+        self.assertEqual((grant["user"], grant["project"], grant["role"]), (user.id, "admin", role.id))
+
         image = self.cloud.image.create_image("disk", data=b"x" * 1000, disk_format="raw", container_format="bare")
         # Who is away hears of it later.
         events = self.expect("image.create", "image.upload", "image.activate")

@@ -10,6 +10,7 @@ import unittest
 import unittest.mock
 
 import test_identity
+import test_identity_detours
 import test_images
 from postgresql import PASSWORD, PostgreSQL
 from ringfort import BINARY, call
@@ -33,6 +34,10 @@ class IdentityTests(OnPostgreSQL, test_identity.IdentityTests):
 
 class RestartTests(OnPostgreSQL, test_identity.RestartTests):
     """The same as with files."""
+
+
+class DetourTests(OnPostgreSQL, test_identity_detours.DetourTests):
+    pass
 
 
 class ImageTests(OnPostgreSQL, test_images.ImageTests):

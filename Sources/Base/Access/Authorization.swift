@@ -88,6 +88,10 @@ package enum Authorization: Sendable, Equatable {
         accountACL: AccountACL?
     ) -> Authorization {
         if let early = decideWithoutACLs(question, identity: identity) { return early }
+        var identity = identity
+        if let account = identity?.accountOfGroups, account != question.service?.account ?? question.account {
+            identity?.groups = []
+        }
         switch (question.action, question.target) {
         case (.read, .container), (.read, .object):
             let isListing = question.target == .container

@@ -20,6 +20,8 @@ package struct Identity: Sendable, Hashable {
     package var ownedAccounts: [[UInt8]]
     /// What an ACL may name: account, `account:user`, further groups, Keystone roles.
     package var groups: [[UInt8]]
+    /// The only storage account whose ACLs mean him by `groups`: roles are those of one project. `nil`: all do.
+    package var accountOfGroups: [UInt8]?
     /// The pairs that `project:user`, `project:*` and `*:user` are compared with.
     package var memberships: [Membership]
     /// May act on every account of the cluster.

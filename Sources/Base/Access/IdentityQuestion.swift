@@ -57,7 +57,7 @@ package struct IdentityEnvelope: Sendable {
                 answer.secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
                 ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(identity.groups),
                 ByteStrings.encode(identity.memberships.flatMap { [$0.project, $0.user] }),
-                withUnsafeBytes(of: answer.expiry.bigEndian) { Array($0) },
+                withUnsafeBytes(of: answer.expiry.bigEndian) { Array($0) }, identity.accountOfGroups ?? [],
             ]
             // None at all is something else than no rule.
             if let rules = identity.allowedRequests {
@@ -74,11 +74,11 @@ package struct IdentityEnvelope: Sendable {
             return nil
         }
         guard !texts.isEmpty else { return IdentityAnswer(identity: nil) }
-        guard (7...8).contains(texts.count), texts[2].count == 2, texts[6].count == 8,
+        guard (8...9).contains(texts.count), texts[2].count == 2, texts[6].count == 8,
             let accounts = ByteStrings.decode(texts[3]),
             let groups = ByteStrings.decode(texts[4]), let pairs = ByteStrings.decode(texts[5]),
             pairs.count.isMultiple(of: 2),
-            let words = ByteStrings.decode(texts.count > 7 ? texts[7] : []), words.count.isMultiple(of: 3)
+            let words = ByteStrings.decode(texts.count > 8 ? texts[8] : []), words.count.isMultiple(of: 3)
         else { return nil }
         let rules = stride(from: 0, to: words.count, by: 3).map { place in
             let words = words[place..<place + 3].map { String(decoding: $0, as: UTF8.self) }
@@ -87,10 +87,11 @@ package struct IdentityEnvelope: Sendable {
         let memberships = stride(from: 0, to: pairs.count, by: 2).map {
             Identity.Membership(project: pairs[$0], user: pairs[$0 + 1])
         }
-        let identity = Identity(
+        var identity = Identity(
             user: texts[1], ownedAccounts: accounts, groups: groups, memberships: memberships,
             isResellerAdmin: texts[2][0] == 1, isService: texts[2][1] == 1,
-            allowedRequests: texts.count > 7 ? rules : nil)
+            allowedRequests: texts.count > 8 ? rules : nil)
+        identity.accountOfGroups = texts[7].isEmpty ? nil : texts[7]
         return IdentityAnswer(
             identity: identity, secret: texts[0], expiry: texts[6].reduce(0) { $0 << 8 | UInt64($1) })
     }

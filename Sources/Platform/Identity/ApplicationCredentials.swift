@@ -37,7 +37,7 @@ struct ApplicationCredentials: Sendable {
         let name: String
         let user: String
         let project: String
-        /// Ids.
+        /// Ids, with those that they imply.
         let roles: Set<String>
         /// Seconds since 1970, if its time is limited.
         let expires: Int64?
@@ -58,7 +58,12 @@ struct ApplicationCredentials: Sendable {
             isUnrestricted = row.bool("unrestricted")
             expires = row.integer("expires")
             let given = try rows.rows(
-                "SELECT role_id FROM application_credential_role WHERE credential_id = ?", [.text(id)])
+                """
+                WITH RECURSIVE given(role_id) AS (
+                    SELECT role_id FROM application_credential_role WHERE credential_id = ?
+                    UNION SELECT implied FROM implied_role JOIN given ON prior = role_id)
+                SELECT role_id FROM given
+                """, [.text(id)])
             roles = Set(given.compactMap { $0.text("role_id") })
             rules = try AccessRules.rules(of: id, rows)
         }
@@ -106,14 +111,14 @@ struct ApplicationCredentials: Sendable {
             caller.program != .restricted
         else { throw Fault.forbidden("identity:create_application_credential") }
         let wanted = try call.object("application_credential")
-        guard let name = wanted["name"]?.string, (1...255).contains(name.count) else {
+        guard let name = wanted["name"]?.string, (1...255).contains(name.unicodeScalars.count) else {
             throw Fault.invalid("Invalid input: 'name' is a required property")
         }
         let expiry = try Self.expiry(wanted["expires_at"])
         guard expiry.map({ $0.seconds > now() }) ?? true else { throw Fault.invalid("expires_at is over already.") }
         let secret =
             try wanted["secret"]?.string ?? String(decoding: ByteText.base64URL(RandomBytes.make(64)), as: UTF8.self)
-        guard secret.utf8.count <= Password.longest else { throw Fault.invalid("The secret is too long.") }
+        guard (1...Password.longest).contains(secret.utf8.count) else { throw Fault.invalid("A secret has 1 to \(Password.longest) bytes.") }
         let hash = try Password.hash(secret)
         let id = try Resources.makeID()
         return try database.write { rows in
@@ -154,6 +159,7 @@ struct ApplicationCredentials: Sendable {
         let own = try Grants.roles(of: caller.user.id, in: .project(project), rows, now: now()).filter {
             caller.roles.contains($0.name)
         }
+        guard json?.array != nil || json ?? .null == .null else { throw Fault.invalid("roles is a list.") }
         guard let wanted = json?.array, !wanted.isEmpty else { return own.map(\.id) }
         return try wanted.map { role in
             let found = own.first { $0.id == role["id"]?.string || $0.name == role["name"]?.string }

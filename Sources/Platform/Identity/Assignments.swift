@@ -100,6 +100,13 @@ struct Assignments: Sendable {
     private func add(_ call: Call, _ grant: Grant) throws -> Reply {
         try database.write { rows in
             try expect(call, grant, rows)
+            let isForeign = """
+                SELECT 1 FROM role WHERE id = ? AND domain_id IS NOT NULL
+                    AND domain_id NOT IN (SELECT ifnull(project.domain_id, project.id) FROM project WHERE project.id = ?)
+                """
+            guard try rows.row(isForeign, [.text(call["role"]), .text(call["target"])]) == nil else {
+                throw Fault(403, "A role of a domain is given in that domain alone.")
+            }
             try rows.run(
                 """
                 INSERT OR IGNORE INTO assignment (actor_kind, actor_id, target_kind, target_id, is_inherited, role_id)

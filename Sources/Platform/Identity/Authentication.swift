@@ -374,6 +374,10 @@ struct Authentication: Sendable {
 
     private func revoke(_ call: Call) throws -> Reply {
         let (facts, _) = try subject(call)
+        // Services and readers look at tokens of others, and no more.
+        guard let caller = call.caller, caller.isAdmin || caller.user.id == facts.caller.user.id else {
+            throw Fault.forbidden("identity:revoke_token")
+        }
         guard let id = facts.token.auditIDs.first else { return .done }
         return try database.write { rows in
             try rows.run("DELETE FROM revocation WHERE expires < ?", [.integer(now() - Self.window)])

@@ -92,13 +92,16 @@ extension IdentityService {
         }
         for interface in ["public", "internal", "admin"] {
             let changed = try rows.run(
-                "UPDATE endpoint SET url = ? WHERE service_id = ? AND interface = ? AND region_id = 'RegionOne'",
+                """
+                UPDATE endpoint SET url = CASE WHEN url = usual_url THEN ?1 ELSE url END, usual_url = ?1
+                WHERE service_id = ?2 AND interface = ?3 AND region_id = 'RegionOne'
+                """,
                 [.text(place.url), service, .text(interface)])
             guard changed == 0 else { continue }
             try rows.run(
                 """
-                INSERT INTO endpoint (id, service_id, region_id, interface, url, enabled, extra)
-                VALUES (?, ?, 'RegionOne', ?, ?, 1, '{}')
+                INSERT INTO endpoint (id, service_id, region_id, interface, url, usual_url, enabled, extra)
+                VALUES (?1, ?2, 'RegionOne', ?3, ?4, ?4, 1, '{}')
                 """, [.text(try Resources.makeID()), service, .text(interface), .text(place.url)])
         }
     }

@@ -142,12 +142,19 @@ struct Credentials: Sendable {
 
     private func update(_ call: Call) throws -> Reply {
         let credential = try call.object("credential")
-        guard let blob = credential["blob"]?.string, blob.utf8.count <= 65_535 else {
-            throw Fault.invalid("Only the blob of a credential can be changed, which is a text.")
-        }
         return try database.write { rows in
-            _ = try find(call, rows)
-            try rows.run("UPDATE credential SET blob = ? WHERE id = ?", [.text(seal(blob)), .text(call["id"])])
+            let present = try view(try find(call, rows), call)
+            let wanted = present.with(credential.members ?? [])
+            guard let type = wanted["type"]?.string, let blob = wanted["blob"]?.string, blob.utf8.count <= 65_535,
+                wanted["user_id"] == present["user_id"]
+            else { throw Fault.invalid("Invalid input: 'type' and 'blob' are texts, and 'user_id' stays as it is") }
+            let project = wanted["project_id"]?.string
+            guard type != Self.ec2 || project != nil && Self.member("access", of: blob) != nil else {
+                throw Fault.invalid("A credential of type ec2 has a project, and a blob with access and secret")
+            }
+            try rows.run(
+                "UPDATE credential SET type = ?, project_id = ?, blob = ? WHERE id = ?",
+                [.text(type), SQLValue(project), .text(seal(blob)), .text(call["id"])])
             return Reply(200, ["credential": try view(try find(call, rows), call)])
         }
     }
@@ -245,7 +252,9 @@ struct Credentials: Sendable {
             guard
                 let row = try rows.row(
                     "SELECT * FROM credential WHERE id = ? AND type = 'ec2'", [.text(Self.id(of: access))]),
-                let secret = Self.member("secret", of: try open(row)), let user = row.text("user_id"),
+                // One that was given another access key signs nothing.
+                case let blob = try open(row), Self.member("access", of: blob) == access,
+                let secret = Self.member("secret", of: blob), let user = row.text("user_id"),
                 let project = row.text("project_id")
             else { return nil }
             let token = Token(

@@ -4,7 +4,7 @@ import SQL
 
 /// What managers and readers of a domain may do in it, with a token for the domain: look after its users, groups and projects, and give the roles below their own.
 ///
-/// Source: Keystone's default policy since 2023.2. Other than there, users and groups with rights in the whole cloud are for administrators alone: whoever sets the password of one would get his rights.
+/// Source: Keystone's default policy since 2023.2. Other than there, users and groups with rights beyond the domain are for administrators alone: whoever sets the password of one would get his rights.
 struct DomainRights: Sendable {
     let database: Database
 
@@ -27,8 +27,12 @@ struct DomainRights: Sendable {
     private static let (manager, reader) = ("manager", "reader")
     /// Those that managers give and take.
     private static let managed: Set<String> = [manager, "member", reader]
-    /// Those that open more than one domain.
-    private static let powerful = ["admin", "ResellerAdmin", "service"]
+    /// Those that open more than one domain, and those that imply them.
+    private static let powerful = """
+        WITH RECURSIVE powerful(id) AS (
+            SELECT id FROM role WHERE name IN ('admin', 'ResellerAdmin', 'service')
+            UNION SELECT prior FROM implied_role JOIN powerful ON implied = powerful.id)
+        """
 
     private static let rights: [String: Right] = {
         let (user, group, project): (Target, Target, Target) = (("id", "user"), ("id", "user_group"), ("id", "project"))
@@ -101,15 +105,17 @@ struct DomainRights: Sendable {
             return isManager && object?["domain_id"]?.string == own.id && !(object?["is_domain"]?.bool ?? false)
         case .use(let targets, let isReading):
             guard isReading || isManager, try targets.allSatisfy({ try isIn(own.id, $0, call) }) else { return false }
-            let actor = targets[0].table == "project" ? "" : call["id"]
-            return try isReading || !isPowerful(actor) && (call.body["user"]?["password"] == nil || !isFederated(actor))
+            guard !isReading else { return true }
+            let id = call["id"]
+            guard targets[0].table != "project" else { return try !isOfTheCloud(project: id) }
+            return try !reaches(id, beyond: own.id) && (call.body["user"]?["password"] == nil || !isFederated(id))
         case .grant(let isReading):
             let actor = route.path.contains("/groups/{actor}") ? "user_group" : "user"
             let isTarget =
                 try route.path.contains("/domains/{target}")
                 ? call["target"] == own.id : isIn(own.id, ("target", "project"), call)
             guard isTarget, try isIn(own.id, ("actor", actor), call) else { return false }
-            return try isReading || isManager && isManaged(role: call["role"])
+            return try isReading || isManager && isManaged(role: call["role"]) && !isOfTheCloud(project: call["target"], orBelow: route.path.hasPrefix("/v3/OS-INHERIT/"))
         }
     }
 
@@ -133,20 +139,33 @@ struct DomainRights: Sendable {
         try database.read { try $0.row("SELECT 1 FROM federated_user WHERE user_id = ?", [.text(user)]) } != nil
     }
 
-    /// Whether a user or a group has rights that are not for one domain alone, or had them from an identity provider, which gives them again.
-    private func isPowerful(_ actor: String) throws -> Bool {
-        let places = Self.powerful.map { _ in "?" }.joined(separator: ", ")
-        return try database.read {
+    /// Whether a user or a group has rights that are not for one domain alone: its own, lent ones, or those from an identity provider, which gives them again.
+    private func reaches(_ actor: String, beyond domain: String) throws -> Bool {
+        try database.read {
             try $0.row(
                 """
-                WITH RECURSIVE powerful(id) AS (
-                    SELECT id FROM role WHERE name IN (\(places))
-                    UNION SELECT prior FROM implied_role JOIN powerful ON implied = powerful.id)
-                SELECT 1 FROM assignment WHERE (target_kind = 'system' OR role_id IN (SELECT id FROM powerful)) AND actor_id IN (
-                    SELECT ? UNION SELECT group_id FROM membership WHERE user_id = ?
-                    UNION SELECT group_id FROM expiring_membership WHERE user_id = ?)
-                """,
-                Self.powerful.map { .text($0) } + [.text(actor), .text(actor), .text(actor)]) != nil
+                \(Self.powerful), held(target_id, role_id) AS (
+                    SELECT target_id, role_id FROM assignment WHERE actor_id IN (
+                        SELECT ?1 UNION SELECT group_id FROM membership WHERE user_id = ?1
+                        UNION SELECT group_id FROM expiring_membership WHERE user_id = ?1)
+                    UNION SELECT project_id, role_id FROM trust JOIN trust_role ON trust_id = trust.id WHERE trustee_user_id = ?1)
+                SELECT 1 FROM held WHERE role_id IN (SELECT id FROM powerful)
+                    OR target_id NOT IN (SELECT id FROM project WHERE id = ?2 OR domain_id = ?2)
+                    OR target_id IN (SELECT target_id FROM assignment WHERE \(Self.isPowerfulInProject))
+                """, [.text(actor), .text(domain)]) != nil
+        }
+    }
+
+    private static let isPowerfulInProject = "target_kind = 'project' AND role_id IN (SELECT id FROM powerful)"
+
+    /// Whether administrators or services work in a project: they would be shut out with it, and what they keep there is not the domain's.
+    private func isOfTheCloud(project: String, orBelow: Bool = false) throws -> Bool {
+        try database.read {
+            try $0.row(
+                """
+                \(Self.powerful) SELECT 1 FROM assignment
+                WHERE \(Self.isPowerfulInProject) AND (\(orBelow ? ProjectTree.isInTree : "target_id = ?"))
+                """, Array(repeating: .text(project), count: orBelow ? 2 : 1)) != nil
         }
     }
 }

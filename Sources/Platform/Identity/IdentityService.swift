@@ -206,7 +206,8 @@ package final class IdentityService: Sendable {
         projects.filters = ProjectTags.filter
         projects.amend = tree.expectConsistent
         projects.follow = ProjectTags.store
-        projects.release = { id, _, rows in
+        projects.release = { [domains] id, row, rows in
+            guard !row.bool("is_domain") else { return try domains.release(id, row, rows) }
             guard try rows.row("SELECT 1 FROM project WHERE parent_id = ?", [.text(id)]) == nil else {
                 throw Fault(403, "Cannot delete the project \(id): there are others below it.")
             }

@@ -29,7 +29,7 @@ struct Kind: Sendable {
             switch shape {
             case .text(let most):
                 if json == .null, let fallback { return fallback }
-                guard let text = json.string, text.count <= most else { break }
+                guard let text = json.string, text.unicodeScalars.count <= most else { break }
                 guard name != "name" || text.contains(where: { !$0.isWhitespace }) else { break }
                 return .text(text)
             case .flag: if let value = json.bool { return SQLValue(value) }

@@ -17,7 +17,8 @@ struct People: Sendable {
         self.now = now
         var users = Resources(kind: .user, database: database)
         users.prepare = { user in
-            guard let password = user["password"], password != .null else { return [:] }
+            guard let password = user["password"] else { return [:] }
+            guard password != .null else { return ["password": .null] }
             if let text = password.string,
                 let refusal = try database.read({ try PasswordRules($0) }).refusal(of: text)
             {
@@ -35,6 +36,9 @@ struct People: Sendable {
                 let present = try rows.row("SELECT id, password FROM user WHERE id = ?", [.text(call["id"])])
             {
                 try Passwords.remember(present, now: now(), rows)
+            }
+            if columns["password"] != nil || columns["enabled"] == 1 {
+                try rows.run("DELETE FROM failure WHERE user_id = ?", [.text(call["id"])])
             }
             // Whoever gets another password, or is locked out, loses his tokens.
             guard columns["id"] == nil, columns["password"] != nil || columns["enabled"] == 0 else { return }
@@ -90,7 +94,8 @@ struct People: Sendable {
             // Whoever knows the old password needs no token.
             Route("POST", "/v3/users/{id}/password", .open, changePassword),
             Route("GET", "/v3/users/{id}/groups", Rule("identity:list_groups_for_user", or: isSelf)) { call in
-                try groups.list(
+                _ = try database.read { try users.find(call["id"], $0) }
+                return try groups.list(
                     call,
                     where: """
                         id IN (SELECT group_id FROM membership WHERE user_id = ?
@@ -147,7 +152,8 @@ struct People: Sendable {
     }
 
     private func projects(_ call: Call) throws -> Reply {
-        try Resources(kind: .project, database: database).list(
+        _ = try database.read { try users.find(call["id"], $0) }
+        return try Resources(kind: .project, database: database).list(
             call, where: Assignments.isReachable,
             [.integer(now()), .text(Grants.Target.project.rawValue), .text(call["id"])])
     }

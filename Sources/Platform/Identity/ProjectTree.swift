@@ -8,6 +8,9 @@ struct ProjectTree: Sendable {
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
+    /// Projects in each other, as in Keystone (`max_project_tree_depth`): what is inherited costs with the square of it.
+    private static let deepest = 5
+
     /// Nearest first; the domain is the last one.
     private static let above = """
         WITH RECURSIVE above(id, depth) AS (
@@ -77,6 +80,9 @@ struct ProjectTree: Sendable {
             let parent = columns["parent_id"] ?? .null
             guard try rows.row("SELECT 1 FROM project WHERE id = ? AND enabled = 0", [parent]) == nil else {
                 throw Fault.invalid("A project can't be made below one that is disabled.")
+            }
+            guard try rows.rows(Self.above, [parent]).count < Self.deepest else {
+                throw Fault(403, "Max hierarchy depth reached: projects are \(Self.deepest) deep at most.")
             }
             return
         }

@@ -215,5 +215,10 @@ enum Schema {
         -- Tokens for it from before this second are void.
         ALTER TABLE project ADD COLUMN tokens_from INTEGER NOT NULL DEFAULT 0;
         """,
+        """
+        -- What a start has made of the address; one that differs was set by an administrator.
+        ALTER TABLE endpoint ADD COLUMN usual_url TEXT;
+        UPDATE endpoint SET usual_url = url;
+        """,
     ]
 }

@@ -105,9 +105,9 @@ struct SignedQuery {
 
     /// When it was signed.
     private var time: Int64? {
-        guard let text = headers["x-amz-date"] ?? parameters["X-Amz-Date"] else {
-            return parameters["Timestamp"].flatMap { Moment.seconds($0) }
-        }
+        // Version 2 signs no header.
+        guard isVersion4 else { return parameters["Timestamp"].flatMap { Moment.seconds($0) } }
+        guard let text = headers["x-amz-date"] ?? parameters["X-Amz-Date"] else { return nil }
         // 20130524T000000Z
         let digits = text.filter(\.isNumber)
         guard text.utf8.count == 16, digits.utf8.count == 14 else { return nil }
@@ -118,10 +118,12 @@ struct SignedQuery {
 
     func isFresh(now: Int64) -> Bool { time.map { abs(now - $0) <= Self.longestAge } ?? false }
 
+    private var isVersion4: Bool {
+        headers["authorization"]?.hasPrefix("AWS4-HMAC-SHA256") ?? false || parameters["X-Amz-Algorithm"] != nil
+    }
+
     func signature(secret: [UInt8]) -> String? {
-        if headers["authorization"]?.hasPrefix("AWS4-HMAC-SHA256") ?? false || parameters["X-Amz-Algorithm"] != nil {
-            return signature4(secret)
-        }
+        if isVersion4 { return signature4(secret) }
         guard parameters["SignatureVersion"] == "2" else { return nil }
         let text = [verb, host, path, query(without: "Signature")].joined(separator: "\n")
         let digest: KeyedDigest = parameters["SignatureMethod"] == "HmacSHA1" ? .sha1 : .sha256

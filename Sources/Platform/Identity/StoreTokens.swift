@@ -78,10 +78,12 @@ package final class StoreTokens: IdentityProvider {
     static func identity(_ caller: Caller) -> Identity {
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         var identity = Identity(
-            user: bytes(caller.user.id), ownedAccounts: [], groups: caller.roles.sorted().map(bytes), memberships: [],
+            user: bytes(caller.user.id), ownedAccounts: [], groups: [], memberships: [],
             isResellerAdmin: caller.roles.contains("ResellerAdmin"), isService: caller.roles.contains("service"),
             allowedRequests: caller.allowedRequests)
         guard case .project(let project, let domain) = caller.scope else { return identity }
+        identity.groups = caller.roles.sorted().map(bytes)
+        identity.accountOfGroups = StorageAccount.name(of: project.id.utf8)
         let user = caller.user
         identity.memberships = [.init(project: bytes(project.id), user: bytes(user.id))]
         // Names say only in the first domain who is meant.

@@ -55,6 +55,8 @@ package final class ServiceApplication: HTTPApplication {
 
     /// Bytes of a body; what is larger has a route of its own kind.
     static let largestBody = 1 << 20
+    /// Of a query: each may become a condition of a statement.
+    private static let mostParameters = 200
 
     /// - Parameters:
     ///   - isEncrypted: whether clients come by TLS.
@@ -219,6 +221,9 @@ package final class ServiceApplication: HTTPApplication {
             throw Fault(404, "The resource could not be found.")
         }
         let (route, parameters, version) = try find(head, target, service, router)
+        guard target.query.count <= Self.mostParameters else {
+            throw Fault.invalid("A query has \(Self.mostParameters) parameters at most.")
+        }
         var caller: Caller?
         if !route.rule.isOpen {
             guard let token = head.string("x-auth-token"), let known = try service.caller(token) else {

@@ -4,8 +4,9 @@
 /// (CVE-2024-32498, CVE-2022-47951 and others before).
 struct FormatInspection {
     private var start: [UInt8] = []
-    /// What came last: a VHD of a fixed size has its description there.
-    private var end: [UInt8] = []
+    /// What came last: a VHD of a fixed size has its description in the last sector, a streamed VMDK in the one before.
+    private var tail: [UInt8] = []
+    private var end: [UInt8] { Array(tail.suffix(Self.sector)) }
     private var size: Int64 = 0
     private var vhdx = VHDXMetadata()
     /// ISO 9660 has its name at 32 KiB.
@@ -16,7 +17,7 @@ struct FormatInspection {
     mutating func add(_ bytes: some RandomAccessCollection<UInt8>) {
         if start.count < Self.length { start += bytes.prefix(Self.length - start.count) }
         if has("vhdxfile") { vhdx.add(bytes, at: size) }
-        end = bytes.count < Self.sector ? Array((end + bytes).suffix(Self.sector)) : Array(bytes.suffix(Self.sector))
+        tail = Array((tail + bytes.suffix(2 * Self.sector)).suffix(2 * Self.sector))
         size += Int64(bytes.count)
     }
 
@@ -41,6 +42,11 @@ struct FormatInspection {
     }
 
     private var isFixedVHD: Bool { format == nil && end.starts(with: "conectix".utf8) }
+
+    /// Of a VMDK that was written as a stream the footer counts instead of the header: capacity, grain and place of the description have to be the same.
+    private var isFooterAsHeader: Bool {
+        start.littleEndian(at: 56, 8) != .max || tail.starts(with: "KDMV".utf8) && tail.prefix(44).dropFirst(12) == start[12..<44]
+    }
 
     /// Why nobody should open it; `nil`: there is no reason.
     var danger: String? {
@@ -86,7 +92,11 @@ struct FormatInspection {
     ///   - isWhole: whether the last byte has been seen.
     func refusal(of declared: String, in container: String, isWhole: Bool = true) -> String? {
         if let danger { return "The image can't be used: \(danger)." }
-        guard !["ova", "ovf", "docker", "compressed"].contains(container) else { return nil }
+        if isWhole, has("KDMV"), !isFooterAsHeader { return "The image can't be used: its end contradicts its beginning." }
+        // What is said to be packed may be opened as its disk format all the same, and any text can describe a VMDK.
+        if ["ova", "ovf", "docker", "compressed"].contains(container), format == nil {
+            return declared == "vmdk" && VMDKDescription.mayBeOne(start) ? "The image can't be used: it describes other files." : nil
+        }
         switch (declared, format) {
         // Kernels and initial disks are any bytes.
         case ("aki", _), ("ari", _), ("ami", nil), ("raw", nil): return nil

@@ -12,6 +12,12 @@ enum VMDKDescription {
             || lines(of: text).contains { $0.starts(with: "version=".utf8) }
     }
 
+    /// Whether a tool that is told so could take a file for such a text: it reads up to the first zero byte, of which archives have one early.
+    static func mayBeOne(_ start: [UInt8]) -> Bool {
+        guard let end = start.firstIndex(of: 0) else { return true }
+        return lines(of: start[..<end]).contains { $0.contains("createtype".utf8) }
+    }
+
     private static func isEnd(_ byte: UInt8) -> Bool { [0, 10, 13].contains(byte) }
     private static func isBlank(_ byte: UInt8) -> Bool { [9, 32].contains(byte) }
 

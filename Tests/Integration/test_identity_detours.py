@@ -1,0 +1,115 @@
+"""Who has one right of the identity service tries to make another one of it; and what an administrator changes counts."""
+
+import json
+import unittest
+import uuid
+
+from ringfort import call, ringfort
+from test_identity import Cloud
+
+
+class DetourTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.store = Cloud().start()
+        cls.addClassCleanup(cls.store.remove)
+        cls.admin = cls.store.token()
+        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
+
+    def status(self, method, path, token=None, **body):
+        return self.store.ask(method, f"/v3/{path}", token or self.admin, body or None)[0]
+
+    def make(self, kind, place="", **fields):
+        status, _, answer = self.store.ask("POST", f"/v3/{place}{kind}s", self.admin, {kind: {"name": uuid.uuid4().hex, **fields}})
+        self.assertEqual(status, 201, answer)
+        return answer[kind]
+
+    def user(self, role, kind, target=None, domain="default"):
+        """A new one with a role for a project, a domain or the system, and his token for that."""
+        user = self.make("user", password="secret", domain_id=domain)
+        place = f"{kind}s/{target}" if target else kind
+        self.assertEqual(self.status("PUT", f"{place}/users/{user['id']}/roles/{self.roles[role]}"), 204)
+        return user, self.store.token(user["name"], "secret", {kind: {"id": target} if target else {"all": True}}, domain)
+
+    def test_roles_in_access_lists_are_those_of_the_project(self):
+        def ask(method, token, **headers):
+            return call(self.store.port, method, "/v1/AUTH_admin/for-readers", headers={"X-Auth-Token": token, **headers}).status
+
+        self.assertEqual(ask("PUT", self.admin, **{"X-Container-Read": "reader"}), 201)
+        for place, status in (
+            (("project", "admin"), 204), (("project", self.make("project")["id"]), 403), (("domain", "default"), 403),
+        ):
+            self.assertEqual(ask("HEAD", self.user("reader", *place)[1]), status, place)
+
+    def test_managers_get_no_rights_by_the_passwords_of_others(self):
+        domain = self.make("domain")["id"]
+        manager = self.user("manager", "domain", domain, domain)[1]
+        plain, trustee = (self.user("member", "domain", domain, domain)[0] for _ in range(2))
+        guest = self.user("member", "project", self.make("project")["id"], domain)[0]
+        trustor = self.store.ask("GET", "/v3/users?name=admin", self.admin)[2]["users"][0]["id"]
+        self.make(
+            "trust", "OS-TRUST/", trustor_user_id=trustor, trustee_user_id=trustee["id"], project_id="admin",
+            roles=[{"name": "admin"}], impersonation=False,
+        )
+        for user, status in ((plain, 200), (trustee, 403), (guest, 403)):
+            self.assertEqual(self.status("PATCH", f"users/{user['id']}", manager, user={"password": "mine"}), status)
+
+    def test_managers_leave_the_project_of_administrators_alone(self):
+        user, manager = self.user("manager", "domain", "default")
+        grant = f"users/{user['id']}/roles/{self.roles['member']}"
+        self.assertEqual(self.status("PUT", f"projects/{self.make('project')['id']}/{grant}", manager), 204)
+        self.assertEqual(self.status("PUT", f"projects/admin/{grant}", manager), 403)
+        self.assertEqual(self.status("PUT", f"OS-INHERIT/domains/default/{grant}/inherited_to_projects", manager), 403)
+        self.assertEqual(self.status("PATCH", "projects/admin", manager, project={"enabled": False}), 403)
+
+    def test_readers_revoke_nothing(self):
+        reader, subject = self.user("reader", "system")[1], {"X-Subject-Token": self.store.token()}
+        for method, status in (("DELETE", 403), ("GET", 200)):
+            self.assertEqual(self.store.ask(method, "/v3/auth/tokens", reader, **subject)[0], status)
+
+    def test_everything_has_a_limit(self):
+        parent = "default"
+        for _ in range(5):
+            parent = self.make("project", parent_id=parent)["id"]
+        self.assertEqual(self.status("POST", "projects", project={"name": "deep", "parent_id": parent}), 403)
+        self.assertEqual(self.status("POST", "users", user={"name": "a" + "\u0301" * 300}), 400)
+        self.assertEqual(self.status("GET", "users?" + "name=x&" * 1100), 400)
+
+    def test_what_is_a_domain_s_stays_there(self):
+        domain = self.make("domain")["id"]
+        self.assertEqual(self.status("DELETE", f"projects/{domain}"), 403)
+        grant = f"users/{self.make('user')['id']}/roles/{self.make('role', domain_id=domain)['id']}"
+        self.assertEqual([self.status("PUT", f"domains/{place}/{grant}") for place in (domain, "default")], [204, 403])
+
+    def test_programs_get_the_roles_that_were_named(self):
+        user, token = self.user("manager", "project", self.make("project")["id"])
+        path = f"users/{user['id']}/application_credentials"
+        for wrong in ({"roles": "reader"}, {"secret": ""}):
+            self.assertEqual(self.status("POST", path, token, application_credential={"name": "p", **wrong}), 400)
+        named = {"name": "p", "secret": "s", "roles": [{"name": "member"}]}
+        self.assertEqual(self.status("POST", path, token, application_credential=named), 201)
+        proof = {"methods": ["application_credential"], "application_credential": {**named, "user": {"id": user["id"]}}}
+        answer = self.store.ask("POST", "/v3/auth/tokens", body={"auth": {"identity": proof}})[2]
+        self.assertEqual([role["name"] for role in answer["token"]["roles"]], ["member", "reader"])
+
+    def test_users_are_let_in_again_and_shut_out(self):
+        ringfort("identity", "passwords", "--data", self.store.data, "--lock-after", 1, "--lock-for", 900)
+        user = self.make("user", password="secret")
+        self.assertEqual([self.store.token(user["name"], password) for password in ("wrong", "secret")], [401, 401])
+        self.assertEqual(self.status("PATCH", f"users/{user['id']}", user={"enabled": True}), 200)
+        self.assertIsInstance(self.store.token(user["name"], "secret"), str)
+        self.assertEqual(self.status("PATCH", f"users/{user['id']}", user={"password": None}), 200)
+        self.assertEqual(self.store.token(user["name"], "secret"), 401)
+
+    def test_credentials_are_changed(self):
+        blob, project = json.dumps({"access": "a", "secret": "s"}), self.make("project")["id"]
+        path = f"/v3/credentials/{self.make('credential', type='ec2', project_id='admin', blob=blob)['id']}"
+        changed = self.store.ask("PATCH", path, self.admin, {"credential": {"project_id": project}})[2]["credential"]
+        self.assertEqual((changed["project_id"], changed["blob"]), (project, blob))
+
+    def test_endpoints_stay_as_they_were_set(self):
+        path = f"endpoints/{self.store.ask('GET', '/v3/endpoints', self.admin)[2]['endpoints'][0]['id']}"
+        self.assertEqual(self.status("PATCH", path, endpoint={"url": "https://cloud.example.org"}), 200)
+        self.store.stop()
+        self.store.start()
+        self.assertEqual(self.store.ask("GET", f"/v3/{path}", self.admin)[2]["endpoint"]["url"], "https://cloud.example.org")
