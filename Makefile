@@ -61,7 +61,7 @@ simulate:
 	@echo "commit $$(git describe --always --dirty)"
 	.build/release/ringfort-simulate $(if $(SEED),--seed $(SEED),--seconds $(SECONDS)) $(if $(TRACE),--trace) $(ARGS)
 
-# Bugs that are planted into a copy of the sources, one after the other: each has to be found. Takes the better part of an hour. `make planted ARGS="--only digests"`.
+# Bugs that are planted into a copy of the sources and switched on one after the other: each has to be found. `make planted ARGS="--only digests"`.
 planted:
 	scripts/install-dependencies build
 	python3 Tests/Simulate/planted.py $(ARGS)

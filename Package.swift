@@ -154,9 +154,12 @@ let package = Package(
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
         tests("SQLTests", ["SQL", "TestDatabases"]),
         tests("MessagingTests", ["Messaging", "AMQP", "Ring", "Daemon", logging]),
-        tests("PlatformKitTests", ["PlatformKit", "HTTPServer", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
         tests(
-            "ImagesTests", ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore, logging]),
+            "PlatformKitTests",
+            ["PlatformKit", "HTTPServer", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
+        tests(
+            "ImagesTests",
+            ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore, logging]),
         tests(
             "IdentityTests",
             [

@@ -49,7 +49,9 @@ extension ClusterMap {
         case .removeDevice(let id, let force): try remove(id, force: force)
         case .replaceDevice(let id, let path):
             let index = try indexOfDevice(id)
-            if let same = devices(of: devices[index].node).first(where: { $0.path == path }) { throw MapRefusal("device \(same.id) is at \(path) already") }
+            if let same = devices(of: devices[index].node).first(where: { $0.path == path }) {
+                throw MapRefusal("device \(same.id) is at \(path) already")
+            }
             devices[index].path = path
             return false
         case .setWeight(let id, let weight):

@@ -61,9 +61,13 @@ package struct Settling: Sendable {
     }
 
     /// Why the other devices may lack what one has; `nil` also when that one is lost already: its node runs without it.
-    package static func obstacle(toLosing device: MapDevice, _ statuses: [String: NodeStatus], in map: ClusterMap) -> String? {
+    package static func obstacle(toLosing device: MapDevice, _ statuses: [String: NodeStatus], in map: ClusterMap)
+        -> String?
+    {
         let devices = Settling(map, statuses: statuses).devices
-        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status == nil }) { return nil }
+        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status == nil }) {
+            return nil
+        }
         for other in devices where other.device != device {
             let name = "device \(other.node.name)/\(other.device.name)"
             guard let status = other.status else { return "\(name) does not answer" }

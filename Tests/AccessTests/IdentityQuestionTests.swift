@@ -9,6 +9,12 @@ import Testing
         memberships: [.init(project: [1], user: [2]), .init(project: [], user: [3])], isResellerAdmin: true,
         isService: false)
 
+    @Test func rolesStayThoseOfTheirProject() throws {
+        var confined = identity
+        confined.accountOfGroups = Array("AUTH_p".utf8)
+        #expect(envelope.answer(try envelope.seal(IdentityAnswer(identity: confined)))?.identity == confined)
+    }
+
     @Test func whatIsSaidComesBack() throws {
         for question: IdentityQuestion in [.token([1, 2]), .accessKey([]), .token([])] {
             #expect(envelope.question(try envelope.seal(question)) == question)

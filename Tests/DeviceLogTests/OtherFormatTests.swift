@@ -102,7 +102,8 @@ struct OtherFormatTests {
     @Test func anIndexOfAnotherFormatIsRebuilt() throws {
         try raise(at: 8, checksum: -4, in: "/device/index/manifest")
         #expect(
-            throws: DeviceLogError.unknownFormat(reason: advice("/device/index/manifest", 4, known: 3, writer: "a newer"))
+            throws: DeviceLogError.unknownFormat(
+                reason: advice("/device/index/manifest", 4, known: 3, writer: "a newer"))
         ) {
             try RunManifest.read("/device/index", files)
         }

@@ -132,7 +132,9 @@ struct ImageImportTests {
     @Test func otherRegionsAreNotAskedWithoutTheTokenOfTheClient() throws {
         let ask = try open(isBusy: true)
         let image = try ask.make()
-        let method: JSONValue = ["name": "glance-download", "glance_image_id": .string(image), "glance_region": "other"]
+        let method: JSONValue = [
+            "name": "glance-download", "glance_image_id": .string(image), "glance_region": "other",
+        ]
         _ = try ask("POST", "/v2/images/\(image)/import", ["method": method])
         try ask.restart()
         try ask.service.sweep { true }
@@ -141,7 +143,8 @@ struct ImageImportTests {
     }
 
     @Test(arguments: [
-        ImportPlan.Origin.store, .web(address: "http://a/", sha512: "00"), .region("r", interface: "public", image: "i"),
+        ImportPlan.Origin.store, .web(address: "http://a/", sha512: "00"),
+        .region("r", interface: "public", image: "i"),
     ]) func plansAreReadAsTheyWereWritten(origin: ImportPlan.Origin) throws {
         let plan = ImportPlan(
             task: "t", project: "p", image: "m", origin: origin, source: 1, targets: [0, 3], keepsSource: false,

@@ -439,6 +439,12 @@ class IdentityTests(unittest.TestCase):
             self.assertEqual(self.store.ask("GET", "/v3/credentials", token)[0], 403)
             said["params"]["Action"] = "DeleteStack"
             self.assertEqual(self.store.ask("POST", "/v3/ec2tokens", admin, {"credentials": said})[0], 401)
+        # A header that version 2 does not sign makes no old request a new one.
+        for stamp, status in ((time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), 200), ("2001-01-01T00:00:00Z", 401)):
+            said["params"] = {"SignatureVersion": "2", "SignatureMethod": "HmacSHA256", "Timestamp": stamp}
+            said["signature"] = SigV2Auth(credentials).calc_signature(AWSRequest("GET", "http://elsewhere/v1/"), said["params"])[1]
+            said["headers"]["X-Amz-Date"] = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+            self.assertEqual(self.store.ask("POST", "/v3/ec2tokens", admin, {"credentials": said})[0], status)
 
     def test_limits(self):
         self.openstack("project", "create", "frugal")

@@ -1,10 +1,11 @@
-"""Plants one bug after the other into a copy of the sources, and looks for the first seed whose cluster breaks a promise: `make planted`.
+"""Plants bugs into a copy of the sources, each behind a switch, and looks for the first seed whose cluster breaks a promise: `make planted`.
 
-A simulation that finds nothing may also see nothing. Each bug is a replacement in one file, or in two where one rule keeps the other's promise; whoever changes that place changes it here too. The copy is
-a git worktree of the last commit and has a build directory of its own.
+A simulation that finds nothing may also see nothing. Each bug is a replacement in one file, or in several where one rule keeps the other's promise; whoever changes that place changes it here too. The copy is
+a git worktree of the last commit and has a build directory of its own. There `PLANTED=n` in the environment switches the nth bug on; no other build has the switch.
 """
 
 import argparse
+import os
 import pathlib
 import re
 import subprocess
@@ -14,87 +15,125 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPY, BUILD = ROOT / ".build/planted/source", ROOT / ".build/planted/build"
 SEEDS = 1_000
 
-# Name, then file below Sources, what is there, what takes its place, and perhaps the same once more.
+SWITCH = 'import Glibc\nlet planted = getenv("PLANTED").map { atoi($0) } ?? 0\n'
+
+# PLANTED is true with the switch. Name, then file below Sources, what is there, what takes its place, and perhaps the same once more.
 BUGS = [
-    ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try file.sync()", "_ = try file.length()"),
-    ("answered after one replica", "Proxy/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = 1"),
+    ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try file.sync()", "if !PLANTED { try file.sync() }"),
+    ("answered after one replica", "Proxy/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
     (
         "rows that containers did not take count as written",
         "Proxy/Quorum/WriteQuorum.swift",
         "if row || isEventual {",
-        "if row || index >= 0 {",
+        "if row || isEventual || PLANTED {",
     ),
     (
         "digests ignore deletes",
         "DeviceLog/Index/Digests.swift",
         "let digest = Self.digest(key.hash, version)",
-        "let digest = Self.digest(key.hash, ObjectVersion(kind: .live, timestamp: 0, dataTimestamp: 0))",
+        "let digest = Self.digest(key.hash, PLANTED ? ObjectVersion(kind: .live, timestamp: 0, dataTimestamp: 0) : version)",
     ),
     (
         "tombstones go before all replicas know of them",
         "ObjectServer/Replicator/TombstoneReclaim.swift",
         "guard let age else { return eventLoop.makeSucceededVoidFuture() }\n            let ticks = UInt64((settling + age)",
-        "let ticks = UInt64((TimeAmount.zero + (age.map { _ in .zero } ?? .zero))",
+        "guard let age = PLANTED ? TimeAmount.zero - settling : age else { return eventLoop.makeSucceededVoidFuture() }\nlet ticks = UInt64((settling + age)",
         "ObjectServer/Replicator/ObjectReplicator.swift",
         "others == primaries.count - 1",
-        "others >= 1",
+        "(PLANTED ? others >= 1 : others == primaries.count - 1)",
     ),
     (
         "read from one replica",
         "Proxy/Quorum/ReadQuorum.swift",
         "majority = (eventualPrimaries ?? replicas) / 2 + 1",
-        "majority = 1",
+        "majority = PLANTED ? 1 : (eventualPrimaries ?? replicas) / 2 + 1",
     ),
-    ("listed from one replica", "Proxy/Quorum/TableQuorum.swift", "majority = replicas / 2 + 1", "majority = 1"),
+    ("listed from one replica", "Proxy/Quorum/TableQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
     (
         "the last to arrive wins",
         "DeviceLog/Commit/CommitStream+Decide.swift",
         "if let old, old.timestamp >= timestamp, !(old.timestamp == timestamp && old.isReplaceable) {\n            let isRepetition = old.kind == .live && old.timestamp == timestamp && old.dataTimestamp == timestamp",
-        "if let old, old.timestamp == timestamp, !old.isReplaceable {\n            let isRepetition = old.kind == .live && old.dataTimestamp == timestamp",
+        "if let old, PLANTED ? old.timestamp == timestamp : old.timestamp >= timestamp, !(old.timestamp == timestamp && old.isReplaceable) {\nlet isRepetition = old.kind == .live && old.timestamp == timestamp && old.dataTimestamp == timestamp",
     ),
     (
         "large bodies are not synced",
         "DeviceLog/Blobs/StagedBlob.swift",
         "return .success(try file.sync())",
-        "return .success(_ = try file.length())",
+        "return .success(PLANTED ? () : try file.sync())",
     ),
     (
         "the name of a new segment is not synced",
         "DeviceLog/Segment/SegmentFiles.swift",
         "let file = try fileSystem.open(path(segment), .create)\n        try fileSystem.syncDirectory(directory)",
-        "let file = try fileSystem.open(path(segment), .create)",
+        "let file = try fileSystem.open(path(segment), .create)\nif !PLANTED { try fileSystem.syncDirectory(directory) }",
     ),
     (
         "damaged copies are read",
         "DeviceLog/Segment/RecordReader.swift",
         "guard buffer.withUnsafeReadableBytes({ header.verifies(content: $0) }) else { throw .corrupt }",
-        "guard buffer.readableBytes >= 0 else { throw .corrupt }",
+        "guard PLANTED || buffer.withUnsafeReadableBytes({ header.verifies(content: $0) }) else { throw .corrupt }",
     ),
     (
         "what meets something newer counts as stored",
         "Proxy/Quorum/WriteQuorum.swift",
         "places[index].replica = .superseded\n            newest = max(newest, timestamp)\n        case .failed, .refused:\n            places[index].replica = isEventual",
-        "places[index] = Place(replica: .stored, row: timestamp > .never ? .stored : .stored)\n        case .failed, .refused:\n            places[index].replica = isEventual",
+        "if PLANTED { places[index] = Place(replica: .stored, row: .stored) } else { places[index].replica = .superseded; newest = max(newest, timestamp) }\n        case .failed, .refused:\n            places[index].replica = isEventual",
     ),
     (
         "reads show what only a minority has",
         "Proxy/Objects/ObjectRead.swift",
         "let needed = quorum.lacking(version)",
-        "let needed = min(0, quorum.lacking(version))",
+        "let needed = min(PLANTED ? 0 : .max, quorum.lacking(version))",
     ),
     (
         "handoffs keep what does not count",
         "Proxy/Objects/ReplicatedWrite.swift",
         "if shape.isEventual { handOff(primary) } else",
-        "if primary >= 0 { handOff(primary) } else",
+        "if shape.isEventual || PLANTED { handOff(primary) } else",
     ),
     (
         "reserved objects are written by others",
         "DeviceLog/Commit/Reservations.swift",
         "times[key].map { $0 != timestamp } ?? false",
-        "times[key].map { $0 == 0 } ?? false",
+        "times[key].map { $0 != timestamp && !PLANTED } ?? false",
     ),
-    ("two nodes give the same time", "StorageWire/Timestamp.swift", "UInt64(node) << 3 |", "UInt64(node) << 13 |"),
+    ("two nodes give the same time", "StorageWire/Timestamp.swift", "UInt64(node) << 3 |", "UInt64(node) << (PLANTED ? 13 : 3) |"),
+    (
+        "replay stops at the first damaged record",
+        "DeviceLog/Recovery/Replay.swift",
+        "case .damage(let from, _):",
+        "case .damage(let from, _):\nif PLANTED { return }",
+    ),
+    (
+        "what a reused segment held before counts",
+        "DeviceLog/Segment/RecordHeader.swift",
+        "bytes.get(UInt32.self, at: 8) == segment, bytes.get(UInt32.self, at: 12) == offset",
+        "PLANTED || bytes.get(UInt32.self, at: 8) == segment, bytes.get(UInt32.self, at: 12) == offset",
+        "DeviceLog/Recovery/SegmentScanner.swift",
+        "header.batch >= minimumBatch, Int(offset)",
+        "PLANTED || header.batch >= minimumBatch, Int(offset)",
+    ),
+    (
+        "handoffs give up what the replicas have not taken",
+        "ObjectServer/Replicator/MisplacedObjects.swift",
+        "guard !lacking.isEmpty else { return eventLoop.makeSucceededFuture(held) }",
+        "guard !lacking.isEmpty, !PLANTED else { return eventLoop.makeSucceededFuture(held.union(lacking)) }",
+    ),
+    (
+        "updates of containers end with their process",
+        "ObjectServer/Updater/Updater.swift",
+        "restart = promise\n",
+        "restart = promise\nif PLANTED { for log in server.devices.values { for update in (try? log.pendingUpdates(limit: 10_000)) ?? [] { _ = log.perform(.pendingDone(id: update.id)) } } }\n",
+        "ObjectServer/Updater/RestartRepair.swift",
+        "where known.insert(key).inserted {",
+        "where known.insert(key).inserted && !PLANTED {",
+    ),
+    (
+        "devices answer those who go by a stale ring",
+        "DeviceLog/Standing.swift",
+        "guard isOwn else { return .foreign }",
+        "guard isOwn || PLANTED && space.kind == .objects else { return .foreign }",
+    ),
 ]
 
 
@@ -121,50 +160,50 @@ def build():
         sys.exit("\n".join(["planted: the copy does not build", *errors[:5]]))
 
 
-def plant(places, root=COPY):
-    """Returns what to write where to be rid of it again."""
+def planted(root):
+    """The files below `root` that have bugs, with their new texts."""
     texts = {}
-    for file, old, new in places:
-        path = root / "Sources" / file
-        text = path.read_text()
-        if text.count(old) != 1:
-            sys.exit(f"planted: {file} has this {text.count(old)} times, not once:\n{old}")
-        texts[path] = text
-        if root == COPY:
-            path.write_text(text.replace(old, new))
+    for number, (_, *places) in enumerate(BUGS, 1):
+        for file, old, new in zip(places[::3], places[1::3], places[2::3]):
+            path = root / "Sources" / file
+            text = texts.get(path) or path.read_text()
+            if text.count(old) != 1:
+                sys.exit(f"planted: {file} has this {text.count(old)} times, not once:\n{old}")
+            texts[path] = text.replace(old, new.replace("PLANTED", f"(planted == {number})"))
+            texts[root / "Sources" / file.partition("/")[0] / "Planted.swift"] = SWITCH
     return texts
 
 
-def look(seeds):
-    """The first broken promise, as the simulation prints it."""
-    found = run(BUILD / "release/ringfort-simulate", "--seed", 1, "--seeds", seeds, "--seconds", 3_600, "--jobs", 1, "--shorten", 0)
+def look(number, seeds):
+    """The first broken promise with one of the bugs, as the simulation prints it."""
+    found = run(
+        BUILD / "release/ringfort-simulate", "--seed", 1, "--seeds", seeds, "--seconds", 3_600, "--jobs", 1, "--shorten", 0,
+        env={**os.environ, "PLANTED": str(number)},
+    )
     return re.search(r"^seed (\d+): (.*)$", found.stdout, re.M) if found.returncode != 0 else None
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--only", help="bugs whose names have this in them")
-    parser.add_argument("--skip", type=int, default=0, help="how many to leave out at the beginning")
     parser.add_argument("--seeds", type=int, default=SEEDS, help=f"tried for each ({SEEDS})")
     parser.add_argument("--check", action="store_true", help="only see whether the places of all bugs are still there")
     options = parser.parse_args()
     if options.check:
-        for _, *places in BUGS:
-            plant(zip(places[::3], places[1::3], places[2::3]), ROOT)
+        planted(ROOT)
         return
     prepare()
+    for path, text in planted(COPY).items():
+        path.write_text(text)
+    build()
+    if found := look(0, options.seeds):
+        sys.exit(f"planted: a promise is broken without any of the bugs, {found[0]}")
     missed = 0
     print("| planted | seed | |\n|---|--:|---|")
-    for name, *places in BUGS[options.skip :]:
+    for number, (name, *_) in enumerate(BUGS, 1):
         if options.only and options.only not in name:
             continue
-        texts = plant(zip(places[::3], places[1::3], places[2::3]))
-        try:
-            build()
-            found = look(options.seeds)
-        finally:
-            for path, text in texts.items():
-                path.write_text(text)
+        found = look(number, options.seeds)
         missed += found is None
         seed, words = found.groups() if found else ("none", f"not seen in {options.seeds} seeds")
         print(f"| {name} | {seed} | {words[:160]} |", flush=True)

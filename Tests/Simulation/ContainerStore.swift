@@ -22,7 +22,10 @@ extension Store {
     }
 
     /// Makes a container or changes it.
-    func make(_ container: [UInt8], in account: [UInt8] = Key.account, _ number: Int, _ completion: @escaping (Written) -> Void) {
+    func make(
+        _ container: [UInt8], in account: [UInt8] = Key.account, _ number: Int,
+        _ completion: @escaping (Written) -> Void
+    ) {
         let target = TableTarget(cluster: proxy.cluster, account: account, container: container)
         let value = Array("\(number)".utf8)
         let metadata = [

@@ -62,7 +62,9 @@ extension Simulation {
             for device in node.devices {
                 let copy = try node.copy(of: ObjectKey(policy: 0, hash: hash), on: device)
                 let line = try node.line(mortal.name, in: container, on: device)
-                let (wantsCopy, wantsLine) = (mortal.stays && primaries.contains(device), mortal.stays && lists.contains(device))
+                let (wantsCopy, wantsLine) = (
+                    mortal.stays && primaries.contains(device), mortal.stays && lists.contains(device)
+                )
                 guard (copy != nil) != wantsCopy || (line != nil) != wantsLine else { continue }
                 let path = [mortal.account, mortal.name].map { String(decoding: $0, as: UTF8.self) }
                 return "device \(device) has of \(path): \(copy ?? "no copy"), \(line ?? "no line")"

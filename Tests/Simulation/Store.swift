@@ -82,7 +82,8 @@ struct Store {
     ) {
         guard Self.isSegmented(number), !key.isEventual, patience == nil else {
             return put(
-                target(key), Self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew, patience: patience,
+                target(key), Self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew,
+                patience: patience,
                 onETag: onETag, completion)
         }
         putSegments(number, type: Self.type(type)) { manifest in
@@ -92,7 +93,8 @@ struct Store {
     }
 
     func put(
-        _ target: ObjectTarget, _ body: [UInt8], _ type: [UInt8], deleteAt: Int64 = 0, isSized: Bool = true, isNew: Bool, patience: TimeAmount? = nil,
+        _ target: ObjectTarget, _ body: [UInt8], _ type: [UInt8], deleteAt: Int64 = 0, isSized: Bool = true,
+        isNew: Bool, patience: TimeAmount? = nil,
         onETag: @escaping ([UInt8]) -> Void, _ completion: @escaping (Written) -> Void
     ) {
         let keeper = Keeper<ObjectUpload>()

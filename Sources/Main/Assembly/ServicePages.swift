@@ -15,7 +15,6 @@ final class ServicePages: WebPages {
     private let loop: NIOLoopBound<ProxyLoop>
     private let state = Mutex(State())
 
-
     init(_ loop: NIOLoopBound<ProxyLoop>) {
         self.loop = loop
         eventLoop = loop.value.eventLoop

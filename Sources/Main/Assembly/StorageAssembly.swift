@@ -71,7 +71,8 @@ final class StorageAssembly: Sendable {
     ) throws {
         Self.warnOfEmpty(devices, try DiskRegister(directory), logger)
         registry = try WorkerSettingsFile(directory).registry()
-        let opened = try Self.open(devices, of: directory, clusterID: clusterID, isFounding: isFounding, registry, logger: logger)
+        let opened = try Self.open(
+            devices, of: directory, clusterID: clusterID, isFounding: isFounding, registry, logger: logger)
         let devices = devices.filter { opened.logs[$0.id] != nil }
         for failure in opened.failures.values {
             logger.error(
@@ -157,7 +158,8 @@ final class StorageAssembly: Sendable {
                 let opened: Opened
                 do {
                     // It comes to others that have data.
-                    opened = try Self.open([device], of: directory, clusterID: clusterID, isFounding: false, registry, logger: logger)
+                    opened = try Self.open(
+                        [device], of: directory, clusterID: clusterID, isFounding: false, registry, logger: logger)
                 } catch {
                     failure = error
                     continue

@@ -76,7 +76,9 @@ struct ClusterClient {
             client.begin(.readMap(newerThan: map.version), host: $0.host, port: $0.storagePort, timeout: .seconds(3))
         }
         for reply in asked {
-            guard case .map(let standing, let value) = try reply.wait(), standing.version > map.version else { continue }
+            guard case .map(let standing, let value) = try reply.wait(), standing.version > map.version else {
+                continue
+            }
             map = try ClusterMap(decoding: Array(value.readableBytesView))
         }
         return map
@@ -85,7 +87,8 @@ struct ClusterClient {
     /// - Parameter other: the node that is to propose it, if not this one.
     func change(_ change: MapChange, by other: MapNode? = nil) throws -> ChangeResult {
         let reply = try client.ask(
-            .changeMap(ByteBuffer(bytes: change.json.encoded)), host: other?.host ?? node.host, port: other?.storagePort ?? node.storagePort,
+            .changeMap(ByteBuffer(bytes: change.json.encoded)), host: other?.host ?? node.host,
+            port: other?.storagePort ?? node.storagePort,
             timeout: NodeClient.changeTimeout)
         switch reply {
         case .mapChanged(let bytes):

@@ -166,7 +166,9 @@ struct JoinCommand: ServingCommand {
             default: problem = "\(known.host):\(known.port) gave an answer that makes no sense"
             }
         }
-        throw CommandError("no member of the cluster can be asked for other nodes: \(problem). This node may be in all the same: run this command again")
+        throw CommandError(
+            "no member of the cluster can be asked for other nodes: \(problem). This node may be in all the same: run this command again"
+        )
     }
 
     private func newDevices(in map: ClusterMap) throws -> [NewDevice] {

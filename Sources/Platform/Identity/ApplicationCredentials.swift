@@ -118,7 +118,9 @@ struct ApplicationCredentials: Sendable {
         guard expiry.map({ $0.seconds > now() }) ?? true else { throw Fault.invalid("expires_at is over already.") }
         let secret =
             try wanted["secret"]?.string ?? String(decoding: ByteText.base64URL(RandomBytes.make(64)), as: UTF8.self)
-        guard (1...Password.longest).contains(secret.utf8.count) else { throw Fault.invalid("A secret has 1 to \(Password.longest) bytes.") }
+        guard (1...Password.longest).contains(secret.utf8.count) else {
+            throw Fault.invalid("A secret has 1 to \(Password.longest) bytes.")
+        }
         let hash = try Password.hash(secret)
         let id = try Resources.makeID()
         return try database.write { rows in

@@ -115,7 +115,9 @@ struct DomainRights: Sendable {
                 try route.path.contains("/domains/{target}")
                 ? call["target"] == own.id : isIn(own.id, ("target", "project"), call)
             guard isTarget, try isIn(own.id, ("actor", actor), call) else { return false }
-            return try isReading || isManager && isManaged(role: call["role"]) && !isOfTheCloud(project: call["target"], orBelow: route.path.hasPrefix("/v3/OS-INHERIT/"))
+            return try isReading
+                || isManager && isManaged(role: call["role"])
+                    && !isOfTheCloud(project: call["target"], orBelow: route.path.hasPrefix("/v3/OS-INHERIT/"))
         }
     }
 

@@ -77,7 +77,8 @@ package struct ImagesService: Sendable {
 
     package var service: Service {
         var service = Service(
-            name: "image", routes: routes, caller: caller, challenge: { "Keystone uri=\"\($0.dropLast("image".count))identity\"" },
+            name: "image", routes: routes, caller: caller,
+            challenge: { "Keystone uri=\"\($0.dropLast("image".count))identity\"" },
             countsLastSlash: true
         ) { fault, title in
             ["code": .string("\(fault.status) \(title)"), "message": .string(fault.message), "title": .string(title)]

@@ -141,7 +141,6 @@ package final class ServiceApplication: HTTPApplication {
         }
     }
 
-
     /// Sends the body of an answer.
     func send(
         _ stream: (body: Reply.Stream, transfer: Transfer), _ write: @escaping @Sendable (ByteBuffer) throws -> Void,

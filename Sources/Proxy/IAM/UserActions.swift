@@ -9,7 +9,8 @@ extension ServiceRequest {
     func performForUser(_ action: String) throws(ServiceError) {
         // With a new key it would outlast its end.
         guard try signer.session?.name.isEmpty != true else {
-            throw ServiceError("AccessDenied", 403, "Keys of GetSessionToken are not for IAM: sign with the user's own.")
+            throw ServiceError(
+                "AccessDenied", 403, "Keys of GetSessionToken are not for IAM: sign with the user's own.")
         }
         switch action {
         case "ListUsers": try listUsers()

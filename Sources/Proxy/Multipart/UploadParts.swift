@@ -12,7 +12,8 @@ struct UploadParts {
     ///
     /// - Parameter isBetter: whether the first attempt is wanted rather than the second.
     func list(
-        by isBetter: @escaping (TableRow, TableRow) -> Bool, then: @escaping (Result<[TableRow], StorageFailure>) -> Void
+        by isBetter: @escaping (TableRow, TableRow) -> Bool,
+        then: @escaping (Result<[TableRow], StorageFailure>) -> Void
     ) {
         var best: [TableRow] = []
         walk { rows, next in
@@ -31,8 +32,12 @@ struct UploadParts {
     }
 
     /// Deletes them, but for those that `stays` wants.
-    func remove(except stays: @escaping (TableRow) -> Bool = { _ in false }, then: @escaping (StorageFailure?) -> Void) {
-        walk(page: { rows, next in UploadAbort.remove(rows.filter { !stays($0) }.map(\.name), beside: target, loop, then: next) }, then: then)
+    func remove(except stays: @escaping (TableRow) -> Bool = { _ in false }, then: @escaping (StorageFailure?) -> Void)
+    {
+        walk(
+            page: { rows, next in
+                UploadAbort.remove(rows.filter { !stays($0) }.map(\.name), beside: target, loop, then: next)
+            }, then: then)
     }
 
     private func walk(

@@ -190,8 +190,11 @@ final class S3BucketPut: S3DocumentRequest {
                 guard state.head?.item(S3Item.accessControlList) ?? usual == grants?.stored ?? usual else {
                     return fail(S3Error(.bucketAlreadyExists, "The bucket is there, with other rights."))
                 }
-                guard !isLocking || state.head?.lock != nil, tags == nil || state.head?.item(S3Item.tags) ?? [] == tags?.query else {
-                    return fail(S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, without that lock or those tags."))
+                guard !isLocking || state.head?.lock != nil,
+                    tags == nil || state.head?.item(S3Item.tags) ?? [] == tags?.query
+                else {
+                    return fail(
+                        S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, without that lock or those tags."))
                 }
                 created(container)
             case .state(let state):

@@ -136,7 +136,9 @@ final class S3ObjectAttributes: ObjectRequest {
             guard let upload = StoredType(object.contentType).whole?.upload, wanted.contains(Array("ObjectParts".utf8))
             else { return answer(object, wanted, parts: nil) }
             // Later attempts have come after the completion.
-            listParts(upload, by: { $0.timestamp < $1.timestamp }) { [self] parts in answer(object, wanted, parts: parts) }
+            listParts(upload, by: { $0.timestamp < $1.timestamp }) { [self] parts in
+                answer(object, wanted, parts: parts)
+            }
         }
     }
 

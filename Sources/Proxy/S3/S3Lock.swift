@@ -63,7 +63,9 @@ extension SwiftRequest {
         guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
         // Who may only write can't keep others from deleting what he has written.
         let rights = (retention == nil ? [] : ["PutObjectRetention"]) + (hold == nil ? [] : ["PutObjectLegalHold"])
-        guard s3?.alsoAllowed.isSuperset(of: rights) ?? false || owns(facts.head.account) else { throw S3Error(.accessDenied) }
+        guard s3?.alsoAllowed.isSuperset(of: rights) ?? false || owns(facts.head.account) else {
+            throw S3Error(.accessDenied)
+        }
         guard hold.map({ $0.equals("ON") || $0.equals("OFF") }) ?? true else {
             throw S3Error(.invalidArgument, "Legal Hold must be either of 'ON' or 'OFF'")
         }

@@ -74,7 +74,8 @@ class S3ObjectCopy: ObjectCopy {
                 details: [S3Error.Detail("ArgumentName", "x-amz-metadata-directive".utf8)])
         }
         let changes: [StaticString] = [
-            "x-amz-server-side-encryption", "x-amz-storage-class", "x-amz-website-redirect-location", "x-amz-checksum-algorithm",
+            "x-amz-server-side-encryption", "x-amz-storage-class", "x-amz-website-redirect-location",
+            "x-amz-checksum-algorithm",
         ]
         guard !changes.contains(where: { head.contains(prefix: $0) }) else { return nil }
         let isItself = source.bucket == destination.bucket && source.key == destination.key && source.version == nil

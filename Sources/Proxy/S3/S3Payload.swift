@@ -13,7 +13,9 @@ struct S3Payload {
     /// - Parameters:
     ///   - defaultAlgorithm: of the checksum, where the client names none.
     ///   - describesBody: whether checksums in the headers are the body's, and not those of an object that the request makes of others.
-    init(_ request: SwiftRequest, defaultAlgorithm: ChecksumAlgorithm? = nil, describesBody: Bool = true) throws(S3Error) {
+    init(_ request: SwiftRequest, defaultAlgorithm: ChecksumAlgorithm? = nil, describesBody: Bool = true)
+        throws(S3Error)
+    {
         let signed = request.s3?.signed
         let payload = signed?.payload ?? .unsigned
         // A body in chunks of HTTP ends where it ends, unless there are others inside.

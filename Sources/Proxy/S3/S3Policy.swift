@@ -115,7 +115,9 @@ extension SwiftRequest {
         }
         var wanted: [String] = []
         // These give nobody anything, and rclone sends the first one unasked.
-        let canned = header(Array("x-amz-acl".utf8)).map { !$0.equals("private") && !$0.equals("bucket-owner-full-control") }
+        let canned = header(Array("x-amz-acl".utf8)).map {
+            !$0.equals("private") && !$0.equals("bucket-owner-full-control")
+        }
         if canned ?? false || isSaid("x-amz-grant-") { wanted.append("PutObjectAcl") }
         if requestedTags != nil { wanted.append("PutObjectTagging") }
         if isSaid("x-amz-object-lock-legal-hold") { wanted.append("PutObjectLegalHold") }
@@ -151,7 +153,8 @@ extension SwiftRequest {
         find(account: place.account, container: place.container) { [self] result in
             guard case .success(let facts?) = result else { return then(nil) }
             let name = action == .write ? "PutObject" : s3.sourceVersion == nil ? "GetObject" : "GetObjectVersion"
-            consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : s3.sourceVersion) { verdict in
+            consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : s3.sourceVersion) {
+                verdict in
                 switch verdict {
                 case .denied: then(.failure(SwiftError(403)))
                 case .allowed:
@@ -171,7 +174,8 @@ extension SwiftRequest {
         func question() -> PolicyQuestion {
             PolicyQuestion(
                 action: action, resource: facts.head.container + (key.map { [UInt8(ascii: "/")] + $0 } ?? []),
-                caller: caller, values: { [self, caller] name in
+                caller: caller,
+                values: { [self, caller] name in
                     if name == "s3:versionid", let version { return [version.text] }
                     return conditionValues(name, caller, tags)
                 })

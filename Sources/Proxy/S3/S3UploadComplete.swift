@@ -67,7 +67,9 @@ final class S3UploadComplete: S3DocumentRequest {
         UploadName.number(ofPart: row.name).flatMap { wanted[$0] }?.etag == row.etag
     }
 
-    private func begin(_ id: [UInt8], _ upload: ObjectHead, _ parts: [Part], _ target: ObjectTarget, then: @escaping () -> Void) {
+    private func begin(
+        _ id: [UInt8], _ upload: ObjectHead, _ parts: [Part], _ target: ObjectTarget, then: @escaping () -> Void
+    ) {
         let choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
         UploadCompletion.begin(loop, target, id, upload, choice: choice) { [self] outcome in
             guard !isGone else { return }
@@ -84,12 +86,14 @@ final class S3UploadComplete: S3DocumentRequest {
     private func check(_ used: [TableRow], _ upload: ObjectHead) throws(S3Error) {
         let size = UInt64(clamping: used.reduce(0) { $0 + $1.bytes })
         if let said = head.value(of: "x-amz-mp-object-size"), said.decimal != size {
-            throw S3Error(.invalidRequest, "The provided 'x-amz-mp-object-size' header does not match what was computed.")
+            throw S3Error(
+                .invalidRequest, "The provided 'x-amz-mp-object-size' header does not match what was computed.")
         }
         checksum = ObjectChecksum(of: used, upload.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) })
         guard let expected = expectedChecksum else { return }
         guard let checksum, checksum.algorithm == expected.algorithm, checksum.text == expected.text else {
-            throw S3Error(.badDigest, "The \(expected.algorithm.rawValue) you specified did not match the calculated checksum.")
+            throw S3Error(
+                .badDigest, "The \(expected.algorithm.rawValue) you specified did not match the calculated checksum.")
         }
     }
 

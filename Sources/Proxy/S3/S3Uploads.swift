@@ -20,7 +20,8 @@ extension ObjectRequest {
             switch found {
             case .unavailable(let failure): fail(failure)
             case .missing: if let otherwise { otherwise(id, target) } else { failWithoutUpload(id) }
-            case .found(_, let upload): if hasBegun(upload) { then(id, upload, target) } else { fail(S3Error(.accessDenied)) }
+            case .found(_, let upload):
+                if hasBegun(upload) { then(id, upload, target) } else { fail(S3Error(.accessDenied)) }
             }
         }
     }
@@ -40,7 +41,9 @@ extension ObjectRequest {
     /// The parts of an upload that have been sent, in order; answers the request when they can't be had.
     ///
     /// - Parameter isBetter: of two attempts of a part, whether the first one counts.
-    func listParts(_ id: [UInt8], by isBetter: @escaping (TableRow, TableRow) -> Bool, then: @escaping ([TableRow]) -> Void) {
+    func listParts(
+        _ id: [UInt8], by isBetter: @escaping (TableRow, TableRow) -> Bool, then: @escaping ([TableRow]) -> Void
+    ) {
         guard let target = target() else { return }
         UploadParts(loop: loop, target: target, id: id).list(by: isBetter) { [self] result in
             guard !isGone else { return }
@@ -299,7 +302,8 @@ final class S3UploadAbort: ObjectRequest {
     override func run() {
         findUpload { [self] id, _, target in
             guard head.first("x-amz-if-match-initiated-time") == nil else {
-                return fail(S3Error(.notImplemented, details: [S3Error.Detail("Header", "x-amz-if-match-initiated-time".utf8)]))
+                return fail(
+                    S3Error(.notImplemented, details: [S3Error.Detail("Header", "x-amz-if-match-initiated-time".utf8)]))
             }
             UploadAbort.run(loop, target, id, now: api.now()) { [self] outcome in
                 switch outcome {

@@ -97,7 +97,11 @@ extension S3Signature {
             guard name.starts(with: "x-amz-") else { continue }
             let value = PercentText.decoded(field.value ?? [])
             // With a line end in it one parameter would pass for several headers.
-            lines.append((name.contains(10) || name.contains(UInt8(ascii: ":")) ? field.name : name, value.contains(10) ? field.value ?? [] : value[...]))
+            lines.append(
+                (
+                    name.contains(10) || name.contains(UInt8(ascii: ":")) ? field.name : name,
+                    value.contains(10) ? field.value ?? [] : value[...]
+                ))
         }
         var last: ArraySlice<UInt8>?
         // The sort is stable, so that what is repeated stays in its order.

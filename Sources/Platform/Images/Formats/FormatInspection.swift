@@ -45,7 +45,8 @@ struct FormatInspection {
 
     /// Of a VMDK that was written as a stream the footer counts instead of the header: capacity, grain and place of the description have to be the same.
     private var isFooterAsHeader: Bool {
-        start.littleEndian(at: 56, 8) != .max || tail.starts(with: "KDMV".utf8) && tail.prefix(44).dropFirst(12) == start[12..<44]
+        start.littleEndian(at: 56, 8) != .max
+            || tail.starts(with: "KDMV".utf8) && tail.prefix(44).dropFirst(12) == start[12..<44]
     }
 
     /// Why nobody should open it; `nil`: there is no reason.
@@ -92,10 +93,13 @@ struct FormatInspection {
     ///   - isWhole: whether the last byte has been seen.
     func refusal(of declared: String, in container: String, isWhole: Bool = true) -> String? {
         if let danger { return "The image can't be used: \(danger)." }
-        if isWhole, has("KDMV"), !isFooterAsHeader { return "The image can't be used: its end contradicts its beginning." }
+        if isWhole, has("KDMV"), !isFooterAsHeader {
+            return "The image can't be used: its end contradicts its beginning."
+        }
         // What is said to be packed may be opened as its disk format all the same, and any text can describe a VMDK.
         if ["ova", "ovf", "docker", "compressed"].contains(container), format == nil {
-            return declared == "vmdk" && VMDKDescription.mayBeOne(start) ? "The image can't be used: it describes other files." : nil
+            return declared == "vmdk" && VMDKDescription.mayBeOne(start)
+                ? "The image can't be used: it describes other files." : nil
         }
         switch (declared, format) {
         // Kernels and initial disks are any bytes.

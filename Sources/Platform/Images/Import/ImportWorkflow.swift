@@ -59,7 +59,8 @@ struct ImportWorkflow: Sendable {
         case .web(let address, let sha512): return ImageOrigin(address: address, sha512: sha512)
         case .region(let region, let interface, let image):
             guard let call else {
-                throw Fault(503, "The import was interrupted, and tokens for other regions are not kept. Begin it again.")
+                throw Fault(
+                    503, "The import was interrupted, and tokens for other regions are not kept. Begin it again.")
             }
             return try imports.origin(of: image, region, interface, call.header("x-auth-token") ?? "")
         }

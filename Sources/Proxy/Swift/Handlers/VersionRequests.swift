@@ -31,7 +31,9 @@ extension ObjectRequest {
     private func checkVersions(of account: [UInt8]) throws(SwiftError) {
         let question = Authorization.Question(action: .read, target: .object, account: account)
         // Of a copy, `isOwner` may be about the destination.
-        let isLetIn = isOwner && account == self.account && s3?.isLetIn != true || s3?.alsoAllowed.contains("GetObjectVersion") ?? false
+        let isLetIn =
+            isOwner && account == self.account && s3?.isLetIn != true
+            || s3?.alsoAllowed.contains("GetObjectVersion") ?? false
         guard isLetIn || Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true) else {
             throw SwiftError(identity == nil ? 401 : 403)
         }
