@@ -189,7 +189,8 @@ class ClusterVerifyTests(unittest.TestCase):
         cluster.storage[0].kill()
         sums = verify(1)
         self.assertEqual((sums["ok"], sums["unreachable"], sums["unread_listings"]), (22, 11, 1))
-        shutil.rmtree(cluster.scratch / "node0" / "devices")
+        # All of it: a node that remembers its disks would have them filled at once.
+        shutil.rmtree(cluster.scratch / "node0")
         cluster.storage[0].start()
         sums = verify(1)
         self.assertEqual((sums["objects"], sums["ok"], sums["missing"]), (11, 22, 11))

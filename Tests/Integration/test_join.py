@@ -145,7 +145,7 @@ class JoinTests(JoinTestCase):
         self.nodes[2].kill()
         ringfort("node", "rebalance", "--data", self.nodes[0].data, "--settled")
         ringfort("node", "rebalance", "--data", self.nodes[0].data, "--settled")
-        changed = ringfort_json("device", "set-weight", "--data", self.nodes[1].data, "two/d1", 150)
+        changed = ringfort_json("device", "set-weight", "--data", self.nodes[1].data, "one/d1", 300)
         self.assertGreater(changed["moved"]["object"], 0)
         self.nodes[2].again("up")
         self.agree()
@@ -302,7 +302,8 @@ class InterruptedCommandTests(JoinTestCase):
         ringfort("rebalance", "pause", "--data", self.nodes[0].data)
         self.grow("two")
         command = [str(BINARY), "rebalance", "status", "--data", str(self.nodes[0].data), "--watch"]
-        watching = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        # As at a terminal: tests that were started in the background would hand down that the signal is ignored.
+        watching = subprocess.Popen(["env", "--default-signal=INT", *command], stdout=subprocess.PIPE, text=True)
         self.assertIn("paused", watching.stdout.readline())
         watching.send_signal(signal.SIGINT)
         self.assertEqual(watching.wait(5), -signal.SIGINT)
