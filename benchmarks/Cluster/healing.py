@@ -7,7 +7,7 @@ import statistics
 import time
 
 from generators import SIZE, fill
-from nodes import again, cluster, objects, one_store, put, wire_bytes, workers
+from nodes import again, cluster, objects, one_store, put, scratch, wire_bytes, workers
 from ringfort import ringfort
 from test_join import eventually
 
@@ -27,8 +27,28 @@ PATIENCE = 900
 
 
 def restore(options, figures):
-    whole, figures["restored"] = restored(options.objects)
-    figures["notes"].append(f"Restored: {whole:,} copies of {SIZE} bytes on one emptied device.")
+    """A new cluster for each run: after one, the others have in memory what they had to read."""
+    runs = [(*restored(options.objects), synced_write(options.objects * SIZE)) for _ in range(options.runs)]
+    figures["restored"] = statistics.median(rate for _, rate, _ in runs)
+    pairs = ", ".join(f"{rate:,.0f} of {disk * 1e6 / SIZE:,.0f}" for _, rate, disk in runs)
+    figures["notes"].append(
+        f"Restoring {runs[0][0]:,} copies of {SIZE} bytes on one emptied device, and only writing as many bytes with a sync "
+        f"for each MiB, in copies per second: {pairs}."
+    )
+
+
+def synced_write(length):
+    """MB/s of writing a new file where the devices are, in large pieces that are synced."""
+    directory, block = scratch(), os.urandom(BLOCK)
+    try:
+        with open(directory / "file", "wb", buffering=0) as file:
+            started = time.monotonic()
+            while file.tell() < length:
+                file.write(block)
+                os.fdatasync(file.fileno())
+            return file.tell() / 1e6 / (time.monotonic() - started)
+    finally:
+        shutil.rmtree(directory)
 
 
 def restored(count):
@@ -36,7 +56,7 @@ def restored(count):
     with cluster("one", "two", "three") as (nodes, client):
         fill(nodes[0].port, client, "/keys", count)
         lost = nodes[2]
-        whole = eventually(lambda: objects(lost, nodes[0]), "the third node has objects")
+        whole = eventually(lambda: objects(lost), "the third node has objects")
         lost.stop()
         for device in (lost.data / "devices").iterdir():
             shutil.rmtree(device)
@@ -44,7 +64,7 @@ def restored(count):
         # From the moment it answers: it begins at once.
         started = time.monotonic()
         target = whole - whole // 1000
-        eventually(lambda: objects(lost, nodes[0]) >= target, "the emptied device is filled", PATIENCE)
+        eventually(lambda: objects(lost) >= target, "the emptied device is filled", PATIENCE)
         return whole, whole / (time.monotonic() - started)
 
 
@@ -56,7 +76,7 @@ def differences(options, figures):
             again(node, replicate_every=NEVER)
             first_pass(node)
         away = nodes[2]
-        before = objects(away, nodes[0])
+        before = objects(away)
         talk = quiet_bytes_per_second(away)
         away.stop()
         # So many that the node misses about a thousand: it has not a copy of each.
@@ -66,7 +86,7 @@ def differences(options, figures):
         ready, sent = time.monotonic(), wire_bytes()
         figures["found_seconds"] = first_pass(away)
         talk, sent = talk * (time.monotonic() - ready), wire_bytes() - sent
-        gained = objects(away, nodes[0]) - before
+        gained = objects(away) - before
     if gained < 0.9 * DIFFERENCES:
         raise SystemExit(f"bench-cluster: the pass brought {gained} of about {DIFFERENCES} objects")
     figures["found_mib"] = max(0, sent - talk) / (1 << 20)

@@ -3,11 +3,12 @@
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
 
-from ringfort import Store, call, ringfort, ringfort_json
+from ringfort import Store, call, call, ringfort, ringfort_json
 from test_join import Node
 
 # Until the partitions have come to the nodes that joined.
@@ -72,9 +73,10 @@ def again(node, replicate_every):
     node.again("up", "--replicate-every", replicate_every)
 
 
-def objects(node, at):
-    """Copies on the devices of a node, as another one sees it."""
-    return sum(device["objects"] for device in at.status()["devices"] if device["node"] == node.name)
+def objects(node):
+    """Copies on the devices of a node. From its metrics: `ringfort status` ten times a second takes a third of a core."""
+    metrics = call(node.port, "GET", "/metrics").body
+    return sum(int(float(count)) for count in re.findall(rb"^ringfort_device_objects\{\S* (\S+)", metrics, re.M))
 
 
 def workers(node):

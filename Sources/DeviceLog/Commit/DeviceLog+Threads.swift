@@ -109,7 +109,9 @@ extension DeviceLog {
     private func waitForMaintenance(milliseconds: Int) {
         var left = milliseconds
         repeat {
-            let isWanted = stream.writer.wantsSpare(after: Self.busyBytes) && !space.isAtReserve()
+            // A device that is being filled at full speed would give half of its disk to zeros.
+            let isFilling = isBehind && stream.writer.isWritingBulk
+            let isWanted = !isFilling && stream.writer.wantsSpare(after: Self.busyBytes) && !space.isAtReserve()
             if isWanted { prepareSpare() }
             let time = isWanted && stream.writer.isDrafting ? min(Self.draftingPeriod, left) : left
             if maintenance.wait(milliseconds: time) { return }

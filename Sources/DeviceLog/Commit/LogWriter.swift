@@ -10,6 +10,8 @@ final class LogWriter: @unchecked Sendable {
         /// Behind it nothing was written yet, neither records nor zeros.
         var filled: Int64 = 0
         var head: Int64 = 0
+        /// Batches for which the last large one still counts.
+        var bulk = 0
     }
 
     private let files: SegmentFiles
@@ -63,6 +65,8 @@ final class LogWriter: @unchecked Sendable {
     private static let draftRetry: UInt64 = 1_000_000_000
     /// What is worth a segment of its own.
     private static let earlyRoll: UInt32 = 8 << 20
+    /// Bytes beside which the cost of a sync does not count, and the batches after which such a one is forgotten.
+    private static let (largeBatch, bulkBatches) = (512 << 10, 64)
 
     /// Leaves the segment for the next one.
     func roll() throws(FileError) {
@@ -142,6 +146,7 @@ final class LogWriter: @unchecked Sendable {
         zeroing.withLock {
             $0.filled = max($0.filled, end)
             $0.head = end
+            $0.bulk = buffer.count >= Self.largeBatch ? Self.bulkBatches : max(0, $0.bulk - 1)
         }
         if isGrowing {
             try file.write(buffer.bytes, at: Int64(offset))
@@ -186,6 +191,9 @@ final class LogWriter: @unchecked Sendable {
     func wantsSpare(after bytes: Int64) -> Bool {
         zeroing.withLock { $0.file != nil && $0.head >= bytes } && !files.hasSpare
     }
+
+    /// Whether batches have been large of late; from any thread.
+    var isWritingBulk: Bool { zeroing.withLock { $0.bulk > 0 } }
 
     /// The head as other threads may ask for it.
     var headForOthers: (segment: UInt32, offset: Int64) { zeroing.withLock { ($0.segment, $0.head) } }

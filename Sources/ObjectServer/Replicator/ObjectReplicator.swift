@@ -44,6 +44,8 @@ package final class ObjectReplicator: @unchecked Sendable {
 
     /// Objects that are fetched together while clients are at work.
     private static let smallBatch = 16
+    /// Of one group of partitions, without clients: some are read there while others are written here.
+    private static let batchesAtOnce = 4
 
     private let server: ObjectServer
     private let eventLoop: any EventLoop
@@ -292,7 +294,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         // As many as small batches would need: clients may come and go meanwhile, and what finds nothing left ends at once.
         let steps = (versions.count + Self.smallBatch - 1) / Self.smallBatch
         return BoundedTasks.run(
-            steps, width: 2, on: eventLoop,
+            steps, width: Self.batchesAtOnce, on: eventLoop,
             pause: { [self] in rest.isEmpty ? nil : control.timeToNextStep() ?? clients.timeToNextStep() }
         ) { [self] _ in
             let batch = Array(rest.prefix(clients.isBusy ? Self.smallBatch : ObjectsQuery.maximumHashes))
