@@ -121,6 +121,8 @@ class ClusterTests(DiskTestCase):
         two.start()
         self.assertIn("is its disk mounted?", two.log.read_text())
         self.settle()
+        # A disk that lacks nothing would have caught up before anybody looks, also while nothing may be moved.
+        self.write(b"new")
         self.command("rebalance", "pause")
         two.stop()
         shutil.rmtree(self.disk)
