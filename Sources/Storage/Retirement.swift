@@ -11,7 +11,7 @@ package struct Retirement: Sendable {
     /// Former holders, each with what it refuses until it knows.
     private let questions: [(device: UInt16, question: StorageRequest)]
 
-    /// A device that does not answer holds up nobody for longer.
+    /// A device that does not answer holds up nobody for longer. Those that take its place refuse writes until it does.
     private static let patience = TimeAmount.seconds(3)
     private static let pause = TimeAmount.milliseconds(50)
     private static let timeout = TimeAmount.seconds(1)
@@ -31,17 +31,9 @@ package struct Retirement: Sendable {
         _ device: UInt16, _ space: PartitionSpace, _ partition: UInt32, partPower: Int
     ) -> StorageRequest {
         switch space.kind {
-        case .objects:
-            let query = DigestQuery(
-                device: device, policy: space.policy, partPower: UInt8(partPower), partitions: [partition],
-                mustBeForeign: true)
-            return .replication(.digests(query))
-        case .accounts, .containers:
-            let nowhere = PathHash(high: 0, low: 0)
-            let query = TableQuery(
-                device: device, kind: space == .accounts ? .account : .container,
-                range: HashRange(first: nowhere, last: nowhere), limit: 1, mustBeForeign: [partition])
-            return .replication(.tables(query))
+        case .objects: .hasLeft(device, partition, policy: space.policy, partPower: partPower)
+        case .containers: .hasLeft(device, partition, of: .container)
+        case .accounts: .hasLeft(device, partition, of: .account)
         }
     }
 

@@ -69,6 +69,8 @@ struct Register: Hashable {
     var type = 0
 
     static let absent = Register()
+    /// All that a subdirectory in a listing tells of the one object in it.
+    static let present = Register(body: .max)
 
     /// The object after a step; nil when the answer can't be true of this object.
     func applying(_ step: Step) -> Register? {
@@ -108,6 +110,7 @@ struct ListingCheck {
         return writes.contains { write in
             let fits =
                 switch write.action {
+                case let action where found == .present: action != .delete
                 case .put(let body), .create(let body): found == Register(body: body)
                 case .copy(let body, let type): found == Register(body: body, type: type)
                 case .delete: found == .absent

@@ -13,7 +13,7 @@ struct Key: CustomStringConvertible {
     var container: [UInt8] { Self.container(isEventual: isEventual) }
     var name: [UInt8] { Array(description.utf8) }
     var policy: UInt8 { isEventual ? 1 : 0 }
-    var description: String { "\(isEventual ? "e" : "o")\(number)" }
+    var description: String { "\(isEventual ? "e" : "o")\(String(number, radix: 16, uppercase: true))" }
 
     func hash(_ hasher: PathHasher) -> PathHash {
         hasher.hash(account: Self.account, container: container, object: name)

@@ -43,6 +43,10 @@ extension Simulation {
         var forgets: Bool
         /// Objects expire, and an account is deleted.
         var removes: Bool
+        /// Bytes of a segment of the logs: small ones are full, emptied and used again many times in a run.
+        var segmentSize: Int
+        /// Clients turn from one key to the next, so that no later write hides what has become of the last ones.
+        var movesOn: Bool
         /// One fault comes after the other, each once the last one is over and made good: nobody may notice any.
         var isSparing: Bool
 
@@ -86,6 +90,9 @@ extension Simulation {
             containers = max(0, Int.random(in: -1...2, using: &random))
             outages = Bool.random(using: &random)
             removes = Int.random(in: 0..<8, using: &random) == 0
+            segmentSize = Bool.random(using: &random) ? 256 << 10 : 16 << 10
+            movesOn = Int.random(in: 0..<3, using: &random) == 0
+            if movesOn { (keys, eventualKeys) = (2 * keys, 4 * eventualKeys) }
             guard isSparing else { return }
             blackouts = false
             // These don't end by themselves.

@@ -90,6 +90,8 @@ final class SimulatedNode: @unchecked Sendable {
     private(set) var isShort = false
     /// Whether all that it holds is read again and again.
     var audits = false
+    /// Bytes of a segment of its logs.
+    var segmentSize = 256 << 10
 
     init(
         _ number: Int, devices: [UInt16], world: World, network: Network, skew: Int64, rings: ClusterRings,
@@ -189,15 +191,13 @@ final class SimulatedNode: @unchecked Sendable {
         }
     }
 
-    static let segmentSize = 256 << 10
-
     private func open(_ disk: Disk) throws -> DeviceLog {
         var configuration = Configuration()
         configuration.driver = .manual
-        configuration.segmentSize = Self.segmentSize
+        configuration.segmentSize = segmentSize
         configuration.maximumBatchBytes = 64 << 10
         configuration.maximumInlineBody = 8 << 10
-        configuration.maximumMetadata = 8 << 10
+        configuration.maximumMetadata = 2 << 10
         configuration.blobBlock = 4 << 10
         configuration.blobPiece = 8 << 10
         configuration.recentBytes = 64 << 10
@@ -243,24 +243,22 @@ final class SimulatedNode: @unchecked Sendable {
     }
 
     /// Whether the node, its proxy and its replicators are through with the last change of the rings.
-    var isSettled: Bool {
-        guard let status = running?.services.handler.status(), status.ringsVersion == rings.version else {
-            return false
-        }
-        return status.devices.allSatisfy { $0.settledVersion == Int64(rings.version) }
+    var isSettled: Bool { running.map { isSettled($0.services.handler.status()) } ?? false }
+
+    private func isSettled(_ status: NodeStatus) -> Bool {
+        status.ringsVersion == rings.version && status.devices.allSatisfy { $0.settledVersion == Int64(rings.version) }
     }
 
     /// Whether it serves clients, and has all that it should.
     var isWhole: Bool {
         guard let running, running.proxy != nil, isSettled else { return false }
-        return running.services.handler.status().devices.allSatisfy { $0.behindPartitions == 0 }
-            && !running.logs.values.contains(where: \.mayLackRows)
+        return running.services.handler.status().devices.allSatisfy { $0.behindPartitions == 0 } && !hasLosses
     }
 
     /// What its workers have not done, if there is anything.
     var leftToDo: String? {
         guard let status = running?.services.handler.status() else { return "it does not run" }
-        guard isSettled else {
+        guard isSettled(status) else {
             let settled = status.devices.map { "device \($0.device) for \($0.settledVersion), \($0.state)" }
             return
                 "its replicators find differences: it has rings \(rings.version), works with \(status.ringsVersion), "
@@ -380,6 +378,9 @@ final class SimulatedNode: @unchecked Sendable {
     var hasDamagedIndex: Bool {
         running?.services.handler.status().devices.contains { $0.state == "index damaged" } ?? false
     }
+
+    /// Whether a device says that records are missing in its log.
+    var hasLosses: Bool { running?.logs.values.contains(where: \.mayLackRows) ?? false }
 
     /// Whether a device takes no more writes.
     var isReadOnly: Bool { running?.logs.values.contains { $0.statistics().isReadOnly } ?? false }

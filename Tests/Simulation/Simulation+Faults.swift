@@ -22,6 +22,7 @@ extension Simulation {
             (shape.crashes, { node.planCrash(within: 60) }),
             (shape.pauses, { [self] in pause(node, for: time) }),
             (shape.partitions, { [self] in cut(node, other, for: time) }),
+            (shape.partitions && !shape.isSparing, { [self] in split(for: time) }),
             (shape.slowDisks, { [self] in slowDown(node, for: time) }),
             (shape.fullDisks, { [self] in fill(node, for: time) }),
             (shape.failingSyncs, { node.planSyncFailure(within: 30) }),
@@ -77,11 +78,15 @@ extension Simulation {
         faults += 1
         rings = Self.rings(builders, version: version, after: rings)
         for node in nodes { tell(node) }
+        if shape.partitions, !shape.isSparing, world.chance(0.5) { split(for: world.microseconds(1_000...12_000_000)) }
     }
 
-    /// A node hears of the rings of today, some time later.
+    /// A node hears of the rings of today, some time later, unless it is cut off from those who have decided on them.
     private func tell(_ node: SimulatedNode) {
-        world.after(world.microseconds(1_000...3_000_000), in: outside) { [self] in node.adopt(rings) }
+        let isLate = isLoading && !shape.isSparing && world.chance(0.25)
+        world.after(world.microseconds(1_000...(isLate ? 15_000_000 : 3_000_000)), in: outside) { [self] in
+            if apart.contains(node.number) { tell(node) } else { node.adopt(rings) }
+        }
     }
 
     private func pause(_ node: SimulatedNode, for time: UInt64) {
@@ -167,12 +172,28 @@ extension Simulation {
             timeline.add("node \(node.number) ends at its start: \(error)")
             end(node, losesPower: node.hasCrashed)
         }
+        // The other replicas would make good for it, and nobody would hear of a log that is misread.
+        if node.hasLosses, node.number - 1 != shape.rotten { fail("node \(node.number) finds damage on a sound disk") }
     }
 
     private func cut(_ node: SimulatedNode, _ other: SimulatedNode, for time: UInt64) {
         guard node !== other else { return }
         let way = Network.Way(from: node.number, to: other.number)
-        let ways = world.chance(0.5) ? [way] : [way, way.back]
+        cut(world.chance(0.5) ? [way] : [way, way.back], for: time)
+    }
+
+    /// Less than half of the nodes reach nobody but each other, and have clients all the same.
+    private func split(for time: UInt64) {
+        guard apart.isEmpty else { return }
+        let numbers = nodes.filter { !$0.isExpected }.map(\.number).shuffled(using: &world.random)
+        let few = numbers.prefix(world.pick(1...(numbers.count - 1) / 2))
+        let ways = few.flatMap { one in numbers.dropFirst(few.count).map { Network.Way(from: one, to: $0) } }
+        apart = Set(few)
+        cut(ways + ways.map(\.back), for: time)
+        world.after(time, in: outside) { [self] in apart = [] }
+    }
+
+    private func cut(_ ways: [Network.Way], for time: UInt64) {
         timeline.add("cut: \(ways.map { "\($0.from) to \($0.to)" })")
         for way in ways { network.cut(way) }
         world.after(time, in: outside) { [self] in
@@ -184,10 +205,11 @@ extension Simulation {
     func heal() {
         timeline.add("everything is mended")
         network.healAll()
+        apart = []
         for node in nodes {
             node.mend()
             if node.isExpected { node.join(rings) }
-            if node.running == nil { start(node) }
+            if node.running == nil { start(node) } else { tell(node) }
         }
         // After a sync that failed nobody knows what the disk has: only a start finds out. It also rebuilds a damaged index.
         // And who has the program of before gets the one of today.

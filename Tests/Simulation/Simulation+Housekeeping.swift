@@ -72,7 +72,7 @@ extension SimulatedNode {
             return "\(statistics.unconfirmedWrites) writes are waited for by nobody, and hold its log"
         }
         // Half of each old segment at most, and the one that is written.
-        guard statistics.garbageBytes <= statistics.liveBytes + 2 * Int64(Self.segmentSize) else {
+        guard statistics.garbageBytes <= statistics.liveBytes + 2 * Int64(segmentSize) else {
             return "\(statistics.garbageBytes) bytes of garbage beside \(statistics.liveBytes) that count"
         }
         return try !verifiesDigests || log.verifyIndex() ? nil : "its digests are not those of what it has"

@@ -67,6 +67,8 @@ package final class Simulation {
     var faults = 0
     /// When the last fault is over, where there is one at a time.
     var quietFrom: UInt64 = 0
+    /// The numbers of the nodes that are cut off from all others.
+    var apart: Set<Int> = []
     /// Operations of clients that have had no answer.
     private(set) var underWay = 0
     /// Questions that nodes have not answered yet. One that ends never does.
@@ -116,6 +118,7 @@ package final class Simulation {
                     rings: rings, times: times, isExpected: shape.joins && number == shape.nodes, logger: logger,
                     onCrash: { [unowned self] in crash($0) }))
             nodes.last?.audits = shape.audits
+            nodes.last?.segmentSize = shape.segmentSize
             if shape.skew != 0 { nodes.last?.drift = Int64.random(in: -10_000...10_000, using: &world.random) }
             if shape.upgrades {
                 nodes.last?.version = world.pick([.version2, .version3, .version4, .version5, .version6, .version7])
@@ -273,10 +276,10 @@ package final class Simulation {
         let node = world.pick(ready)
         if let (key, body) = failed.removeValue(forKey: client) { return upload(client, again: body, to: key, node) }
         if shape.containers > 0, world.chance(0.15) { return useContainer(client, node) }
-        let key = world.pick(keys)
+        let key = keyOfNow()
         let chance = Int.random(in: 0..<100, using: &world.random)
         if chance < 25 { return list(client, node) }
-        if chance < 29 { return copy(client, key, to: world.pick(keys), node) }
+        if chance < 29 { return copy(client, world.pick(keys), to: key, node) }
         let action: Step.Action =
             switch chance {
             case ..<35: .create(number)
@@ -319,6 +322,14 @@ package final class Simulation {
                 store.get(key, newest: wantsNewest, read)
             }
         }
+    }
+
+    /// One of those that clients meet at just now.
+    private func keyOfNow() -> Key {
+        let key = world.pick(keys)
+        guard shape.movesOn else { return key }
+        let alike = keys.filter { $0.isEventual == key.isEventual }
+        return alike[Int((endOfLoad - world.now) * UInt64(alike.count) / (UInt64(shape.seconds) * Self.second + 1))]
     }
 
     /// The node reads one object, and writes what it has to another.
@@ -449,7 +460,7 @@ package final class Simulation {
     }
 
     func note(
-        _ lines: [[UInt8]: (etag: [UInt8], type: Int)]?, of page: Page, _ client: Int, _ began: UInt64
+        _ lines: [[UInt8]: Page.Line]?, of page: Page, _ client: Int, _ began: UInt64
     ) {
         guard let lines else { return timeline.add("client \(client): no listing") }
         for key in keys where key.isEventual == page.isEventual {
@@ -457,7 +468,15 @@ package final class Simulation {
             let tells = page.tells(of: key.name, lines.keys)
             if line != nil, !tells { fail("a listing of \(page) shows \(key)") }
             guard tells else { continue }
-            let found = line.map { Register(body: numbers[$0.etag] ?? -1, type: $0.type) } ?? .absent
+            let found: Register =
+                switch line {
+                case .object(let etag, let type): Register(body: numbers[etag] ?? -1, type: type)
+                case .subdirectory: .present
+                case nil: .absent
+                }
+            if line != nil, (found == .present) != page.collapses(key.name) {
+                fail("a listing of \(page) has the wrong kind of line for \(key)")
+            }
             timeline.add("client \(client): the listing has \(key): \(found)")
             listing[key.number].append(
                 Step(client: client, action: .read, began: began, ended: world.now, found: found))

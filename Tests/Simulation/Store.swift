@@ -42,7 +42,11 @@ struct Store {
     /// Every fifth number is that of a body that doesn't travel in one message.
     static func body(_ number: Int) -> [UInt8] {
         let length = number % 5 == 0 ? 9_000 + number % 7 * 4_096 : 8 + number % 50
-        return (0..<length).map { UInt8(truncatingIfNeeded: $0 < 8 ? number >> ($0 * 8) : number &* 31 &+ $0) }
+        return [UInt8](unsafeUninitializedCapacity: length) { bytes, count in
+            for index in 0..<8 { bytes[index] = UInt8(truncatingIfNeeded: number >> (index * 8)) }
+            for index in 8..<length { bytes[index] = UInt8(truncatingIfNeeded: number &* 31 &+ index) }
+            count = length
+        }
     }
 
     private static func number(of body: some Collection<UInt8>) -> Int? {
@@ -217,25 +221,28 @@ struct Store {
         }
     }
 
-    /// What the listing says of the objects on a page, by name: ETag and content type.
-    func list(_ page: Page, _ completion: @escaping ([[UInt8]: (etag: [UInt8], type: Int)]?) -> Void) {
+    /// What the listing says of the objects on a page, by name.
+    func list(_ page: Page, _ completion: @escaping ([[UInt8]: Page.Line]?) -> Void) {
         let table = table(isEventual: page.isEventual)
         let query = ListTable(
             table: table.address(0), limit: page.limit, marker: page.marker, endMarker: page.endMarker,
-            prefix: page.prefix, reverse: page.isReversed)
+            prefix: page.prefix, delimiter: page.delimiter, reverse: page.isReversed)
         TableListing.run(proxy, table, query) { outcome in
             guard case .page(_, _, let entries) = outcome else { return completion(nil) }
             completion(try? Self.lines(entries))
         }
     }
 
-    private static func lines(_ entries: ByteBuffer) throws -> [[UInt8]: (etag: [UInt8], type: Int)] {
+    private static func lines(_ entries: ByteBuffer) throws -> [[UInt8]: Page.Line] {
         var reader = WireReader(entries)
-        var lines: [[UInt8]: (etag: [UInt8], type: Int)] = [:]
+        var lines: [[UInt8]: Page.Line] = [:]
         while reader.remaining > 0 {
-            guard case .row(let row) = try ListingEntry(from: &reader) else { continue }
-            let value = try ObjectRowValue(decoding: row.value)
-            lines[row.name] = (value.etag, number(ofType: value.contentType))
+            switch try ListingEntry(from: &reader) {
+            case .subdirectory(let name): lines[name] = .subdirectory
+            case .row(let row):
+                let value = try ObjectRowValue(decoding: row.value)
+                lines[row.name] = .object(etag: value.etag, type: number(ofType: value.contentType))
+            }
         }
         return lines
     }

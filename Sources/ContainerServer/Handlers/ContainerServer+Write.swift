@@ -4,16 +4,17 @@ package import StorageWire
 
 extension ContainerServer {
     func putRow(_ put: PutRow, call: ServerCall) {
-        guard let log = ownDevice(put.table, call: call) else { return }
-        log.submit(
-            .row(put.table.key, Row(put.row)), isPatient: put.isPatient,
+        submit(
+            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient, call: call,
             completion: RowWrite(server: self, table: put.table, call: call))
     }
 
-    /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row.
+    /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row at once.
     package func write(_ object: Write, beside put: PutRow, on log: DeviceLog) -> Write? {
-        guard log.standing(put.table.kind.space, put.table.hash) != .foreign else { return nil }
-        return .listed(ListedWrite(object, in: put.table.key, Row(put.row)))
+        switch log.standing(put.table.kind.space, put.table.hash) {
+        case .full, .behind(source: nil): .listed(ListedWrite(object, in: put.table.key, Row(put.row)))
+        case .foreign, .behind: nil
+        }
     }
 
     /// A row is durable: the account has to hear of it.
@@ -21,39 +22,40 @@ extension ContainerServer {
         if table.kind == .container { changes.insert(table) }
     }
 
-    /// The device, if the table is its own: a proxy or an object server with an older ring would count what those of today don't have.
-    private func ownDevice(_ table: TableAddress, call: ServerCall) -> DeviceLog? {
-        guard let log = device(table, call: call) else { return nil }
-        guard log.standing(table.kind.space, table.hash) != .foreign else {
-            call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
-            return nil
+    /// Writes to a table that is its device's own: a proxy or an object server with an older ring would count what those of today don't have.
+    private func submit(
+        _ write: consuming Write, to table: TableAddress, isPatient: Bool = false, call: ServerCall,
+        completion: any WriteCompletion
+    ) {
+        guard let log = device(table, call: call) else { return }
+        switch log.standing(table.kind.space, table.hash) {
+        case .full, .behind(source: nil): log.submit(write, isPatient: isPatient, completion: completion)
+        case .behind(let source?):
+            submit(write, to: log, at: table, after: source, isPatient: isPatient, call: call, completion: completion)
+        case .foreign: call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
         }
-        return log
     }
 
     func updateTable(_ update: UpdateTable, call: ServerCall) {
-        guard let log = ownDevice(update.table, call: call) else { return }
         let change = TableChange(server: self, table: update.table, call: call)
         let write = Write.tableInfo(update.table.key) { info, stats in
             change.decide { () throws(WireError) in try TableTransition.update(info, rows: stats.total.rows, by: update)
             }
         }
-        log.submit(write, completion: change)
+        submit(write, to: update.table, call: call, completion: change)
     }
 
     func restoreTable(_ restore: RestoreTable, call: ServerCall) {
-        guard let log = ownDevice(restore.table, call: call) else { return }
         let change = TableChange(server: self, table: restore.table, call: call)
         let write = Write.tableInfo(restore.table.key) { info, stats in
             change.decide { () throws(WireError) in
                 try TableTransition.restore(info, rows: stats.total.rows, by: restore)
             }
         }
-        log.submit(write, completion: change)
+        submit(write, to: restore.table, call: call, completion: change)
     }
 
     func deleteTable(_ delete: DeleteTable, call: ServerCall) {
-        guard let log = ownDevice(delete.table, call: call) else { return }
         let change = TableChange(server: self, table: delete.table, call: call)
         let write = Write.tableInfo(delete.table.key) { info, stats in
             change.decide { () throws(WireError) in
@@ -62,7 +64,7 @@ extension ContainerServer {
                     at: delete.timestamp)
             }
         }
-        log.submit(write, completion: change)
+        submit(write, to: delete.table, call: call, completion: change)
     }
 }
 
@@ -71,12 +73,11 @@ extension ContainerServer {
         guard delete.table.kind == .account else {
             return call.reply(.failed(StorageFailure(.malformed, "not an account")))
         }
-        guard let log = ownDevice(delete.table, call: call) else { return }
         let change = TableChange(server: self, table: delete.table, call: call)
         let write = Write.tableInfo(delete.table.key) { info, _ in
             change.decide { () throws(WireError) in try TableTransition.delete(account: info, by: delete) }
         }
-        log.submit(write, completion: change)
+        submit(write, to: delete.table, call: call, completion: change)
     }
 }
 

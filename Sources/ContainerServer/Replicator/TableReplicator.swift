@@ -123,10 +123,10 @@ package final class TableReplicator: @unchecked Sendable {
     }
 
     private let server: ContainerServer
-    private let nodes: any NodeDirectory
+    let nodes: any NodeDirectory
     private let eventLoop: any EventLoop
     private let logger: Logger
-    private let rings: @Sendable () -> [StorageWire.TableKind: Ring]
+    let rings: @Sendable () -> [StorageWire.TableKind: Ring]
     private let ringsVersion: @Sendable () -> UInt64
     private let now: @Sendable () -> Timestamp
     /// Tables that are merged.

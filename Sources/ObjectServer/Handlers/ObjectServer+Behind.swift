@@ -29,9 +29,25 @@ extension ObjectServer {
         _ address: ObjectAddress, source: UInt16?, on eventLoop: any EventLoop,
         then: @escaping (Result<Timestamp, StorageFailure>) -> Void
     ) {
+        let handover = hasLeft(source, address, on: eventLoop).assumeIsolated()
         askOthers(address, source: source, on: eventLoop) { result in
-            then(result.map { $0.holdings.compactMap(\.version?.timestamp).max() ?? .never })
+            handover.whenSuccess { hasLeft in
+                guard hasLeft else { return then(.failure(.notHandedOver)) }
+                then(result.map { $0.holdings.compactMap(\.version?.timestamp).max() ?? .never })
+            }
         }
+    }
+
+    /// Whether the former holder of an object, if there is one, answers for it no more. Until then it is a majority by the old rings with one of the
+    /// replicas that stay, and nobody would find there what this device and the other one have.
+    private func hasLeft(_ source: UInt16?, _ address: ObjectAddress, on eventLoop: any EventLoop) -> EventLoopFuture<Bool> {
+        guard let source, let node = nodes.node(ofDevice: source),
+            let ring = fetchers.withLock({ $0 })?.rings()[address.policy],
+            !ring.primaries(of: address.hash).contains(Int(source))
+        else { return eventLoop.makeSucceededFuture(true) }
+        let question = StorageRequest.hasLeft(
+            source, UInt32(ring.partition(of: address.hash)), policy: address.policy, partPower: ring.partPower)
+        return node.ask(question, within: Self.timeout, on: eventLoop).map { if case .failed = $0 { false } else { true } }
     }
 
     private struct Others {
