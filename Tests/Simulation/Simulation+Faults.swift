@@ -78,7 +78,8 @@ extension Simulation {
         faults += 1
         rings = Self.rings(builders, version: version, after: rings)
         for node in nodes { tell(node) }
-        if shape.partitions, !shape.isSparing, world.chance(0.5) { split(for: world.microseconds(1_000...12_000_000)) }
+        guard shape.partitions, !shape.isSparing, world.chance(0.5) else { return }
+        split(for: world.microseconds(3_000_000...15_000_000), around: device + 1)
     }
 
     /// A node hears of the rings of today, some time later, unless it is cut off from those who have decided on them.
@@ -183,10 +184,14 @@ extension Simulation {
     }
 
     /// Less than half of the nodes reach nobody but each other, and have clients all the same.
-    private func split(for time: UInt64) {
+    ///
+    /// - Parameter node: is one of them, with as many others as can be.
+    private func split(for time: UInt64, around node: Int? = nil) {
         guard apart.isEmpty else { return }
-        let numbers = nodes.filter { !$0.isExpected }.map(\.number).shuffled(using: &world.random)
-        let few = numbers.prefix(world.pick(1...(numbers.count - 1) / 2))
+        var numbers = nodes.filter { !$0.isExpected }.map(\.number).shuffled(using: &world.random)
+        if let place = numbers.firstIndex(where: { $0 == node }) { numbers.swapAt(0, place) }
+        let most = (numbers.count - 1) / 2
+        let few = numbers.prefix(node == nil ? world.pick(1...most) : most)
         let ways = few.flatMap { one in numbers.dropFirst(few.count).map { Network.Way(from: one, to: $0) } }
         apart = Set(few)
         cut(ways + ways.map(\.back), for: time)
