@@ -159,7 +159,28 @@ struct TableReplicatorTests {
         try await nodes.close()
     }
 
-    /// It would give the rows up again, perhaps before the others have them.
+    /// Until then the former holder is part of a majority by the old rings.
+    @Test func aSuccessorTakesRowsOnceTheFormerHolderKnows() async throws {
+        let nodes = try TableNodes(devices: 4)
+        let table = nodes.table(1)
+        let (device, power) = (nodes.primaries(table)[0], nodes.ring.partPower)
+        let partition = UInt32(nodes.ring.partition(of: table.hash))
+        let former = try #require(nodes.logs.keys.first { !nodes.primaries(table).contains($0) })
+        try nodes.logs[device]!.place(.containers, partPower: power, new: [partition: former], all: [partition])
+        let put = PutRow(
+            table: TableAddress(device: device, kind: .container, hash: table.hash),
+            row: TableRow(
+                name: [65], timestamp: Timestamp(rawValue: 10), deleted: false, policy: 0, bytes: 1, count: 1,
+                value: ByteBuffer()))
+        let (node, loop) = (try #require(nodes.node(ofDevice: device)), MultiThreadedEventLoopGroup.singleton.next())
+        for knows in [false, true] {
+            try nodes.logs[former]!.place(.containers, partPower: power, new: [:], all: knows ? [] : [partition])
+            _ = try await loop.flatSubmit { node.ask(.putRow(put), within: .seconds(10), on: loop) }.get()
+            #expect(try nodes.logs[device]!.row(table, name: [65])?.timestamp == (knows ? 10 : nil))
+        }
+        try await nodes.close()
+    }
+
     /// Rings changed twice: the device whose place this one took has got the partition again.
     @Test func aDeviceCatchesUpWithOneThatIsBack() async throws {
         let nodes = try TableNodes(devices: 4)

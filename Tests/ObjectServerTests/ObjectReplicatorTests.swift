@@ -517,6 +517,24 @@ struct ObjectReplicatorTests {
         try await cluster.close()
     }
 
+    /// Until then the former holder is part of a majority by the old rings.
+    @Test func aSuccessorTakesWritesOnceTheFormerHolderKnows() async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 3)
+        let key = Self.key(1)
+        let (device, partition) = (cluster.primaries(key)[0], UInt32(key.hash.partition(partPower: 3)))
+        let former = try #require(cluster.logs.keys.first { !cluster.primaries(key).contains($0) })
+        try cluster.logs[device]!.place(.objects(0), partPower: 3, new: [partition: former], all: [partition])
+        let delete = DeleteObject(
+            address: ObjectAddress(device: device, policy: 0, hash: key.hash), timestamp: Timestamp(rawValue: 10),
+            row: RowTarget(device: device, container: PathHash(high: 0, low: 0)), name: [111])
+        for knows in [false, true] {
+            try cluster.logs[former]!.place(.objects(0), partPower: 3, new: [:], all: knows ? [] : [partition])
+            _ = try await cluster.ask(.deleteObject(delete), device)
+            #expect(try cluster.version(key, on: device).kind == (knows ? .tombstone : .absent))
+        }
+        try await cluster.close()
+    }
+
     @Test func replicasThatWentApartAgreeInTheEnd() async throws {
         let seed = UInt64.random(in: 0...UInt64.max)
         var generator = SplitMix(seed: seed)

@@ -134,15 +134,6 @@ BUGS = [
         "guard isOwn else { return .foreign }",
         "guard isOwn || PLANTED && space.kind == .objects else { return .foreign }",
     ),
-    (
-        "a new replica counts before the former one knows",
-        "ContainerServer/Handlers/ContainerServer+Behind.swift",
-        "guard let node = replicator.nodes",
-        "guard !PLANTED, let node = replicator.nodes",
-        "ObjectServer/Handlers/ObjectServer+Behind.swift",
-        "guard let source, let node =",
-        "guard !PLANTED, let source, let node =",
-    ),
 ]
 
 

@@ -40,14 +40,18 @@ extension ObjectServer {
 
     /// Whether the former holder of an object, if there is one, answers for it no more. Until then it is a majority by the old rings with one of the
     /// replicas that stay, and nobody would find there what this device and the other one have.
-    private func hasLeft(_ source: UInt16?, _ address: ObjectAddress, on eventLoop: any EventLoop) -> EventLoopFuture<Bool> {
+    private func hasLeft(_ source: UInt16?, _ address: ObjectAddress, on eventLoop: any EventLoop) -> EventLoopFuture<
+        Bool
+    > {
         guard let source, let node = nodes.node(ofDevice: source),
             let ring = fetchers.withLock({ $0 })?.rings()[address.policy],
             !ring.primaries(of: address.hash).contains(Int(source))
         else { return eventLoop.makeSucceededFuture(true) }
         let question = StorageRequest.hasLeft(
             source, UInt32(ring.partition(of: address.hash)), policy: address.policy, partPower: ring.partPower)
-        return node.ask(question, within: Self.timeout, on: eventLoop).map { if case .failed = $0 { false } else { true } }
+        return node.ask(question, within: Self.timeout, on: eventLoop).map {
+            if case .failed = $0 { false } else { true }
+        }
     }
 
     private struct Others {

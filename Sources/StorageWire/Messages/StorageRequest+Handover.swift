@@ -3,7 +3,8 @@ internal import Ring
 /// Questions that a device refuses for as long as it takes a partition for its own.
 extension StorageRequest {
     /// For a partition of the objects of a storage policy.
-    package static func hasLeft(_ device: UInt16, _ partition: UInt32, policy: UInt8, partPower: Int) -> StorageRequest {
+    package static func hasLeft(_ device: UInt16, _ partition: UInt32, policy: UInt8, partPower: Int) -> StorageRequest
+    {
         let query = DigestQuery(
             device: device, policy: policy, partPower: UInt8(partPower), partitions: [partition], mustBeForeign: true)
         return .replication(.digests(query))
