@@ -115,7 +115,6 @@ package struct HTTPStatus: RawRepresentable, Hashable, Sendable {
     package static let targetTooLong = HTTPStatus(rawValue: 414)
     package static let unsupportedMediaType = HTTPStatus(rawValue: 415)
     package static let rangeNotSatisfiable = HTTPStatus(rawValue: 416)
-    package static let expectationFailed = HTTPStatus(rawValue: 417)
     package static let unprocessableContent = HTTPStatus(rawValue: 422)
     package static let tooManyRequests = HTTPStatus(rawValue: 429)
     package static let headerFieldsTooLarge = HTTPStatus(rawValue: 431)

@@ -148,10 +148,8 @@ struct HeadParser: Sendable {
             closes = closes || hasToken(value, "close")
             keepsAlive = keepsAlive || hasToken(value, "keep-alive")
         case .expect:
-            guard matches(value, "100-continue") else {
-                throw HTTPRequestError(.expectationFailed, "The expectation is not known.")
-            }
-            expectsContinue = true
+            // Others are ignored, as RFC 9110 10.1.1 allows and as S3 and OpenStack Swift do.
+            if matches(value, "100-continue") { expectsContinue = true }
         default:
             break
         }

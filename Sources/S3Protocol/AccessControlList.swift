@@ -84,8 +84,12 @@ extension AccessControlList {
         self.init(grants + Self.owned(by: owner).grants)
     }
 
-    /// The grants of one header: `id="…", uri="…"`.
-    package static func grants(_ value: [UInt8], _ permission: Permission) throws(S3Error) -> [Grant] {
+    /// The grants of one header: `id="…", uri="…", emailAddress="…"`.
+    ///
+    /// - Parameter emails: canonical ids by addresses in lower case.
+    package static func grants(_ value: [UInt8], _ permission: Permission, emails: [[UInt8]: [UInt8]] = [:])
+        throws(S3Error) -> [Grant]
+    {
         var grants: [Grant] = []
         for part in value.split(separator: UInt8(ascii: ",")) {
             let pair = part.split(separator: UInt8(ascii: "="), maxSplits: 1).map { Self.trimmed($0) }
@@ -94,7 +98,9 @@ extension AccessControlList {
             }
             guard grants.count < mostGrants else { throw S3Error(.malformedACLError) }
             grants.append(
-                Grant(permission, to: try grantee(String(decoding: pair[0], as: UTF8.self).lowercased(), pair[1])))
+                Grant(
+                    permission, to: try grantee(String(decoding: pair[0], as: UTF8.self).lowercased(), pair[1], emails))
+            )
         }
         return grants
     }
@@ -108,7 +114,9 @@ extension AccessControlList {
         return Array(text[first...last])
     }
 
-    private static func grantee(_ kind: String, _ value: [UInt8]) throws(S3Error) -> Grantee {
+    private static func grantee(_ kind: String, _ value: [UInt8], _ emails: [[UInt8]: [UInt8]]) throws(S3Error)
+        -> Grantee
+    {
         switch kind {
         case "id": return .user(value)
         case "uri":
@@ -117,6 +125,7 @@ extension AccessControlList {
             }
             return group.grantee
         case "emailaddress":
+            if let id = emails[value.lowercased] { return .user(id) }
             throw S3Error(.unresolvableGrantByEmailAddress, details: [.init("EmailAddress", value)])
         default: throw S3Error(.invalidArgument, "Grants are of the form id=\"…\" or uri=\"…\"")
         }
@@ -131,7 +140,9 @@ extension AccessControlList {
     /// An `AccessControlPolicy`.
     ///
     /// - Returns: also whom it calls the owner.
-    package static func parse(_ document: XMLElement) throws(S3Error) -> (list: AccessControlList, owner: [UInt8]?) {
+    package static func parse(_ document: XMLElement, emails: [[UInt8]: [UInt8]] = [:]) throws(S3Error) -> (
+        list: AccessControlList, owner: [UInt8]?
+    ) {
         guard document.has("AccessControlPolicy"), let list = document.child("AccessControlList") else {
             throw S3Error(.malformedACLError)
         }
@@ -146,7 +157,7 @@ extension AccessControlList {
                 grantee.child("ID").map { ("id", $0) } ?? grantee.child("URI").map { ("uri", $0) }
                 ?? grantee.child("EmailAddress").map { ("emailaddress", $0) }
             guard let (kind, value) = named else { throw S3Error(.malformedACLError) }
-            grants.append(Grant(permission, to: try Self.grantee(kind, value.trimmedText)))
+            grants.append(Grant(permission, to: try Self.grantee(kind, value.trimmedText, emails)))
         }
         guard grants.count <= mostGrants else { throw S3Error(.malformedACLError) }
         return (AccessControlList(grants), document.child("Owner")?.child("ID")?.trimmedText)

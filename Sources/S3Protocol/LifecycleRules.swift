@@ -65,11 +65,14 @@ package struct LifecycleRules: Sendable {
         var noncurrentTransitions: [Transition]
     }
 
-    private static let day: Int64 = 86_400
+    /// Seconds.
+    package static let day: Int64 = 86_400
     private static let mostRules = 1000
     private static let longestID = 255
 
     private let rules: [Rule]
+    /// Seconds that count as a day of age.
+    package var dayLength = Self.day
     /// As it is given back: with an id for each rule.
     package let document: XMLElement
 
@@ -179,8 +182,9 @@ package struct LifecycleRules: Sendable {
             return filter
         }
         guard prefix == nil else { throw S3Error(.malformedXML) }
-        let parts = element.child("And")?.children ?? element.children
-        guard element.child("And") != nil || parts.count <= 1 else { throw S3Error(.malformedXML) }
+        // All of them have to hold, in `And` or beside it. Amazon wants that element, Ceph does not.
+        let parts = element.children.flatMap { $0.has("And") ? $0.children : [$0] }
+        guard parts.count(where: { $0.has("Prefix") }) <= 1 else { throw S3Error(.malformedXML) }
         for part in parts {
             func size() throws(S3Error) -> Int64 {
                 guard let size = Int64(String(decoding: part.trimmedText, as: UTF8.self)), size >= 0 else {
@@ -209,8 +213,8 @@ package struct LifecycleRules: Sendable {
     // MARK: What goes when
 
     /// The midnight after so many days.
-    private static func end(_ days: Int64, after seconds: Int64) -> Int64 {
-        (seconds + days * day + day - 1) / day * day
+    private func end(_ days: Int64, after seconds: Int64) -> Int64 {
+        (seconds + days * dayLength + dayLength - 1) / dayLength * dayLength
     }
 
     /// When an object goes, and by which rule: the earliest counts.
@@ -220,7 +224,7 @@ package struct LifecycleRules: Sendable {
         rules.compactMap { rule -> (date: Int64, rule: [UInt8])? in
             guard rule.isEnabled, rule.filter.match(item, tags) else { return nil }
             switch rule.expiration {
-            case .days(let days): return (Self.end(days, after: item.modified), rule.id)
+            case .days(let days): return (end(days, after: item.modified), rule.id)
             case .date(let date): return (date, rule.id)
             case .loneMark, nil: return nil
             }
@@ -233,7 +237,7 @@ package struct LifecycleRules: Sendable {
             guard rule.isEnabled, rule.filter.match(item, nil) else { return false }
             return switch rule.expiration {
             case .loneMark: true
-            case .days(let days): Self.end(days, after: item.modified) <= now
+            case .days(let days): end(days, after: item.modified) <= now
             case .date(let date): date <= now
             case nil: false
             }
@@ -249,7 +253,7 @@ package struct LifecycleRules: Sendable {
     package func removesVersion(_ item: Item, since: Int64, newer: Int, tags: TagSet?, now: Int64) -> Bool {
         rules.contains { rule in
             guard rule.isEnabled, let (days, kept) = rule.noncurrent, newer >= kept else { return false }
-            return Self.end(days, after: since) <= now && rule.filter.match(item, tags)
+            return end(days, after: since) <= now && rule.filter.match(item, tags)
         }
     }
 
@@ -261,7 +265,7 @@ package struct LifecycleRules: Sendable {
     package func storageClass(of item: Item, tags: TagSet?, now: Int64) -> [UInt8]? {
         due(\.transitions, item, tags, now) { transition in
             switch transition.moment {
-            case .days(let days): Self.end(days, after: item.modified)
+            case .days(let days): end(days, after: item.modified)
             case .date(let date): date
             case .loneMark: nil
             }
@@ -274,7 +278,7 @@ package struct LifecycleRules: Sendable {
     ) -> [UInt8]? {
         due(\.noncurrentTransitions, item, tags, now) { transition in
             guard case .days(let days) = transition.moment, newer >= transition.kept else { return nil }
-            return Self.end(days, after: since)
+            return end(days, after: since)
         }
     }
 
@@ -301,7 +305,7 @@ package struct LifecycleRules: Sendable {
     package func abortsUpload(of key: [UInt8], begun: Int64, now: Int64) -> Bool {
         rules.contains { rule in
             guard rule.isEnabled, let days = rule.uploads else { return false }
-            return Self.end(days, after: begun) <= now && key.starts(with: rule.filter.prefix)
+            return end(days, after: begun) <= now && key.starts(with: rule.filter.prefix)
         }
     }
 

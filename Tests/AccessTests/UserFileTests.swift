@@ -167,11 +167,11 @@ import Testing
                 try UserFile(parsing: Array(bytes.utf8), clusterKey: clusterKey)
             }
         }
-        let newer = UserFile.Failure.unknownVersion(4)
-        #expect(throws: newer) { try UserFile(parsing: Array("ringfort-users 4\n".utf8), clusterKey: clusterKey) }
+        let newer = UserFile.Failure.unknownVersion(5)
+        #expect(throws: newer) { try UserFile(parsing: Array("ringfort-users 5\n".utf8), clusterKey: clusterKey) }
         #expect(
             newer.description
-                == "the users file has format 4, and this program knows 3: a newer ringfort wrote it. Start that one")
+                == "the users file has format 5, and this program knows 4: a newer ringfort wrote it. Start that one")
         #expect(throws: UserFile.Failure.damagedLine(2)) {
             try UserFile(parsing: Array("ringfort-users 1\na:b x\n".utf8), clusterKey: clusterKey)
         }

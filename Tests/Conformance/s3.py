@@ -7,6 +7,7 @@ S3_TESTS names a folder that has the tests already. Documentation/conformance.md
 """
 
 import collections
+import concurrent.futures
 import os
 import pathlib
 import re
@@ -22,11 +23,34 @@ REPOSITORY = "https://github.com/ceph/s3-tests"
 COMMIT = "8f0ae7b"
 WORK = ROOT / ".build/conformance"
 PYTHON = WORK / "s3-venv/bin/python"
-# Ceph's own extensions, and what other services do.
-LEFT_OUT = "fails_on_aws cloud_transition cloud_restore target_by_bucket appendobject s3select".split()
+FILES = [f"s3tests/functional/test_{name}.py" for name in ("s3", "headers", "iam", "sts", "sns")]
+# By their marks: other clouds, and Ceph's own extensions. Those with web identities want roles of a tenant, whose names have no account.
+LEFT_OUT = "cloud_transition or cloud_restore or appendobject or webidentity_test or (bucket_logging and fails_on_aws)"
+# More of Ceph's own, by how their names begin: usage, unordered listings, tenants, the condition `sts:authentication`.
+CEPH_ONLY = {
+    "s3": (
+        "account_usage", "head_bucket_usage", "bucket_head_extended", "bucket_list_unordered", "bucket_listv2_unordered",
+        "bucket_policy_different_tenant", "bucket_policy_tenanted_bucket",
+    ),
+    "sts": ("assume_role_", "get_session_token"),
+}
+# Seconds that lifecycle rules take for a day.
+DAY = 5
+CLASSES = ("COOL", "COLD")
+# They run side by side, each with a store of its own: which tests, and what differs in their settings.
+SUITES = {
+    "expirations": ("lifecycle_expiration and not lifecycle_transition", {}),
+    "transitions": ("lifecycle_transition and not encryption", {"s3 main": {"storage_classes": ", ".join(CLASSES)}}),
+    # There the second user is one whom the first one manages.
+    "users": ("iam_tenant", {"s3 alt": {"user_id": "alt", "access_key": "iam:alt"}}),
+}
+SUITES["rest"] = (" and ".join(f"not ({marks})" for marks, _ in SUITES.values()), {})
 USERS = {"s3 main": "main", "s3 alt": "alt", "s3 tenant": "tenant", "iam": "iam", "iam root": "root", "iam alt root": "other"}
 # The first that a test's name has in it.
 AREAS = [
+    ("IAM, STS", r"test_(iam|sts)\."),
+    ("SNS", r"test_sns\."),
+    ("headers", r"test_headers\."),
     ("lifecycle", "lifecycle"),
     ("encryption", "encrypt|sse_|_sse|kms"),
     ("object lock", "object_lock"),
@@ -61,50 +85,80 @@ def install():
     return source
 
 
-def settings(store):
-    lines = ["[DEFAULT]", "host = 127.0.0.1", f"port = {store.port}", "is_secure = False"]
+def prepare(store):
+    def command(*words):
+        ringfort(*words, "--data", store.data)
+
+    for account, user in [*((user, user) for user in USERS.values()), ("iam", "alt")]:
+        command("user", "add", f"{account}:{user}", "--key", f"secret-{user}", "--role", ".admin")
+    for name in CLASSES:
+        command("policy", "add", name.lower())
+    command("settings", "set", "s3.lifecycle-day", DAY)
+    command("settings", "set", "s3.emails", ",".join(f"{user}@example.com={user}" for user in USERS.values()))
+
+
+def settings(store, differences):
+    lines = ["[DEFAULT]", "host = 127.0.0.1", f"port = {store.port}", "is_secure = False", f"lc_debug_interval = {DAY}"]
     lines += ["[fixtures]", "bucket prefix = rf-{random}-", "iam name prefix = s3-tests-", "iam path prefix = /s3-tests/"]
     for section, user in USERS.items():
-        ringfort("user", "add", "--data", store.data, f"{user}:{user}", "--key", f"secret-{user}", "--role", ".admin")
-        lines += [f"[{section}]", f"display_name = AUTH_{user}", f"user_id = AUTH_{user}", f"email = {user}@example.com"]
-        lines += [f"access_key = {user}:{user}", f"secret_key = secret-{user}", "api_name =", "tenant = tenant"]
+        values = {
+            "display_name": f"AUTH_{user}", "user_id": f"AUTH_{user}", "email": f"{user}@example.com",
+            "access_key": f"{user}:{user}", "secret_key": f"secret-{user}", "api_name": "home", "tenant": "tenant",
+            **differences.get(section, {}),
+        }
+        lines += [f"[{section}]", *(f"{name} = {value}" for name, value in values.items())]
     return "\n".join(lines) + "\n"
 
 
-def report(path):
+def report(paths):
     """A line per area, and one for all."""
-    areas = collections.defaultdict(collections.Counter)
-    for case in ElementTree.parse(path).iter("testcase"):
+    areas, seen = collections.defaultdict(collections.Counter), set()
+    for case in (case for path in paths for case in ElementTree.parse(path).iter("testcase")):
         kinds = {child.tag for child in case}
         outcome = "skipped" if "skipped" in kinds else "failed" if kinds & {"failure", "error"} else "passed"
-        area = next((area for area, pattern in AREAS if re.search(pattern, case.get("name"))), "objects and buckets")
-        areas[area][outcome] += 1
+        name = f"{case.get('classname')}.{case.get('name')}"
+        area = next((area for area, pattern in AREAS if re.search(pattern, name)), "objects and buckets")
+        # One that fails and then can't tidy up is there twice.
+        areas[area][outcome] += name not in seen
+        seen.add(name)
     sums = collections.Counter()
     for area, counts in sorted(areas.items()):
         print(f"{area:32} {counts['passed']:4} passed {counts['failed']:4} failed {counts['skipped']:4} skipped")
         sums += counts
     print(f"Ceph s3-tests {COMMIT}: {sums['passed']} passed, {sums['failed']} failed, {sums['skipped']} skipped")
+    return sums
+
+
+def run(source, suite):
+    """The file with its results."""
+    marks, differences = SUITES[suite]
+    store = Store()
+    store.arguments += ["--replicate-every", "1" if suite in ("expirations", "transitions") else "5"]
+    try:
+        prepare(store.start())
+        configuration, results = store.scratch / "s3.conf", WORK / f"s3-{suite}.xml"
+        configuration.write_text(settings(store, differences))
+        results.unlink(missing_ok=True)
+        command = [PYTHON, "-m", "pytest", "-p", "no:cacheprovider", "-q", "--tb=line", "--show-capture=no", "--timeout", "180"]
+        for file, names in CEPH_ONLY.items():
+            command += [f"--deselect=s3tests/functional/test_{file}.py::test_{name}" for name in names]
+        # A proxy or a key of the surroundings is not meant for this.
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
+        subprocess.run(
+            [*command, "-m", f"({marks}) and not ({LEFT_OUT})", f"--junitxml={results}", *FILES, *sys.argv[1:]],
+            cwd=source,
+            env={**environment, "S3TEST_CONF": str(configuration), "AWS_DEFAULT_REGION": "us-east-1"},
+        )
+    finally:
+        store.remove()
+    return results
 
 
 def main():
     source = install()
-    store = Store().start()
-    try:
-        configuration, results = store.scratch / "s3.conf", WORK / "s3-results.xml"
-        configuration.write_text(settings(store))
-        left_out = " and ".join(f"not {mark}" for mark in LEFT_OUT)
-        command = [PYTHON, "-m", "pytest", "-p", "no:cacheprovider", "-q", "--tb=line", "--timeout", "120"]
-        # A proxy or a key of the surroundings is not meant for this.
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
-        done = subprocess.run(
-            [*command, "-m", left_out, f"--junitxml={results}", "s3tests/functional/test_s3.py", *sys.argv[1:]],
-            cwd=source,
-            env={**environment, "S3TEST_CONF": str(configuration)},
-        )
-    finally:
-        store.remove()
-    report(results)
-    return done.returncode
+    with concurrent.futures.ThreadPoolExecutor(len(SUITES)) as pool:
+        sums = report(list(pool.map(lambda suite: run(source, suite), SUITES)))
+    return bool(sums["failed"])
 
 
 if __name__ == "__main__":

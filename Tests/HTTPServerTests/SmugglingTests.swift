@@ -76,7 +76,6 @@ import Testing
         ("G@T / HTTP/1.1\r\n\(host)\r\n", 400),
         (String(repeating: "G", count: 33) + " / HTTP/1.1\r\n\(host)\r\n", 400),
         ("\u{16}\u{3}\u{1}", 400),
-        ("GET / HTTP/1.1\r\n\(host)Expect: 200-ok\r\n\r\n", 417),
         // Limits
         ("GET /" + String(repeating: "a", count: 17_000) + " HTTP/1.1\r\n\(host)\r\n", 414),
         (String(repeating: "G", count: 17_000), 414),

@@ -369,7 +369,7 @@ class TokenTests(HostileTestCase):
         self.assertEqual(self.send(data), 401)
 
     def test_unknown_expectation(self):
-        self.assertIn(self.send(self.put(["Content-Length: 1", "Expect: miracles"], b"x")), {417, 201})
+        self.assertEqual(self.send(self.put(["Content-Length: 1", "Expect: miracles"], b"x")), 201)
 
 
 class OtherInputTests(HostileTestCase):

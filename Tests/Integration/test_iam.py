@@ -119,7 +119,7 @@ class UserTests(IAMTestCase):
         # Whoever has the name of the account is its root user.
         self.assertRefused("NoSuchEntity", self.iam.delete_user, UserName="admin")
         self.assertTrue(self.iam.get_user()["User"]["Arn"].endswith(":root"))
-        self.assertRefused("InvalidAction", self.iam.create_role, RoleName="r", AssumeRolePolicyDocument="{}")
+        self.assertRefused("InvalidAction", self.iam.create_instance_profile, InstanceProfileName="p")
 
 
 class PolicyTests(IAMTestCase):

@@ -37,6 +37,9 @@ class BucketTests(S3TestCase):
         self.assertIn(self.name, [bucket["Name"] for bucket in self.s3.list_buckets()["Buckets"]])
         self.assertEqual(self.bucket.head_bucket()["BucketRegion"], "us-east-1")
         self.assertIsNone(self.bucket.get_bucket_location()["LocationConstraint"])
+        self.s3.create_bucket(Bucket="far", CreateBucketConfiguration={"LocationConstraint": "eu-west-1"})
+        self.assertEqual(self.s3.get_bucket_location(Bucket="far")["LocationConstraint"], "eu-west-1")
+        self.s3.delete_bucket(Bucket="far")
         self.put("o")
         self.assertRefused("BucketNotEmpty", self.bucket.delete_bucket)
         self.bucket.delete_object(Key="o")
@@ -377,25 +380,6 @@ class VersionTests(S3TestCase):
         self.assertEqual(self.bucket.head_object(Key="o")["VersionId"], "null")
         self.assertEqual(self.versions(), [("null", True), (kept, False)])
         self.assertEqual((self.get("o"), self.get("o", VersionId=kept)), (b"2", b"kept"))
-
-    def test_a_deletion_while_suspended(self):
-        """It leaves no mark, other than with Amazon."""
-        self.versioning("Enabled")
-        kept = self.put("o", b"kept")["VersionId"]
-        self.versioning("Suspended")
-        self.assertNotIn("DeleteMarker", self.bucket.delete_object(Key="o"))
-        self.assertEqual((self.versions(), self.versions("DeleteMarkers"), self.keys()), ([(kept, False)], [], []))
-        self.assertRefused("NoSuchKey", self.bucket.get_object, Key="o")
-        self.assertEqual(self.get("o", VersionId=kept), b"kept")
-
-    def test_an_object_from_before(self):
-        """Once it is replaced it is a version like others, other than with Amazon."""
-        self.put("o", b"before")
-        self.versioning("Enabled")
-        self.assertEqual(self.versions(), [("null", True)])
-        new = self.put("o", b"new")["VersionId"]
-        (latest, _), (before, _) = self.versions()
-        self.assertEqual((latest, self.get("o", VersionId=before)), (new, b"before"))
 
     def test_pages_of_versions(self):
         # Some are from before.

@@ -51,7 +51,7 @@ class LockTests(PolicyTestCase):
     def test_the_version_without_a_name_is_no_other(self):
         self.put("o", b"a version")
         self.bucket.delete_object(Key="o", VersionId="null")
-        self.assertRefused("NoSuchKey", self.bucket.delete_object, Key="o", VersionId="null", IfMatch="*")
+        self.bucket.delete_object(Key="o", VersionId="null", IfMatch="*")
         self.assertEqual(self.get("o"), b"a version")
 
     def test_who_may_write_has_no_say_in_locks(self):
@@ -182,5 +182,5 @@ class CopyTests(PolicyTestCase):
     def test_conditions_of_many_deletions_are_not_passed_over(self):
         self.put("o")
         done = self.bucket.delete_objects(Delete={"Objects": [{"Key": "o", "ETag": '"other"'}]})
-        self.assertEqual([row["Code"] for row in done["Errors"]], ["NotImplemented"])
+        self.assertEqual([row["Code"] for row in done["Errors"]], ["PreconditionFailed"])
         self.assertEqual(self.keys(), ["o"])

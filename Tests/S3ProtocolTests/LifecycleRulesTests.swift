@@ -64,7 +64,7 @@ import Testing
     @Test func filtersHaveToMatchInEverything() throws {
         let rules = try rules(
             """
-            <Filter><And><Prefix>a</Prefix><Tag><Key>k</Key><Value>v</Value></Tag><ObjectSizeGreaterThan>5</ObjectSizeGreaterThan>
+            <Filter><Prefix>a</Prefix><And><Tag><Key>k</Key><Value>v</Value></Tag><ObjectSizeGreaterThan>5</ObjectSizeGreaterThan>
             <ObjectSizeLessThan>20</ObjectSizeLessThan></And></Filter><Status>Enabled</Status><Expiration><Days>1</Days></Expiration>
             """)
         #expect(try rules.expiration(of: item("ab"), tags: tags("x=y&k=v")) != nil)

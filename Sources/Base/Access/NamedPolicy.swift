@@ -41,10 +41,15 @@ extension UserFile.User {
     /// More than one to change them without a pause.
     package static let maximumAccessKeys = 8
     private static let path = Array("path ".utf8)
+    private static let group = Array("group ".utf8)
+    private static let managed = Array("managed ".utf8)
 
-    /// What is sealed: the key and, each on a line of its own, access keys, policies and the path.
+    /// What is sealed: the key and, each on a line of its own, everything else that he has.
     var secrets: [UInt8] {
-        let lines = accessKeys.map(\.text) + policies.map(\.text) + (path == Self.root ? [] : [Self.path + path])
+        var lines = accessKeys.map(\.text) + policies.map(\.text) + (path == Self.root ? [] : [Self.path + path])
+        lines += groups.map { Self.group + $0 }
+        lines += attached.map { Self.managed + $0.rawValue.utf8 }
+        if let terms { lines.append(terms.text) }
         return lines.reduce(key) { $0 + [UInt8(ascii: "\n")] + $1 }
     }
 
@@ -59,6 +64,14 @@ extension UserFile.User {
                 policies.append(policy)
             } else if line.starts(with: Self.path), Self.isPath(line.dropFirst(Self.path.count)) {
                 path = Array(line.dropFirst(Self.path.count))
+            } else if line.starts(with: Self.group) {
+                groups.append(Array(line.dropFirst(Self.group.count)))
+            } else if let policy = ManagedPolicy.allCases.first(where: {
+                line.elementsEqual(Self.managed + $0.rawValue.utf8)
+            }) {
+                attached.append(policy)
+            } else if let read = RoleTerms(line) {
+                terms = read
             } else {
                 return false
             }
@@ -73,12 +86,17 @@ extension UserFile.User {
     /// What AWS's clients know him by, whatever he is called: nobody else has it, not even one of his name after him.
     package var id: [UInt8] {
         guard !isRoot else { return StorageAccount.name(of: account) }
-        let digest = KeyedDigest.sha256.code(of: Array("\(created)".utf8), key: account)
+        let digest = KeyedDigest.sha256.code(of: kind == .user ? Array("\(created)".utf8) : key, key: account)
         return Array("RFID".utf8) + AccessKey.letters(of: digest)
     }
 
-    /// Whether programs can read the line that know neither access keys nor policies.
-    var isPlain: Bool { accessKeys.isEmpty && policies.isEmpty && path == Self.root }
+    static let plainVersion = 2
+
+    /// The first one of the users file that has everything for the line.
+    var version: Int {
+        guard kind == .user, groups.isEmpty, attached.isEmpty else { return 4 }
+        return accessKeys.isEmpty && policies.isEmpty && path == Self.root ? Self.plainVersion : 3
+    }
 
     /// `/`, or names between slashes.
     package static func isPath(_ text: some BidirectionalCollection<UInt8>) -> Bool {
@@ -123,12 +141,12 @@ extension UserFile {
     /// Gives a user another name: everything that he has goes along, but his tokens.
     package mutating func rename(account: [UInt8], name: [UInt8], to new: [UInt8], now: UInt64) throws(Failure) {
         let user = try user(account, name)
-        try add(account: account, name: new, key: user.key, roles: user.roles, now: now)
+        try add(user.kind, account: account, name: new, key: user.key, roles: user.roles, now: now)
         try remove(account: account, name: name, now: now)
-        try change(account, new, now: now) { renamed throws(Failure) in
+        try change(account, user.kind.name(new), now: now) { renamed throws(Failure) in
             let changed = renamed.changed
             renamed = user
-            renamed.name = new
+            renamed.name = user.kind.name(new)
             renamed.changed = changed
         }
     }

@@ -66,13 +66,15 @@ package struct Session: Equatable, Sendable {
 package final class Signer: Sendable {
     package let secret: [UInt8]
     package let identity: Identity
-    package let roles: UserRoles
+    /// Or the role that he acts as; `nil` for whom the identity service knows.
+    package let user: UserFile.User?
+    package var roles: UserRoles { user?.roles ?? [] }
     /// What the user's policies say.
     package let policies: [NamedPolicy]
     /// `nil` where he signs with a key that is good for ever.
     package let session: Session?
     /// It is OpenStack's identity service that knows him.
-    package let isOfIdentityService: Bool
+    package var isOfIdentityService: Bool { user == nil }
 
     /// Why nobody is known to sign so.
     package enum Failure: Error, Equatable {
@@ -86,18 +88,16 @@ package final class Signer: Sendable {
     init(_ identity: Identity, secret: [UInt8]) {
         self.secret = secret
         self.identity = identity
-        roles = []
+        user = nil
         policies = []
         session = nil
-        isOfIdentityService = true
     }
 
-    init(_ user: UserFile.User, secret: [UInt8], session: Session?) {
+    init(_ user: UserFile.User, of users: UserFile, secret: [UInt8], session: Session?) {
         self.secret = secret
         self.session = session
-        isOfIdentityService = false
         identity = user.identity
-        roles = user.roles
-        policies = user.policies
+        self.user = user
+        policies = users.policies(of: user)
     }
 }

@@ -120,18 +120,19 @@ package final class UserDirectory: TokenVerifier {
     ///   - id: of an access key, or `account:name`.
     ///   - token: of a session, if the id is one's.
     package func signer(_ id: [UInt8], token: [UInt8]? = nil, now: UInt64) throws(Signer.Failure) -> Signer {
+        let users = users(now: now) { $0 }
         guard let token else {
-            if let (user, secret) = users(now: now, { $0.signer(id) }) {
-                return Signer(user, secret: secret, session: nil)
+            if let (user, secret) = users.signer(id) {
+                return Signer(user, of: users, secret: secret, session: nil)
             }
             guard let known = identityService.withLock({ $0 })?.signer(id, now: now) else { throw .unknownKey }
             return Signer(known.identity, secret: known.secret)
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
-        guard now < session.expiry, let user = users(now: now, { $0[session.user] }),
+        guard now < session.expiry, let user = users[session.user],
             user.generation == session.generation
         else { throw .expiredToken }
-        return Signer(user, secret: session.secret, session: session)
+        return Signer(user, of: users, secret: session.secret, session: session)
     }
 
     /// Credentials with which somebody acts as a user for a while; `nil` when there is none of this `account:name`.

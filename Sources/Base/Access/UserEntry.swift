@@ -11,6 +11,11 @@ struct UserEntry: Sendable {
     let line: [UInt8]
     /// Of the fields before the key: a key that is sealed again is the same key.
     let digest: UInt64
+    /// That of the user, which takes a digest to make.
+    let id: [UInt8]
+
+    /// All by which it is looked up.
+    var ids: [[UInt8]] { isRemoved ? [] : [id] + user.accessKeys.map(\.id) }
 
     private static let removed = Array("removed".utf8)
     private static let digester = MessageAuthenticator(key: Array("ringfort users digest".utf8))
@@ -25,6 +30,7 @@ struct UserEntry: Sendable {
     private init(_ user: UserFile.User, isRemoved: Bool, fields: [UInt8], sealed: [UInt8]) {
         self.user = user
         self.isRemoved = isRemoved
+        id = isRemoved ? [] : user.id
         line = fields + [UInt8(ascii: " ")] + sealed
         digest = Self.digester.code(fields).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
@@ -36,7 +42,7 @@ struct UserEntry: Sendable {
         guard fields.count == 6 else { throw .damagedLine(number) }
         let names = fields[0].split(separator: UInt8(ascii: ":")).map { Array($0) }
         let isRemoved = fields[1].elementsEqual(Self.removed)
-        guard names.count == 2, names.allSatisfy(UserFile.isName),
+        guard names.count == 2, UserFile.isName(names[0]), UserFile.isPrincipal(names[1]),
             let roles = isRemoved ? UserRoles() : Self.roles(fields[1]),
             let generation = UInt64(String(decoding: fields[2], as: UTF8.self), radix: 16),
             let created = Self.time(fields[3]), let changed = Self.time(fields[4]),

@@ -7,7 +7,7 @@
 /// Each name is a register of its own: the newest line counts, whichever node it was written on, and a removed user leaves a line that says
 /// so. See `Documentation/formats/users.md`.
 package struct UserFile: Sendable {
-    /// One user.
+    /// One user; or a group or a role, by its `kind`.
     package struct User: Sendable, Equatable {
         package var account: [UInt8]
         package var name: [UInt8]
@@ -25,6 +25,12 @@ package struct UserFile: Sendable {
         package var policies: [NamedPolicy] = []
         /// Where he stands among the users of the account, as AWS has it; it gives him nothing.
         package var path = Self.root
+        /// They count as his own do.
+        package var attached: [ManagedPolicy] = []
+        /// The ids of those that he is in.
+        package var groups: [[UInt8]] = []
+        /// Of a role.
+        package var terms: RoleTerms?
 
         package static let root = [UInt8(ascii: "/")]
 
@@ -58,6 +64,7 @@ package struct UserFile: Sendable {
         case badPolicy
         case tooManyPolicies
         case noSuchPolicy
+        case tooManyGroups
         case cryptography(CryptographyError)
 
         package var description: String {
@@ -79,6 +86,7 @@ package struct UserFile: Sendable {
                 "a policy has a name of up to \(NamedPolicy.longestName) letters, digits and +=,.@_-, and up to \(NamedPolicy.limit) bytes"
             case .tooManyPolicies: "the policies of a user have \(NamedPolicy.limit) bytes together at most"
             case .noSuchPolicy: "the user has no such policy"
+            case .tooManyGroups: "a user is in \(User.maximumGroups) groups at most"
             case .cryptography(let error): "\(error)"
             }
         }
@@ -99,7 +107,7 @@ package struct UserFile: Sendable {
     let box: SealedBox
     /// By qualified name.
     private(set) var entries: [[UInt8]: UserEntry] = [:]
-    /// Qualified names by the id of an access key.
+    /// Qualified names by their own ids, and those of their access keys.
     private var owners: [[UInt8]: [UInt8]] = [:]
     /// A digest for each bucket of names: equal where two nodes know the same.
     package private(set) var digests = [UInt64](repeating: 0, count: UserFile.bucketCount)
@@ -111,7 +119,7 @@ package struct UserFile: Sendable {
 
     /// All users by name.
     package var list: [User] {
-        entries.values.filter { !$0.isRemoved }.map(\.user)
+        entries.values.filter { !$0.isRemoved && $0.user.kind == .user }.map(\.user)
             .sorted { $0.qualifiedName.lexicographicallyPrecedes($1.qualifiedName) }
     }
 
@@ -123,10 +131,15 @@ package struct UserFile: Sendable {
         entries[qualifiedName].flatMap { $0.isRemoved ? nil : $0.user }
     }
 
+    /// The user, group or role of this `id`.
+    package func principal(id: [UInt8]) -> User? {
+        owners[id].flatMap { entries[$0] }.flatMap { $0.id == id && !$0.isRemoved ? $0.user : nil }
+    }
+
     /// The user who signs with an id, and with which secret: `account:name` with the user's key, or one of his access keys.
     package func signer(_ id: [UInt8]) -> (user: User, secret: [UInt8])? {
-        guard !id.contains(UInt8(ascii: ":")) else { return self[id].map { ($0, $0.key) } }
-        guard let user = owners[id].flatMap({ self[$0] }),
+        guard !id.contains(UInt8(ascii: ":")) else { return self[id].flatMap { $0.kind == .user ? ($0, $0.key) : nil } }
+        guard let user = owners[id].flatMap({ self[$0] }), user.kind == .user,
             let pair = user.accessKeys.first(where: { $0.id == id && $0.isActive })
         else { return nil }
         return (user, pair.secret)
@@ -137,11 +150,12 @@ package struct UserFile: Sendable {
     /// Adds a user whose name is not taken.
     /// - Parameter now: 10-microsecond ticks since 1970.
     package mutating func add(
-        account: [UInt8], name: [UInt8], key: [UInt8], roles: UserRoles, now: UInt64
+        _ kind: PrincipalKind = .user, account: [UInt8], name: [UInt8], key: [UInt8], roles: UserRoles, now: UInt64
     ) throws(Failure) {
         guard Self.isName(account), Self.isName(name) else { throw .badName }
         guard Self.isKey(key) else { throw .badKey }
-        var user = User(account: account, name: name, roles: roles, created: 0, changed: 0, generation: 0, key: key)
+        var user = User(
+            account: account, name: kind.name(name), roles: roles, created: 0, changed: 0, generation: 0, key: key)
         let known = entries[user.qualifiedName]
         guard known?.isRemoved ?? true else { throw .userExists }
         guard known != nil || entries.count < Self.maximumUsers else { throw .tooManyUsers }
@@ -152,12 +166,8 @@ package struct UserFile: Sendable {
     /// Removes a user. What stays says so to nodes that still have the user.
     /// - Parameter now: 10-microsecond ticks since 1970.
     package mutating func remove(account: [UInt8], name: [UInt8], now: UInt64) throws(Failure) {
-        var user = try user(account, name)
-        user.roles = []
-        user.key = []
-        user.accessKeys = []
-        user.policies = []
-        user.path = User.root
+        let created = try user(account, name).created
+        let user = User(account: account, name: name, roles: [], created: created, changed: 0, generation: 0, key: [])
         try write(user, isRemoved: true, now: now)
     }
 
@@ -210,7 +220,7 @@ package struct UserFile: Sendable {
     }
 
     /// Changes what tokens don't depend on.
-    mutating func change(
+    package mutating func change(
         _ account: [UInt8], _ name: [UInt8], now: UInt64, _ body: (inout User) throws(Failure) -> Void
     ) throws(Failure) {
         var user = try user(account, name)
@@ -243,10 +253,10 @@ package struct UserFile: Sendable {
         if let known = entries.updateValue(entry, forKey: name) {
             digests[bucket] ^= known.digest
             // One who got another name has taken them along.
-            for pair in known.user.accessKeys where owners[pair.id] == name { owners[pair.id] = nil }
+            for id in known.ids where owners[id] == name { owners[id] = nil }
         }
         digests[bucket] ^= entry.digest
-        for pair in entry.user.accessKeys { owners[pair.id] = name }
+        for id in entry.ids { owners[id] = name }
     }
 
     /// A change is later than what it changes, also when it is made on a node whose clock is behind.
@@ -266,7 +276,7 @@ package struct UserFile: Sendable {
         let expected = MessageAuthenticator(key: Self.comparisonKey).code(user?.key ?? Self.comparisonKey)
         let given = MessageAuthenticator(key: Self.comparisonKey).code(key)
         let isEqual = expected.withUnsafeBytes { left in given.withUnsafeBytes { equalInConstantTime(left, $0) } }
-        return isEqual ? user : nil
+        return isEqual && user?.kind == .user ? user : nil
     }
 
     /// Keys are compared by their digests, so that their lengths do not show either.
@@ -275,10 +285,8 @@ package struct UserFile: Sendable {
     // MARK: Text
 
     private static let magic = "ringfort-users "
-    /// Has access keys and policies.
-    private static let version = 3
-    /// Without them: earlier programs can read that too.
-    private static let plainVersion = 2
+    /// The newest one. A file has the oldest that does for what is in it, so that earlier programs can read it.
+    private static let version = 4
     /// Seconds instead of ticks, and no removed users.
     private static let oldestVersion = 1
 
@@ -319,8 +327,8 @@ package struct UserFile: Sendable {
 
     /// The file's content.
     package func serialized() -> [UInt8] {
-        let isPlain = entries.values.allSatisfy(\.user.isPlain)
-        var text = Array("\(Self.magic)\(isPlain ? Self.plainVersion : Self.version)\n".utf8)
+        let version = entries.values.map(\.user.version).max() ?? User.plainVersion
+        var text = Array("\(Self.magic)\(version)\n".utf8)
         for name in entries.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
             text += (entries[name]?.line ?? []) + [UInt8(ascii: "\n")]
         }

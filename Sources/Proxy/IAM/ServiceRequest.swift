@@ -34,8 +34,9 @@ struct ServiceError: Error {
         let message = "\(failure)"
         switch failure {
         case .noSuchUser, .noSuchAccessKey, .noSuchPolicy: self.init("NoSuchEntity", 404, message)
-        case .userExists: self.init("EntityAlreadyExists", 409, message)
-        case .tooManyUsers, .tooLarge, .tooManyAccessKeys, .tooManyPolicies: self.init("LimitExceeded", 409, message)
+        case .userExists: self.init("EntityAlreadyExists", 409, "That name is taken.")
+        case .tooManyUsers, .tooLarge, .tooManyAccessKeys, .tooManyPolicies, .tooManyGroups:
+            self.init("LimitExceeded", 409, message)
         case .badName, .badKey, .badPolicy: self.init("ValidationError", 400, message)
         case .notAUserFile, .unknownVersion, .damagedLine, .wrongClusterKey, .cryptography:
             self.init("ServiceFailure", 500, "The users can't be read or written.")
@@ -48,7 +49,7 @@ struct ServiceError: Error {
 /// Source: AWS Identity and Access Management API Reference, AWS Security Token Service API Reference.
 final class ServiceRequest: WholeBodyRequest {
     private(set) var fields = QueryParameters()
-    private var action = ""
+    private(set) var action = ""
     private var service = SigningService.iam
 
     override var longestBody: Int { 64 << 10 }
@@ -76,7 +77,7 @@ final class ServiceRequest: WholeBodyRequest {
             guard let fields = try? QueryParameters(parsing: text) else { throw .invalid("Too many parameters.") }
             self.fields = fields
             action = self["Action"]
-            if service == .sts { try performForSession(action) } else { try performForUser(action) }
+            if service == .sts { try performForSession() } else { try performForIAM() }
         } catch {
             fail(error)
         }
@@ -89,6 +90,13 @@ final class ServiceRequest: WholeBodyRequest {
         fields.value(of: name).map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 
+    func optional(_ name: StaticString) -> [UInt8]? { fields.value(of: name).map { Array($0) } }
+
+    /// For fields that would have no effect here: who sends one counts on it.
+    func refuse(_ names: StaticString...) throws(ServiceError) {
+        for name in names where fields.value(of: name) != nil { throw .invalid("\(name) is not supported here.") }
+    }
+
     func required(_ name: StaticString) throws(ServiceError) -> [UInt8] {
         guard let value = fields.value(of: name), !value.isEmpty else {
             throw .invalid("The request must contain the parameter \(name).")
@@ -96,8 +104,8 @@ final class ServiceRequest: WholeBodyRequest {
         return Array(value)
     }
 
-    func number(_ name: StaticString, in range: ClosedRange<UInt64>, otherwise: UInt64) throws(ServiceError) -> UInt64 {
-        guard let text = fields.value(of: name) else { return otherwise }
+    func number(_ name: StaticString, in range: ClosedRange<UInt64>) throws(ServiceError) -> UInt64? {
+        guard let text = fields.value(of: name) else { return nil }
         guard let number = text.decimal, range ~= number else {
             throw .invalid("\(name) must be between \(range.lowerBound) and \(range.upperBound).")
         }
@@ -124,12 +132,21 @@ final class ServiceRequest: WholeBodyRequest {
         return (account, Array(user.dropFirst(account.count + 1)))
     }
 
+    /// The request, as policies are asked about it.
+    func question(on resource: [UInt8], by caller: PolicyCaller?) -> PolicyQuestion {
+        PolicyQuestion(action: (service == .sts ? "sts:" : "iam:") + action, arn: resource, caller: caller) {
+            [self] key in
+            switch key {
+            case "sts:externalid": optional("ExternalId").map { [$0] }
+            case "sts:rolesessionname": optional("RoleSessionName").map { [$0] }
+            default: conditionValues(key, caller, nil)
+            }
+        }
+    }
+
     /// Refuses what the sender may not do: he owns the account, or a policy allows it.
-    func allow(_ action: String, on resource: [UInt8]) throws(ServiceError) {
-        let caller = s3?.caller
-        let question = PolicyQuestion(
-            action: action, arn: resource, caller: caller, values: { [self] in conditionValues($0, caller, nil) })
-        switch s3?.policies?.judge(question) ?? .silent {
+    func allow(on resource: [UInt8]) throws(ServiceError) {
+        switch s3?.policies?.judge(question(on: resource, by: s3?.caller)) ?? .silent {
         case .allowed: return
         case .denied: throw .accessDenied
         case .silent:

@@ -5,7 +5,7 @@ import S3Protocol
 extension ServiceRequest {
     private static let longestPolicy = 2048
 
-    func performForSession(_ action: String) throws(ServiceError) {
+    func performForSession() throws(ServiceError) {
         switch action {
         case "GetCallerIdentity": try getCallerIdentity()
         case "GetSessionToken": try getSessionToken()
@@ -15,20 +15,19 @@ extension ServiceRequest {
     }
 
     private func getCallerIdentity() throws(ServiceError) {
-        let (account, name) = place
         let session = try signer.session?.name ?? []
-        let user = api.users.users(now: api.now()) { $0[account + [UInt8(ascii: ":")] + name] }
-        guard let user else { throw .accessDenied }
+        guard let user = try signer.user else { throw .accessDenied }
         answer { xml in
             xml.add(
-                "Arn", session.isEmpty ? Self.arn(of: user) : Self.arn(of: session, user))
+                "Arn", session.isEmpty ? user.arn : Self.arn(of: session, user))
             xml.add("UserId", session.isEmpty ? user.id : user.id + [UInt8(ascii: ":")] + session)
-            xml.add("Account", StorageAccount.name(of: account))
+            xml.add("Account", StorageAccount.name(of: user.account))
         }
     }
 
     private static func arn(of session: [UInt8], _ user: UserFile.User) -> [UInt8] {
-        Array("arn:aws:sts::".utf8) + StorageAccount.name(of: user.account) + Array(":assumed-role/".utf8) + user.name
+        Array("arn:aws:sts::".utf8) + StorageAccount.name(of: user.account) + Array(":assumed-role/".utf8)
+            + user.shortName
             + [UInt8(ascii: "/")] + session
     }
 
@@ -41,36 +40,30 @@ extension ServiceRequest {
 
     private func getSessionToken() throws(ServiceError) {
         try requireLastingKey()
-        let lifetime = try number("DurationSeconds", in: 900...129_600, otherwise: 43_200)
+        let lifetime = try number("DurationSeconds", in: 900...129_600) ?? 43_200
         let credentials = try begin(identity?.user ?? [], name: [], policy: [], lifetime)
         answer { $0.add(credentials) }
     }
 
-    /// The roles are the users of the account: who owns it, or is allowed to by a policy, acts as one of them.
     private func assumeRole() throws(ServiceError) {
         try requireLastingKey()
-        let role = try required("RoleArn")
+        try refuse("PolicyArns.member.1.arn", "Tags.member.1.Key")
         let session = try required("RoleSessionName")
         guard 2...64 ~= session.count, session.allSatisfy({ $0 > 32 && $0 < 127 && !"/:*?".utf8.contains($0) }) else {
             throw .invalid("RoleSessionName has 2 to 64 letters, digits and =,.@-")
         }
-        let lifetime = try number("DurationSeconds", in: 900...43_200, otherwise: 3600)
-        let policy = fields.value(of: "Policy").map { Array($0) } ?? []
+        let lifetime = try number("DurationSeconds", in: 900...43_200) ?? 3600
+        let policy = optional("Policy") ?? []
         guard policy.count <= Self.longestPolicy else {
             throw ServiceError("PackedPolicyTooLarge", 400, "Policy has \(Self.longestPolicy) bytes at most.")
         }
         if !policy.isEmpty {
             do throws(S3Error) { _ = try UserPolicy(policy) } catch { throw ServiceError(error) }
         }
-        let (account, own) = place
-        let parts = role.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-        guard parts.count == 6, parts[4].elementsEqual(StorageAccount.name(of: account)),
-            let name = parts[5].split(separator: UInt8(ascii: "/")).dropFirst().last.map({ Array($0) })
-        else { throw .accessDenied }
-        let user = api.users.users(now: api.now()) { $0[account + [UInt8(ascii: ":")] + name] }
-        guard let user, user.roles.isSubset(of: try signer.roles) else { throw .accessDenied }
-        // By the path that he has, whichever was asked for.
-        if name != own { try allow("sts:AssumeRole", on: Self.arn(account, "role", path: user.path, name: name)) }
+        let user = try assumed(try required("RoleArn"))
+        guard lifetime <= user.terms?.longestSession ?? lifetime else {
+            throw .invalid("DurationSeconds exceeds the MaxSessionDuration of the role.")
+        }
         let credentials = try begin(user.qualifiedName, name: session, policy: policy, lifetime)
         answer { xml in
             xml.add(credentials)
@@ -79,6 +72,33 @@ extension ServiceRequest {
                 xml.add("Arn", Self.arn(of: session, user))
             }
         }
+    }
+
+    /// A role that trusts the sender. Or else a user of his account, if he owns that or a policy allows it.
+    private func assumed(_ arn: [UInt8]) throws(ServiceError) -> UserFile.User {
+        let parts = arn.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
+        guard parts.count == 6, parts[4].starts(with: StorageAccount.resellerPrefix),
+            let name = parts[5].split(separator: UInt8(ascii: "/")).dropFirst().last.map({ Array($0) })
+        else { throw .accessDenied }
+        let account = Array(parts[4].dropFirst(StorageAccount.resellerPrefix.count))
+        if let role = try? users.user(account, PrincipalKind.role.name(name)) {
+            guard isTrusted(by: role) else { throw .accessDenied }
+            return role
+        }
+        guard account == place.account, let user = try? users.user(account, name),
+            user.roles.isSubset(of: try signer.roles)
+        else { throw .accessDenied }
+        // By the path that he has, whichever was asked for.
+        if name != place.name { try allow(on: PrincipalKind.role.arn(account, path: user.path, name: name)) }
+        return user
+    }
+
+    private func isTrusted(by role: UserFile.User) -> Bool {
+        guard var caller = s3?.caller, let trust = try? TrustPolicy(role.terms?.trust ?? []) else { return false }
+        let own = s3?.policies?.judge(question(on: role.arn, by: caller))
+        // Whose account is trusted is so himself if that lets him.
+        if own == .allowed { caller.accounts.append(caller.home) }
+        return own != .denied && trust.judge(question(on: role.arn, by: caller)) == .allowed
     }
 
     private func begin(

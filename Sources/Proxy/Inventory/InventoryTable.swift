@@ -23,7 +23,7 @@ struct InventoryTable {
         for field in configuration.fields {
             switch field {
             // A mark of deletion has a time, and nothing else.
-            case .lastModified: columns.append(SwiftTimestamp.s3(row.timestamp.ticks))
+            case .lastModified: columns.append(SwiftTimestamp.s3(row.modified.ticks))
             case _ where isMark: columns.append([])
             case .size: columns.append(Array("\(type.link?.size ?? type.size(of: row.bytes))".utf8))
             case .etag: columns.append(row.visibleETag)

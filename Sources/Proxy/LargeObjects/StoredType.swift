@@ -1,4 +1,5 @@
 import Access
+import StorageWire
 
 /// The content type of an object as it is stored: what clients see, and behind it what listings have to tell of an object whose bytes are elsewhere.
 ///
@@ -92,6 +93,8 @@ package struct StoredType: Equatable, Sendable {
     var policy: UInt8?
     /// The upload whose only part has its bytes: it has none of its own then, though its head says how many there are.
     var body: [UInt8]?
+    /// What the S3 API calls the time of its last change, where it was written since: with other tags, or as a version.
+    var modified: Timestamp?
 
     /// What parameters begin with that are not the client's.
     static let reserved: StaticString = "swift_"
@@ -123,6 +126,7 @@ package struct StoredType: Equatable, Sendable {
         func value(_ name: StaticString) -> [UInt8]? { values.first { $0.name.equals(name) }.map { Array($0.value) } }
         policy = value("swift_policy")?.decimal.flatMap { UInt8(exactly: $0) }
         body = value("swift_body")
+        modified = value("swift_modified")?.decimal.map { Timestamp(ticks: $0) }
         if let size = value("swift_bytes")?.decimal {
             whole = Whole(
                 size: min(Int64(clamping: size), Whole.largest), etag: value("swift_etag") ?? [],
@@ -168,6 +172,7 @@ package struct StoredType: Equatable, Sendable {
         add("swift_uploader", uploader.map { PercentEncoding.encoded($0) })
         add("swift_policy", digits(policy.map { Int64($0) }))
         add("swift_body", body)
+        add("swift_modified", digits(modified.map { Int64($0.ticks) }))
         return text
     }
 
@@ -177,10 +182,26 @@ package struct StoredType: Equatable, Sendable {
     /// Whether a reader gets what a manifest stands for.
     package var isLarge: Bool { whole != nil || version?.largeETag != nil }
 
-    /// The same object with another type to show.
+    /// The same object with another type to show, modified by that.
     package func with(visible type: [UInt8]) -> StoredType {
         var other = StoredType(visible: type[...], whole: whole, link: link, version: version)
         (other.policy, other.body) = (policy, body)
         return other
+    }
+}
+
+extension ObjectHead {
+    /// The time of its last change to the S3 API, if it was written at that time.
+    func modified(_ written: Timestamp) -> Timestamp {
+        contentType.contains(UInt8(ascii: ";")) ? StoredType(contentType).modified ?? written : written
+    }
+
+    /// The same, for being written again without counting as changed.
+    func unmodified(since written: Timestamp) -> ObjectHead {
+        guard contentType != DeletionMark.contentType else { return self }
+        var (head, type) = (self, StoredType(contentType))
+        type.modified = type.modified ?? written
+        head.contentType = type.bytes
+        return head
     }
 }

@@ -62,6 +62,7 @@ package final class LifecycleWorker: @unchecked Sendable {
         /// Seconds since 1970.
         let now: Int64
         var isWhole = true
+        var hasVersions: Bool { facts.hasVersions }
 
         init(_ bucket: TableTarget, _ head: TableHead, _ rules: LifecycleRules, now: Int64) {
             self.bucket = bucket
@@ -92,17 +93,19 @@ package final class LifecycleWorker: @unchecked Sendable {
 
     private func visit(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
-        guard let head = state.head, let text = head.item(Self.item), let rules = head.lifecycle,
-            done[bucket.hash].map({ $0.day != now / 86_400 || $0.rules != text }) ?? true
+        let day = loop.settings?.lifecycleDay ?? LifecycleRules.day
+        guard let head = state.head, let text = head.item(Self.item), var rules = head.lifecycle,
+            done[bucket.hash].map({ $0.day != now / day || $0.rules != text }) ?? true
         else { return walk.eventLoop.makeSucceededVoidFuture() }
         control.note(activity: "going through \(bucket.path)")
+        rules.dayLength = day
         let turn = Turn(bucket, head, rules, now: now)
         let promise = walk.eventLoop.makePromise(of: Void.self)
         expireObjects(turn, after: []) { [self] in
             expireVersions(turn) { [self] in
                 abortUploads(turn, after: []) { [self] in
                     if done.count >= Self.maximumMemories { done.removeAll() }
-                    if turn.isWhole { done[bucket.hash] = (now / 86_400, text) }
+                    if turn.isWhole { done[bucket.hash] = (now / day, text) }
                     promise.succeed()
                 }
             }
@@ -219,7 +222,7 @@ package final class LifecycleWorker: @unchecked Sendable {
                 withTags(of: object, target) { [self] tags in
                     let item = LifecycleRules.Item(
                         key: name, size: StoredType(object.contentType).size(of: object.size),
-                        modified: reply.timestamp.seconds)
+                        modified: object.modified(reply.timestamp).seconds)
                     guard let tags, let end = turn.rules.expiration(of: item, tags: tags), end.date <= turn.now else {
                         return then()
                     }
@@ -252,8 +255,24 @@ package final class LifecycleWorker: @unchecked Sendable {
         let time = reply.timestamp.next
         target.tell(.deletion, at: time, loop) { [self] failure in
             if let failure { return end(failure) }
-            ObjectChanges.delete(loop, target, at: time) { outcome in
-                if case .unavailable(let failure) = outcome { end(failure) } else { end(nil) }
+            ObjectChanges.delete(loop, target, at: time) { [self] outcome in
+                switch outcome {
+                case .unavailable(let failure): end(failure)
+                case .stored where turn.hasVersions: markNull(target, at: time, then: end)
+                case .stored, .missing: end(nil)
+                }
+            }
+        }
+    }
+
+    /// Where versions are not kept any more, the last one is an old one from now on.
+    private func markNull(_ target: ObjectTarget, at time: Timestamp, then: @escaping (StorageFailure?) -> Void) {
+        let id = VersionID(nullAt: loop.timestamps.next(after: time))
+        DeletionMark.write(loop, target.version(id)) { [self] failure in
+            if failure == nil {
+                NullVersion.replace(loop, target, before: id.timestamp, then: then)
+            } else {
+                then(failure)
             }
         }
     }
@@ -271,7 +290,7 @@ package final class LifecycleWorker: @unchecked Sendable {
     }
 
     private func expireVersions(_ turn: Turn, then: @escaping () -> Void) {
-        guard turn.head.value(of: "X-Versions-Enabled") != nil else { return then() }
+        guard turn.hasVersions else { return then() }
         let query = ListTable(
             table: turn.bucket.address(0), limit: Self.page, marker: UploadName.end, endMarker: VersionName.end)
         var versions = Versions()
@@ -404,6 +423,9 @@ extension TableRow {
         (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) }
     }
 
+    /// The time of the last change of an object, to the S3 API.
+    var modified: Timestamp { type?.modified ?? timestamp }
+
     /// The storage policy that the bytes of an object have gone to.
     fileprivate var movedTo: UInt8? { type?.policy }
 
@@ -419,6 +441,8 @@ extension TableRow {
 extension LifecycleRules.Item {
     init(_ row: TableRow) {
         let type = (try? ObjectRowValue(decoding: row.value)).map { StoredType($0.contentType) }
-        self.init(key: row.name, size: type?.size(of: row.bytes) ?? row.bytes, modified: row.timestamp.seconds)
+        self.init(
+            key: row.name, size: type?.size(of: row.bytes) ?? row.bytes,
+            modified: (type?.modified ?? row.timestamp).seconds)
     }
 }

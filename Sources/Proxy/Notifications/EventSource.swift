@@ -88,7 +88,7 @@ final class EventSource: Sendable {
             JSONMember("key", text(Self.encoded(target.object))),
             subject.size.map { JSONMember("size", .integer(Int($0))) },
             subject.etag.map { JSONMember("eTag", text($0)) },
-            subject.version.map { JSONMember("versionId", text($0.text)) },
+            subject.version.map { JSONMember("versionId", text($0.s3Text)) },
             JSONMember("sequencer", .string(String(repeating: "0", count: 16 - number.utf8.count) + number)))
         let bucket = object(
             JSONMember("name", text(target.container)),
@@ -179,6 +179,7 @@ extension SwiftRequest {
     /// The places of an object in a container, and who hears of what this request does with it.
     func target(_ object: [UInt8], in facts: ContainerFacts) -> ObjectTarget? {
         var target = facts.target(object, in: loop.cluster)
+        target?.isSuspended = s3 != nil && facts.hasVersions && facts.versioning == .off
         target?.events = facts.events(
             by: EventSource.Origin(
                 principal: s3?.caller?.arn ?? identity?.user ?? Array("Anonymous".utf8),

@@ -26,7 +26,9 @@ enum ObjectRemoval {
             case .found(_, let object):
                 if let deleteAt, object.deleteAt != deleteAt { return completion(.conditionFailed) }
             }
-            if target.versioning == .kept { return mark(loop, target, found, completion: completion) }
+            if target.versioning == .kept {
+                return mark(loop, target, found, completion: completion)
+            }
             // Who reads of it has to know which came last: this, or what somebody puts there meanwhile.
             let isTold = target.events != nil && !target.isEventual
             let time = isTold ? loop.timestamps.next(after: found.timestamp) : nil
@@ -186,7 +188,7 @@ enum ObjectRemoval {
             if let failure { return completion(.unavailable(failure)) }
             NameRemoval.run(loop, target, ifLeadsTo: nil) { failure, _ in
                 if let failure { return completion(.unavailable(failure)) }
-                target.tell(.deletionMark, about: EventSource.Subject(version: id), at: id.timestamp, loop) { failure in
+                DeletionMark.finish(loop, target, id) { failure in
                     if let failure { return completion(.unavailable(failure)) }
                     completion(found.isThere ? .removed(id.timestamp, version: id) : .missing(version: id))
                 }
@@ -204,5 +206,15 @@ enum DeletionMark {
 
     static func write(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (StorageFailure?) -> Void) {
         EmptyObject.write(loop, target, ObjectMetadata(contentType: contentType), then: completion)
+    }
+
+    /// What is left to do once the name of the object is gone.
+    static func finish(
+        _ loop: ProxyLoop, _ object: ObjectTarget, _ id: VersionID, completion: @escaping (StorageFailure?) -> Void
+    ) {
+        object.tell(.deletionMark, about: EventSource.Subject(version: id), at: id.timestamp, loop) { failure in
+            guard failure == nil, id.isNull else { return completion(failure) }
+            NullVersion.replace(loop, object, before: id.timestamp, then: completion)
+        }
     }
 }

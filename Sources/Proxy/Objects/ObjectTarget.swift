@@ -23,6 +23,8 @@ package struct ObjectTarget {
     let isEventual: Bool
     /// What becomes of the object when another one takes its name.
     package var versioning = Versioning.off
+    /// Whether writes and deletions replace its `NullVersion`: those of the S3 API, where versions are not kept any more.
+    var isSuspended = false
     /// How its body is to be encrypted; `nil`: not at all.
     var encryption: Encryption?
     /// That versions can be locked, if the container wants that.

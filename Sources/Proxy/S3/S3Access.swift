@@ -16,7 +16,9 @@ extension SwiftRequest {
         ]
         var grants: [AccessControlList.Grant] = []
         for (header, permission) in permissions {
-            if let value = head.value(of: header) { grants += try AccessControlList.grants(value, permission) }
+            if let value = head.value(of: header) {
+                grants += try AccessControlList.grants(value, permission, emails: emails)
+            }
         }
         try check(grants)
         var list = grants.isEmpty ? nil : AccessControlList(grants)
@@ -34,10 +36,15 @@ extension SwiftRequest {
         return list
     }
 
+    private var emails: [[UInt8]: [UInt8]] { loop.settings?.emails ?? [:] }
+
     /// Nobody is given rights who is not known: it may be a mistake in writing.
     private func check(_ grants: [AccessControlList.Grant]) throws(S3Error) {
         for case .user(let id) in grants.map(\.grantee) {
-            guard api.users.knows(storageAccount: id, now: api.now()) else {
+            // Lists of objects name accounts only.
+            let isUser =
+                s3?.address.key == nil && api.users.users(now: api.now()) { $0.principal(id: id)?.kind == .user }
+            guard isUser || api.users.knows(storageAccount: id, now: api.now()) else {
                 throw S3Error(
                     .invalidArgument, "Invalid id",
                     details: [
@@ -54,7 +61,7 @@ extension SwiftRequest {
         _ document: XMLElement?, owner: [UInt8], bucketOwner: [UInt8]
     ) throws(S3Error) -> AccessControlList {
         if let document {
-            let (list, named) = try AccessControlList.parse(document)
+            let (list, named) = try AccessControlList.parse(document, emails: emails)
             guard named == nil || named == owner else { throw S3Error(.accessDenied, "The owner can't be changed") }
             try check(list.grants)
             try facts?.head.check(new: list)
@@ -77,14 +84,22 @@ extension SwiftRequest {
                 find(account: place.account, container: place.container) { [self] found in
                     guard case .success(let facts?) = found, let target = facts.target(place.object, in: loop.cluster)
                     else { return then(result) }
-                    ObjectRemoval.find(loop, target) { [self] found in
-                        guard case .found(_, let object) = found, object.isPlain, mayRead(object, in: facts.head) else {
-                            return then(result)
-                        }
-                        then(.success(target))
-                    }
+                    reachByOwnList(target, facts) { then($0.map { .success($0) } ?? result) }
                 }
             }
+        }
+    }
+
+    private func reachByOwnList(
+        _ target: ObjectTarget, _ facts: ContainerFacts, then: @escaping (ObjectTarget?) -> Void
+    ) {
+        ObjectRemoval.find(loop, target) { [self] found in
+            guard case .found(_, let object) = found else { return then(nil) }
+            if let current = object.currentVersion, s3?.sourceVersion == nil {
+                return reachByOwnList(target.version(current), facts, then: then)
+            }
+            let hasOwnBytes = object.isPlain || StoredType(object.contentType).whole?.upload != nil
+            then(hasOwnBytes && mayRead(object, in: facts.head) ? target : nil)
         }
     }
 

@@ -27,6 +27,13 @@ struct S3Address: Equatable {
         self.key = key.isEmpty ? nil : key
     }
 
+    /// Whether clients would take a new bucket of this name for something else.
+    static func isReserved(_ name: [UInt8]) -> Bool {
+        let text = String(decoding: name, as: UTF8.self)
+        return ["xn--", "sthree-"].contains { text.hasPrefix($0) }
+            || ["-s3alias", "--ol-s3"].contains { text.hasSuffix($0) }
+    }
+
     /// Whether a bucket may have this name.
     ///
     /// Source: Amazon S3 User Guide, "General purpose bucket naming rules".

@@ -73,9 +73,21 @@ extension XMLWriter {
     }
 }
 
-/// Where all buckets are, to clients that have to name a region.
+/// All buckets are in the same place, which is called as whoever made one has called it.
 enum S3Region {
     static let name: StaticString = "us-east-1"
+
+    /// The one that CreateBucket names; `nil` for the usual one.
+    static func named(in document: XMLElement?) throws(S3Error) -> [UInt8]? {
+        guard let text = document?.child("LocationConstraint")?.trimmedText, !text.isEmpty, !text.equals(name) else {
+            return nil
+        }
+        guard text.count <= 64, text.allSatisfy({ ASCII.isLetter($0) || ASCII.isDigit($0) || "-_".utf8.contains($0) })
+        else {
+            throw S3Error(.invalidLocationConstraint)
+        }
+        return Array(text)
+    }
 }
 
 /// HeadBucket.
@@ -86,9 +98,10 @@ final class S3BucketHead: SwiftRequest {
             switch result {
             case .failure(let failure): fail(failure)
             case .success(nil): fail(SwiftError(404))
-            case .success:
+            case .success(let facts?):
                 var headers = headers()
-                headers.append("x-amz-bucket-region", S3Region.name)
+                headers.append(
+                    "x-amz-bucket-region", bytes: facts.head.item(S3Item.region) ?? Array("\(S3Region.name)".utf8))
                 headers.append("Content-Type", "application/xml")
                 respond(.ok, headers)
             }
@@ -99,8 +112,11 @@ final class S3BucketHead: SwiftRequest {
 /// GetBucketLocation: the first region is called by no name.
 final class S3BucketLocation: SwiftRequest {
     override func run() {
-        var xml = XMLWriter("LocationConstraint")
-        respond(xml.finish())
+        readBucket { [self] bucket in
+            var xml = XMLWriter("LocationConstraint")
+            xml.add(text: bucket.item(S3Item.region) ?? [])
+            respond(xml.finish())
+        }
     }
 }
 
@@ -109,22 +125,23 @@ final class S3BucketPut: S3DocumentRequest {
     private var grants: AccessControlList?
     private var ownership: ObjectOwnership?
     private var tags: TagSet?
+    private var region: [UInt8]?
 
     private var isLocking: Bool {
         head.value(of: "x-amz-bucket-object-lock-enabled")?.equalsIgnoringCase("true") ?? false
     }
 
     override func run() {
-        guard S3Address.isBucketName(container ?? []) else {
+        guard S3Address.isBucketName(container ?? []), !S3Address.isReserved(container ?? []) else {
             return fail(S3Error(.invalidBucketName, details: [S3Error.Detail("BucketName", container ?? [])]))
         }
         readBody()
     }
 
-    /// Whatever region is asked for: there is one.
     override func received(_ document: XMLElement?) throws(S3Error) {
         guard let account, let container else { throw S3Error(.noSuchBucket) }
         guard document?.has("CreateBucketConfiguration") ?? true else { throw S3Error(.malformedXML) }
+        region = try S3Region.named(in: document)
         grants = try givenGrants(owner: account, bucketOwner: account)
         if let text = head.value(of: "x-amz-object-ownership") {
             guard let ownership = ObjectOwnership(text) else {
@@ -201,6 +218,7 @@ final class S3BucketPut: S3DocumentRequest {
                 var metadata =
                     grants.map { [ObjectHead.Header(name: S3Item.accessControlList, value: $0.stored)] } ?? []
                 if let tags { metadata.append(.init(name: S3Item.tags, value: tags.query)) }
+                if let region { metadata.append(.init(name: S3Item.region, value: region)) }
                 if isLocking {
                     metadata.append(.init(name: S3Item.lock, value: LockConfiguration().stored))
                     metadata.append(.init(name: Array("X-Versions-Enabled".utf8), value: Array("True".utf8)))

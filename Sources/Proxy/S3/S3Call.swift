@@ -34,6 +34,9 @@ final class S3Call {
     /// The name that is not there: whoever may list it may know that.
     var lookedFor: [UInt8]?
 
+    /// What `versionId=null` means.
+    var nullVersion = VersionChoice.unversioned
+
     /// Of the object that is copied.
     var sourceVersion: VersionChoice?
 

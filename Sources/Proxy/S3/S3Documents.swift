@@ -11,6 +11,8 @@ enum S3Item {
     static let checksum = Array("s3-checksum".utf8)
     static let cors = Array("s3-cors".utf8)
     static let policy = Array("s3-policy".utf8)
+    /// Of a bucket: that its policy binds its owner also where it is about the policy itself.
+    static let policyBindsOwner = Array("s3-policy-binds-owner".utf8)
     static let publicAccess = Array("s3-public-access".utf8)
     static let ownership = Array("s3-ownership".utf8)
     static let lifecycle = Array("s3-lifecycle".utf8)
@@ -20,6 +22,8 @@ enum S3Item {
     static let encryption = Array("s3-encryption".utf8)
     static let legalHold = Array("s3-legal-hold".utf8)
     static let logging = Array("s3-logging".utf8)
+    /// Of a bucket: the region that it was made for, if one was named.
+    static let region = Array("s3-region".utf8)
     static let website = Array("s3-website".utf8)
     static let notifications = Array("s3-notifications".utf8)
     static let inventory = Array("s3-inventory".utf8)
@@ -71,7 +75,8 @@ extension SwiftRequest {
     fileprivate static var longestItem: Int { 60_000 }
 
     /// Sets an item of the bucket that the request names; an empty value takes it away.
-    func change(_ name: [UInt8], _ value: [UInt8], then: @escaping () -> Void) {
+    func change(_ name: [UInt8], _ value: [UInt8], beside others: [ObjectHead.Header] = [], then: @escaping () -> Void)
+    {
         guard value.count <= Self.longestItem else { return fail(S3Error(.maxMessageLengthExceeded)) }
         guard let account, let container else { return fail(SwiftError(404)) }
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
@@ -80,7 +85,7 @@ extension SwiftRequest {
             case .unavailable(let failure): fail(failure)
             case .state(let state) where !state.isLive: fail(SwiftError(404))
             case .state(let state):
-                let metadata = [ObjectHead.Header(name: name, value: value)]
+                let metadata = [ObjectHead.Header(name: name, value: value)] + others
                 guard value.isEmpty || state.head?.hasRoom(for: metadata) ?? true else {
                     return fail(
                         S3Error(
@@ -165,7 +170,10 @@ extension ObjectRequest {
     ///   - then: whether it was there and has been changed.
     func changeObject(_ change: @escaping (ObjectHead) -> ObjectHead?, then: @escaping (Bool) -> Void) {
         place { [self] target in
-            ObjectChanges.update(loop, target, change: { [self] in live($0).flatMap(change) }) { [self] outcome in
+            let changed = { [self] (reply: ObjectReply) in
+                live(reply).flatMap(change)?.unmodified(since: reply.timestamp)
+            }
+            ObjectChanges.update(loop, target, change: changed) { [self] outcome in
                 switch outcome {
                 case .missing: then(false)
                 case .unavailable(let failure): fail(failure)

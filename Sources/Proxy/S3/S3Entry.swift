@@ -24,11 +24,11 @@ struct S3Entry {
         }
     }
 
-    /// Whether a path that is none of the Swift API may name a bucket.
+    /// Whether a path that is none of the Swift API may name a bucket, or all of them.
     static func mayName(_ path: some Collection<UInt8>) -> Bool {
         guard path.first == UInt8(ascii: "/") else { return false }
         let name = path.dropFirst().prefix { $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: "?") }
-        return S3Address.isBucketName(Array(name))
+        return path.count == 1 || S3Address.isBucketName(Array(name))
     }
 
     /// - Parameter bucket: that the host names; the path is the key then.
@@ -180,6 +180,14 @@ extension SwiftRequest {
 
     private func enter(_ bucket: ContainerFacts, _ name: StaticString?, _ entry: S3Operation.Entry) {
         guard accepts(bucket) else { return }
+        guard bucket.hasVersions, let s3, let key = s3.address.key else { return admit(bucket, name, entry) }
+        resolve(try? s3.version, of: key, in: bucket) { [self] version in
+            s3.nullVersion = version ?? .unversioned
+            admit(bucket, name, entry)
+        }
+    }
+
+    private func admit(_ bucket: ContainerFacts, _ name: StaticString?, _ entry: S3Operation.Entry) {
         let (account, container) = (bucket.head.account, bucket.head.container)
         let place: SwiftEndpoint =
             s3?.address.key.map { .object(account: account, container: container, object: $0) }
@@ -229,8 +237,9 @@ extension SwiftRequest {
             fail(S3Error(.accessDenied))
             return false
         }
-        guard paysAsWanted(bucket) else {
-            fail(S3Error(.accessDenied, "The bucket is Requester Pays: send x-amz-request-payer"))
+        // Who has sent a form is known only with its fields.
+        guard self is S3FormPost || paysAsWanted(bucket) else {
+            fail(Self.unpaid)
             return false
         }
         facts = bucket

@@ -128,6 +128,7 @@ final class S3FormPost: ObjectRequest {
         part = .file(size: 0)
         form.substitute(filename: disposition["filename"] ?? [])
         try identify()
+        guard facts.map(paysAsWanted) ?? true else { throw Self.unpaid }
         guard let key = form.value(of: "key"), !key.isEmpty else {
             throw S3Error(.invalidArgument, "Bucket POST must contain a field named 'key'.")
         }

@@ -172,7 +172,7 @@ extension XMLWriter {
     /// What a listing tells of an object, but for its name.
     mutating func add(_ row: TableRow, in cluster: Cluster) {
         let type = StoredType((try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
-        add("LastModified", SwiftTimestamp.s3(row.timestamp.ticks))
+        add("LastModified", SwiftTimestamp.s3((type.modified ?? row.timestamp).ticks))
         add("ETag", ManifestStore.quoted(row.visibleETag))
         add("Size", type.link?.size ?? type.size(of: row.bytes))
         add("StorageClass", cluster.storageClass(type.policy))
@@ -199,10 +199,41 @@ final class S3VersionList: SwiftRequest {
             let query = try S3ListQuery(parameters)
             let marker = try marker(parameters, query)
             let target = TableTarget(cluster: loop.cluster, account: account, container: container)
-            list(target, query, marker)
+            guard let key = marker?.interrupted else { return list(target, query, marker) }
+            findNull(of: key, account, container) { [self] version in
+                null = (key, version ?? .unversioned)
+                guard case .unversioned? = marker, case .version(let id)? = version else {
+                    return list(target, query, marker)
+                }
+                list(target, query, .version(key, id))
+            }
         } catch {
             fail(error)
         }
+    }
+
+    private func findNull(
+        of key: [UInt8], _ account: [UInt8], _ container: [UInt8], then: @escaping (VersionChoice?) -> Void
+    ) {
+        guard key.count <= api.constraints.maxObjectNameLength, !key.contains(0) else { return then(nil) }
+        find(account: account, container: container) { [self] result in
+            switch result {
+            case .failure(let failure): fail(failure)
+            case .success(nil): fail(SwiftError(404))
+            case .success(let facts?): resolve(.unversioned, of: key, in: facts, then: then)
+            }
+        }
+    }
+
+    /// The last object that is known to have a version `null`, and which that is.
+    private var null: (key: [UInt8], version: VersionChoice)?
+
+    /// What the next version of the listing is called. Of each object only the newest `NullVersion` is `null`.
+    private func name(of id: VersionID?, _ key: [UInt8]) -> [UInt8] {
+        if let id, !id.isNull { return id.text }
+        let version = id.map { VersionChoice.version($0) } ?? .unversioned
+        if null?.key != key { null = (key, version) }
+        return null?.version == version ? VersionChoice.unversioned.text : version.text
     }
 
     private func marker(_ parameters: QueryParameters, _ query: S3ListQuery) throws(S3Error) -> VersionListing.Marker? {
@@ -256,8 +287,9 @@ final class S3VersionList: SwiftRequest {
                 let type = (try? ObjectRowValue(decoding: row.value))?.contentType
                 let isMark = type == DeletionMark.contentType
                 xml.add(isMark ? "DeleteMarker" : "Version") { xml in
-                    xml.add("Key", encoding(VersionName.decode(row.name)?.object ?? row.name))
-                    xml.add("VersionId", id?.text ?? Array("null".utf8))
+                    let key = VersionName.decode(row.name)?.object ?? row.name
+                    xml.add("Key", encoding(key))
+                    xml.add("VersionId", name(of: id, key))
                     xml.add("IsLatest", isLatest)
                     if isMark {
                         xml.add("LastModified", SwiftTimestamp.s3(row.timestamp.ticks))

@@ -102,7 +102,6 @@ class S3ObjectCopy: ObjectCopy {
     }
 
     private func begin(_ source: CopySource) {
-        s3?.sourceVersion = source.version
         findBucket(source.bucket) { [self] result in
             guard !isGone else { return }
             switch result {
@@ -114,7 +113,10 @@ class S3ObjectCopy: ObjectCopy {
                 guard expected == nil || expected == facts.head.account else { return fail(S3Error(.accessDenied)) }
                 let name = ObjectName(
                     account: facts.head.account, container: facts.head.container, object: source.key)
-                open(name, to: destinationName)
+                resolve(source.version, of: source.key, in: facts) { [self] version in
+                    s3?.sourceVersion = version
+                    if !isGone { open(name, to: destinationName) }
+                }
             }
         }
     }
@@ -200,7 +202,9 @@ class S3ObjectCopy: ObjectCopy {
         var headers = headers()
         headers.append("Content-Type", "application/xml")
         headers.add(encryption, nil)
-        if case .version(let id)? = s3?.sourceVersion { headers.append("x-amz-copy-source-version-id", bytes: id.text) }
+        if case .version(let id)? = s3?.sourceVersion {
+            headers.append("x-amz-copy-source-version-id", bytes: id.s3Text)
+        }
         respond(.ok, headers, body: xml.finish())
     }
 }

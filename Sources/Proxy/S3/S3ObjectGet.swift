@@ -135,6 +135,7 @@ class S3ObjectGet: ObjectGet {
             return finish()
         }
         guard !isSentAway(object) else { return }
+        if let part = view.part, part.range == nil { return declinePart(headers()) }
         guard let number = s3?.parameters.value(of: "partNumber"), view.part == nil, let size = view.size else {
             return super.answer(view, object, reply)
         }
@@ -263,7 +264,7 @@ extension S3Call {
     var version: VersionChoice? {
         get throws(S3Error) {
             guard let text = parameters.value(of: "versionId") else { return nil }
-            if text.equals("null") { return .unversioned }
+            if text.equals("null") { return nullVersion }
             guard let id = VersionID(parsing: text) else {
                 throw S3Error(
                     .invalidArgument, "Invalid version id specified",

@@ -7,6 +7,7 @@ import StorageWire
 /// Source: Amazon S3 User Guide, "Using Requester Pays buckets".
 extension SwiftRequest {
     private static let requester = Array("Requester".utf8)
+    static let unpaid = S3Error(.accessDenied, "The bucket is Requester Pays: send x-amz-request-payer")
 
     /// Whether the sender may use the bucket as far as money goes.
     func paysAsWanted(_ bucket: ContainerFacts) -> Bool {

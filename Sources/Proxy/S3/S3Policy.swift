@@ -12,7 +12,9 @@ extension SwiftRequest {
         let name = s3.versionedAction(action)
         consultPolicy(name, facts, key: s3.address.key) { [self] verdict in
             // Or nobody could mend a policy that shuts everybody out.
-            let isMended = s3.policies == nil && name.hasSuffix("BucketPolicy") && owns(facts.head.account)
+            let isMended =
+                s3.policies == nil && name.hasSuffix("BucketPolicy") && owns(facts.head.account)
+                && facts.head.item(S3Item.policyBindsOwner) == nil
             follow(verdict == .denied && isMended ? .silent : verdict, then)
         }
     }
@@ -176,6 +178,7 @@ extension SwiftRequest {
                 action: action, resource: facts.head.container + (key.map { [UInt8(ascii: "/")] + $0 } ?? []),
                 caller: caller,
                 values: { [self, caller] name in
+                    if name == "s3:versionid", case .version(let id)? = version { return [id.s3Text] }
                     if name == "s3:versionid", let version { return [version.text] }
                     return conditionValues(name, caller, tags)
                 })
@@ -185,11 +188,31 @@ extension SwiftRequest {
         // What others give to his account he has if that lets him have it.
         if own == .allowed, let home = caller?.home { caller?.accounts.append(home) }
         let verdict = facts.policy?.judge(question()) ?? .silent
+        if verdict == .allowed, !isOwn, caller?.accounts.isEmpty ?? false {
+            // The same for what they give to him by his name: here he has what anybody has.
+            let anybody = PolicyQuestion(question(), by: nil)
+            if facts.policy?.judge(anybody) != .allowed { return .silent }
+        }
         if verdict == .allowed, !isOwn, facts.publicAccess?.restrictsPolicy ?? false, facts.policy?.isPublic ?? false {
             return .silent
         }
+        guard verdict == .silent, own == .allowed else { return verdict }
         // Nobody opens to himself what belongs to others.
-        return verdict == .silent && own == .allowed && isOwn ? .allowed : verdict
+        return isOwn || isGrantedToHome(action, facts.head) ? .allowed : .silent
+    }
+
+    /// Whether the list of a bucket lets the sender's account, or himself by his id, do something.
+    ///
+    /// Source: Amazon S3 User Guide, "Mapping of ACL permissions and access policy permissions".
+    private func isGrantedToHome(_ action: String, _ bucket: TableHead) -> Bool {
+        let permissions: [String: AccessControlList.Permission] = [
+            "s3:ListBucket": .read, "s3:PutObject": .write, "s3:DeleteObject": .write, "s3:GetBucketAcl": .readACL,
+        ]
+        guard let permission = permissions[action], let user = s3?.signer?.user, !user.roles.contains(.admin),
+            let stored = bucket.item(S3Item.accessControlList), !isGranted(permission, by: stored, in: bucket)
+        else { return false }
+        let ids = [StorageAccount.name(of: user.account), user.id]
+        return bucket.counting(AccessControlList(stored: stored)).allows(permission, to: ids)
     }
 
     func owns(_ account: [UInt8]) -> Bool {
@@ -210,9 +233,10 @@ extension SwiftRequest {
         case "aws:securetransport": return one((isEncrypted ? "true" : "false").utf8)
         case "aws:currenttime": return [SwiftTimestamp.s3(timestampNow.ticks)]
         case "aws:epochtime": return one("\(api.now())".utf8)
-        case "aws:principalarn": return caller.map { [$0.arn] }
-        case "aws:username": return caller.map { [$0.name] }
-        case "aws:principaltype": return one((caller == nil ? "Anonymous" : "User").utf8)
+        // With its path and without, as among principals.
+        case "aws:principalarn": return caller.map { [s3?.signer?.user?.arn ?? $0.arn, $0.arn] }
+        case "aws:username": return caller.flatMap { $0.isRole ? nil : [$0.name] }
+        case "aws:principaltype": return one((caller.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous").utf8)
         case "s3:prefix": return s3?.lookedFor.map { [$0] } ?? parameters.value(of: "prefix").map { one($0) }
         case "s3:delimiter": return parameters.value(of: "delimiter").map { one($0) }
         case "s3:max-keys": return parameters.value(of: "max-keys").map { one($0) }
@@ -298,7 +322,9 @@ final class S3PolicyPut: S3DocumentRequest {
             guard !policy.isPublic || bucket.publicAccess?.blocksPolicy != true else {
                 return fail(S3Error(.accessDenied, "Public policies are blocked by the BlockPublicPolicy setting"))
             }
-            change(S3Item.policy, text) { [self] in respond(.noContent, headers()) }
+            let binds = head.value(of: "x-amz-confirm-remove-self-bucket-access")?.isTrueValue ?? false
+            let consent = ObjectHead.Header(name: S3Item.policyBindsOwner, value: binds ? Array("True".utf8) : [])
+            change(S3Item.policy, text, beside: [consent]) { [self] in respond(.noContent, headers()) }
         }
     }
 }

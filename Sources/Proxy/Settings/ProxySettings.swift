@@ -17,6 +17,10 @@ package final class ProxySettings: Sendable {
     /// How long requests are collected for the access logs of buckets.
     let logSeconds: Int64
     static let standardLogSeconds: Int64 = 300
+    /// Seconds that lifecycle rules take for a day.
+    let lifecycleDay: Int64
+    /// Storage accounts by the addresses that access control lists may name, in lower case.
+    let emails: [[UInt8]: [UInt8]]
     /// `nil` when no aliases are followed.
     let aliases: AliasLookup?
     let nameCheck: NameCheck?
@@ -51,6 +55,8 @@ package final class ProxySettings: Sendable {
         bucketDomains = try BucketDomains(values, .bucketDomains)
         websiteDomains = try BucketDomains(values, .websiteDomains)
         logSeconds = Int64(try values.number(.logSeconds, in: 1...86_400))
+        lifecycleDay = Int64(try values.number(.lifecycleDay, in: 1...86_400))
+        emails = try values.emails(.emails)
         aliases = hostNames?.depth ?? 0 > 0 ? AliasLookup(server: try AliasLookup.Server(values)) : nil
         nameCheck = try NameCheck(values)
         quotesETags = try values.flag(.quotedETags)

@@ -16,6 +16,8 @@ package enum Setting: String, CaseIterable, Sendable {
     case bucketDomains = "s3.domains"
     case websiteDomains = "s3.website-domains"
     case logSeconds = "s3.log-seconds"
+    case lifecycleDay = "s3.lifecycle-day"
+    case emails = "s3.emails"
     case notificationTargets = "notifications.targets"
     case nameCheckForbidden = "name-check.forbidden"
     case nameCheckLongest = "name-check.longest"
@@ -40,6 +42,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case sizedRates = "pairs SIZE:RATE, separated by commas"
         case seconds = "seconds"
         case domains = "domains, separated by commas"
+        case emails = "pairs ADDRESS=ACCOUNT, separated by commas"
         case depth = "a number from 0 to 10"
         case address = "an IPv4 address, perhaps with :PORT"
         case characters = "characters"
@@ -87,6 +90,9 @@ package enum Setting: String, CaseIterable, Sendable {
         case .bucketDomains: (.domains, "", "BUCKET.DOMAIN leads to a bucket, by the S3 API.")
         case .websiteDomains: (.domains, "", "BUCKET.DOMAIN shows the website of a bucket.")
         case .logSeconds: (.seconds, "300", "How long requests are collected for the access logs of buckets.")
+        case .lifecycleDay:
+            (.seconds, "86400", "What lifecycle rules take for a day. Shorter only to try them out: objects go sooner.")
+        case .emails: (.emails, "", "By which access control lists may name accounts.")
         case .notificationTargets:
             (.targets, "", "Events of buckets can be sent there, by these names. Shows tokens and passwords.")
         case .nameCheckForbidden: (.characters, "", "No new name may have any of these.")

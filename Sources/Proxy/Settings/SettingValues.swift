@@ -42,17 +42,25 @@ struct SettingValues {
         }
     }
 
-    /// As they are stored: operators may leave out the prefix, as on the command line.
-    func accounts(_ setting: Setting) -> Set<[UInt8]> {
-        let service = text(.servicePrefix)
-        return Set(
-            list(setting).map { text in
-                let name = Array(text.utf8)
-                let isWhole =
-                    name.starts(with: StorageAccount.resellerPrefix)
-                    || !service.isEmpty && text.hasPrefix(service + "_")
-                return isWhole ? name : StorageAccount.name(of: name)
-            })
+    func accounts(_ setting: Setting) -> Set<[UInt8]> { Set(list(setting).map(account)) }
+
+    /// Accounts by addresses, which are in lower case.
+    func emails(_ setting: Setting) throws(SettingError) -> [[UInt8]: [UInt8]] {
+        var accounts: [[UInt8]: [UInt8]] = [:]
+        for pair in list(setting).map({ $0.split(separator: "=") }) {
+            guard pair.count == 2, pair[0].contains("@"),
+                accounts.updateValue(account(String(pair[1])), forKey: pair[0].utf8.map(ASCII.lower)) == nil
+            else { throw wrong(setting) }
+        }
+        return accounts
+    }
+
+    /// As it is stored: operators may leave out the prefix, as on the command line.
+    private func account(_ given: String) -> [UInt8] {
+        let (name, service) = (Array(given.utf8), text(.servicePrefix))
+        let isWhole =
+            name.starts(with: StorageAccount.resellerPrefix) || !service.isEmpty && given.hasPrefix(service + "_")
+        return isWhole ? name : StorageAccount.name(of: name)
     }
 
     func wrong(_ setting: Setting) -> SettingError {

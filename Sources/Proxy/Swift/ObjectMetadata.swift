@@ -40,8 +40,9 @@ package struct ObjectMetadata: Sendable, Equatable {
 
     /// `posted(_:now:constraints:)` with headers that were read before the object was.
     package func posted(_ given: ObjectHeaders) -> ObjectMetadata {
-        let type = given.contentType.map { StoredType(contentType).with(visible: $0).bytes }
-        var result = ObjectMetadata(contentType: type ?? contentType, items: given.items, deleteAt: given.deleteAt)
+        let stored = StoredType(contentType)
+        let type = stored.with(visible: given.contentType ?? Array(stored.visible)).bytes
+        var result = ObjectMetadata(contentType: type, items: given.items, deleteAt: given.deleteAt)
         for item in items where Self.lasting.contains(item.name) || S3Item.isOne(item.name) {
             result.items.append(item)
         }

@@ -13,6 +13,8 @@ struct CurrentVersion: Equatable {
     var size: Int64
     /// Seconds since 1970 when the name ceases to lead to it, if ever. The version stays.
     var deleteAt: Int64 = 0
+    /// When it was written; `nil`: it counts as new when the name leads to it.
+    var modified: Timestamp?
 
     init(_ id: VersionID, _ object: ObjectHead) {
         self.id = id
@@ -25,9 +27,11 @@ struct CurrentVersion: Equatable {
         let type = StoredType(contentType)
         let version = StoredType.Version(
             id: id.text, etag: ByteText.hex(etag), size: type.whole?.size ?? size, largeETag: type.whole?.etag)
+        var stored = StoredType(visible: type.visible, version: version)
+        stored.modified = modified
         return ObjectHead(
             account: target.account, container: target.container, object: target.object, size: 0, etag: emptyETag,
-            contentType: StoredType(visible: type.visible, version: version).bytes, deleteAt: deleteAt,
+            contentType: stored.bytes, deleteAt: deleteAt,
             headers: [ObjectHead.Header(name: ObjectMetadata.versionID, value: id.text)])
     }
 }
@@ -178,8 +182,12 @@ extension ObjectTransfer {
             to: { object, reply in
                 guard object.currentVersion == nil else { return nil }
                 written = reply.timestamp
-                return target.version(VersionID(reply.dataTimestamp))
-            }, amend: { $0.deleteAt = 0 },
+                return target.version(VersionID(nullAt: reply.dataTimestamp))
+            },
+            amend: { copy in
+                copy.deleteAt = 0
+                if let written { copy = copy.unmodified(since: written) }
+            },
             completion: { outcome in
                 switch outcome {
                 case .copied: completion(.kept(written))

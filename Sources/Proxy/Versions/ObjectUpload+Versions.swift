@@ -87,12 +87,22 @@ extension ObjectUpload {
         }
     }
 
+    private static func replacingNull(
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ completion: @escaping (Outcome, VersionID?) -> Void
+    ) -> (Outcome, VersionID?) -> Void {
+        { outcome, version in
+            guard case .stored(let time, _, _) = outcome else { return completion(outcome, version) }
+            NullVersion.replace(loop, target, before: time) { completion($0.map { .unavailable($0) } ?? outcome, nil) }
+        }
+    }
+
     private static func plain(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ metadata: ObjectMetadata, _ condition: Condition?,
         _ expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
         amend: @escaping (ObjectMetadata) -> ObjectMetadata, completion: @escaping (Outcome, VersionID?) -> Void
     ) -> ObjectUpload {
         guard target.versioning == .kept else {
+            let completion = target.isSuspended ? replacingNull(loop, target, completion) : completion
             return ObjectUpload(
                 loop, target: target, condition: condition, expectedLength: expectedLength,
                 seal: { etag, size in
@@ -119,7 +129,8 @@ extension ObjectUpload {
                 return head
             },
             completion: { outcome in
-                guard case .stored = outcome, let version else { return completion(outcome, nil) }
+                guard case .stored(let time, _, _) = outcome, var version else { return completion(outcome, nil) }
+                version.modified = time
                 CurrentVersionWrite.run(loop, target, version, condition: condition) { written in
                     switch written {
                     case .stored, .gone: completion(outcome, id)

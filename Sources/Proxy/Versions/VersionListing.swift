@@ -67,7 +67,7 @@ struct VersionListing {
         }
 
         /// Nothing newer of this name is on the page, though it may be there.
-        fileprivate var interrupted: [UInt8]? {
+        var interrupted: [UInt8]? {
             switch self {
             case .name: nil
             case .unversioned(let name), .version(let name, _): name

@@ -23,7 +23,7 @@ package struct BodyDescription: Sendable {
     ) throws(S3Error) {
         self.payload = payload
         length = try Self.length(request, payload, contentLength)
-        md5 = try request.first("content-md5").flatMap { $0.isEmpty ? nil : $0 }.map(Self.md5)
+        md5 = try request.first("content-md5").map(Self.md5)
         let header = try Self.checksum(request)
         let trailer = try Self.trailer(request)
         guard header == nil || trailer == nil else {

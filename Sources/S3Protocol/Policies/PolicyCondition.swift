@@ -75,7 +75,7 @@ struct PolicyCondition: Sendable {
         }
         self.wanted = wanted
         self.key = String(decoding: key, as: UTF8.self).lowercased()
-        guard self.key.hasPrefix("aws:") || self.key.hasPrefix("s3:") else {
+        guard self.key.hasPrefix("aws:") || self.key.hasPrefix("s3:") || self.key.hasPrefix("sts:") else {
             throw BucketPolicy.malformed("Policy has an invalid condition key")
         }
         guard
@@ -96,6 +96,7 @@ struct PolicyCondition: Sendable {
         let present = values(key).flatMap { $0.isEmpty ? nil : $0 }
         if comparison == .null { return wanted.contains { $0.lowercased.elementsEqual("true") == (present == nil) } }
         guard let present else { return ifExists || isNegated || quantifier == .all }
+        let wanted = wanted.compactMap { Wildcards.expanded($0, values) }
         func holds(_ value: [UInt8]) -> Bool { wanted.contains { matches(value, $0) } != isNegated }
         return switch quantifier {
         case .all: present.allSatisfy(holds)
@@ -145,7 +146,7 @@ struct PolicyCondition: Sendable {
         case "aws:sourceip":
             !wanted.contains { AddressRange(String(decoding: $0, as: UTF8.self))?.isVast ?? false }
         case "aws:principalarn", "aws:username", "aws:userid", "aws:sourcearn", "aws:sourceaccount":
-            !wanted.contains { $0.contains(UInt8(ascii: "*")) }
+            !wanted.contains { $0.contains(where: "*$".utf8.contains) }
         default: false
         }
     }

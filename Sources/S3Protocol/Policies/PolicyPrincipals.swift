@@ -23,7 +23,10 @@ package struct PolicyCaller: Sendable {
     package var home: [UInt8] { StorageAccount.name(of: user.prefix { $0 != UInt8(ascii: ":") }) }
 
     /// `arn:aws:iam::AUTH_photos:user/alice`
-    package var arn: [UInt8] { Array("arn:aws:iam::".utf8) + home + Array(":user/".utf8) + name }
+    package var arn: [UInt8] { Array("arn:aws:iam::".utf8) + home + Array((isRole ? ":" : ":user/").utf8) + name }
+
+    /// Whether it is somebody who acts as a role: `photos:role/readers`.
+    package var isRole: Bool { PrincipalKind(of: name) == .role }
 
     /// Whether he is a user of an account, or owns it.
     package func belongs(to account: [UInt8]) -> Bool { account == home || accounts.contains(account) }
@@ -34,7 +37,7 @@ package struct PolicyCaller: Sendable {
 
 /// Whom a statement is about.
 ///
-/// An account is named by its id (`AUTH_photos`) or as `arn:aws:iam::AUTH_photos:root`, and means all of its users; one of them is `arn:aws:iam::AUTH_photos:user/alice`.
+/// An account is named by its id (`AUTH_photos`) or as `arn:aws:iam::AUTH_photos:root`, and means all of its users; one of them is `arn:aws:iam::AUTH_photos:user/alice`, a role ends in `:role/readers`.
 struct PolicyPrincipals: Sendable {
     private enum Principal: Equatable, Sendable {
         case everybody
@@ -84,11 +87,12 @@ struct PolicyPrincipals: Sendable {
             throw BucketPolicy.malformed("Invalid principal in policy")
         }
         if parts[5].elementsEqual("root") { return .account(parts[4]) }
-        guard parts[5].starts(with: "user/"), parts[5].count > 5 else {
+        let kind = PrincipalKind(of: parts[5])
+        guard kind == .role || parts[5].starts(with: "user/"), parts[5].count > 5 else {
             throw BucketPolicy.malformed("Invalid principal in policy")
         }
         // The path before the name gives nothing.
-        return .user(account: parts[4], name: Array(parts[5].split(separator: UInt8(ascii: "/")).last ?? []))
+        return .user(account: parts[4], name: kind.name(parts[5].split(separator: UInt8(ascii: "/")).last ?? []))
     }
 
     func match(_ caller: PolicyCaller?) -> Bool {

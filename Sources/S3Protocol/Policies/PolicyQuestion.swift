@@ -38,6 +38,12 @@ package struct PolicyQuestion {
         self.values = values
     }
 
+    /// The same of another principal; conditions see what they saw before.
+    package init(_ other: PolicyQuestion, by caller: PolicyCaller?) {
+        (action, resource, values) = (other.action, other.resource, other.values)
+        self.caller = caller
+    }
+
     /// A denial counts, whatever else is allowed.
     func judge(_ statements: some Sequence<PolicyStatement>) -> PolicyVerdict {
         var verdict = PolicyVerdict.silent
@@ -77,7 +83,7 @@ struct PolicyStatement: Sendable {
 
     private static let mostStatements = 500
     private static let fields = [
-        "Sid", "Effect", "Action", "NotAction", "Resource", "NotResource", "Condition",
+        "Sid", "Effect", "Action", "NotAction", "Condition",
     ]
 
     let isDenial: Bool
@@ -121,9 +127,11 @@ struct PolicyStatement: Sendable {
         }
     }
 
-    /// - Parameter others: fields that the policy has beside those of all.
-    init(_ members: Members, others: [String] = []) throws(S3Error) {
-        let known = (Self.fields + others).map { Array($0.utf8) }
+    /// - Parameters:
+    ///   - others: fields that the policy has beside those of all.
+    ///   - hasResources: without them it is about what the policy belongs to.
+    init(_ members: Members, others: [String] = [], hasResources: Bool = true) throws(S3Error) {
+        let known = (Self.fields + others + (hasResources ? ["Resource", "NotResource"] : [])).map { Array($0.utf8) }
         if let unknown = members.members.first(where: { !known.contains($0.key) }) {
             throw BucketPolicy.malformed("Unknown field \(String(decoding: unknown.key, as: UTF8.self))")
         }
@@ -142,7 +150,7 @@ struct PolicyStatement: Sendable {
         var actions = try patterns("Action")
         actions.patterns = actions.patterns.map(\.lowercased)
         self.actions = actions
-        resources = try patterns("Resource")
+        resources = hasResources ? try patterns("Resource") : Patterns(patterns: [], isInverse: true)
         conditions = try PolicyCondition.all(members["Condition"])
     }
 

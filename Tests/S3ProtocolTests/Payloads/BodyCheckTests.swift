@@ -92,7 +92,7 @@ import Testing
 
     @Test func digestsOfMD5() throws {
         #expect(try Self.description("Content-MD5: XrY7u+Ae7tCTyyK7j1rNww==").md5?.prefix(2) == [0x5E, 0xB6])
-        #expect(try Self.description("Content-MD5: ").md5 == nil)
+        #expect(throws: S3Error.self) { try Self.description("Content-MD5: ") }
         let description = try Self.description("Content-MD5: XrY7u+Ae7tCTyyK7j1rNww==")
         try description.check(md5: description.md5 ?? [])
         let error = try #require(throws: S3Error.self) { try description.check(md5: [UInt8](repeating: 0, count: 16)) }

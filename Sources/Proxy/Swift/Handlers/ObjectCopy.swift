@@ -225,7 +225,7 @@ class ObjectCopy: ObjectRequest {
     private func copy(
         _ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply, _ target: ObjectTarget, keepsManifest: Bool
     ) {
-        guard allows(view.etag, reply.timestamp) else { return stop(SwiftError(412)) }
+        guard allows(view.etag, modified(object, reply)) else { return stop(SwiftError(412)) }
         do throws(SwiftError) {
             let range = try range(of: view)
             let size = range.map { UInt64($0.count) } ?? view.size

@@ -136,14 +136,15 @@ class ObjectGet: ObjectRequest {
     func answer(_ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply) {
         guard let read, let reply = unlocked(reply, of: object, read) else { return finish() }
         objectSize = view.size
-        var headers = headers(of: object, view, timestamp: reply.timestamp)
+        let modified = modified(object, reply)
+        var headers = headers(of: object, view, timestamp: modified)
         if let pageStatus, let size = view.size { return send(view, reply, pageStatus, headers, 0..<size) }
         let preconditions = Preconditions(head)
         if !preconditions.isEmpty {
-            switch evaluate(preconditions, view.etag, reply.timestamp) {
+            switch evaluate(preconditions, view.etag, modified) {
             case .proceed: break
             case .notModified:
-                return unchanged(headers, view, reply.timestamp)
+                return unchanged(headers, view, modified)
             case .failed:
                 return decline(.preconditionFailed, headers, size: view.size)
             }
@@ -153,7 +154,7 @@ class ObjectGet: ObjectRequest {
             return sendAll(view, reply, headers)
         }
         let range = head.value(of: "range").flatMap { range in
-            preconditions.allowsRange(etag: view.etag, timestamp: reply.timestamp.ticks) ? range : nil
+            preconditions.allowsRange(etag: view.etag, timestamp: modified.ticks) ? range : nil
         }
         switch RangeHeader.resolve(range, size: size) {
         case .whole: send(view, reply, .ok, headers, 0..<size)
@@ -256,7 +257,7 @@ class ObjectGet: ObjectRequest {
             ranges: ranges, size: size, objectType: Array(view.contentType), boundary: api.randomBoundary())
         var described = view
         described.contentType = parts.contentType[...]
-        let headers = headers(of: object, described, timestamp: reply.timestamp)
+        let headers = headers(of: object, described, timestamp: modified(object, reply))
         let length = Int64(clamping: parts.totalLength)
         guard head.method != .head else {
             start(.partialContent, headers, contentLength: length)

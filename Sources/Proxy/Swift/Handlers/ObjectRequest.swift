@@ -69,6 +69,11 @@ class ObjectRequest: SwiftRequest {
         return headers
     }
 
+    /// When an object has changed last, as the API of the request sees it.
+    func modified(_ object: ObjectHead, _ reply: ObjectReply) -> Timestamp {
+        s3 == nil ? reply.timestamp : object.modified(reply.timestamp)
+    }
+
     /// The object that a replica's answer describes, unless it has expired and the caller may not see that.
     func live(_ reply: ObjectReply) -> ObjectHead? {
         guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(at: api.now()) || opensExpired

@@ -90,7 +90,13 @@ class SwiftRequest: HTTPRequestHandler {
         headers.append("X-Trans-Id", bytes: transactionID)
         if s3 != nil {
             headers.append("x-amz-request-id", bytes: transactionID)
-            if let versionID { headers.append("x-amz-version-id", bytes: versionID) }
+            headers.append("x-amz-id-2", bytes: transactionID)
+            if let versionID {
+                // An older `NullVersion` goes by its id.
+                let isNamed = s3?.parameters.value(of: "versionId")?.elementsEqual(versionID) ?? false
+                headers.append(
+                    "x-amz-version-id", bytes: isNamed ? versionID : VersionID(parsing: versionID)?.s3Text ?? versionID)
+            }
             return headers
         }
         headers.append("X-Openstack-Request-Id", bytes: transactionID)

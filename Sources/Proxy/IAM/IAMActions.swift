@@ -1,0 +1,185 @@
+import Access
+import S3Protocol
+import StorageWire
+
+/// The operations of IAM, and what they have in common.
+extension ServiceRequest {
+    private static let pageSize: UInt64 = 100
+
+    func performForIAM() throws(ServiceError) {
+        // With a new key it would outlast its end.
+        guard try signer.session?.name.isEmpty != true else {
+            throw ServiceError(
+                "AccessDenied", 403, "Keys of GetSessionToken are not for IAM: sign with the user's own.")
+        }
+        for kind in PrincipalKind.allCases where try perform(for: kind) { return }
+        switch action {
+        case "GetUser": try get(.user)
+        case "UpdateUser": try rename(.user, to: "NewUserName")
+        case "GetGroup": try getGroup()
+        case "UpdateGroup": try rename(.group, to: "NewGroupName")
+        case "AddUserToGroup": try setMembership(true)
+        case "RemoveUserFromGroup": try setMembership(false)
+        case "ListGroupsForUser": try list("Groups", users.groups(of: try subject(.user)))
+        case "GetRole": try get(.role)
+        case "UpdateRole": try updateRole()
+        case "UpdateAssumeRolePolicy": try updateTrust()
+        case "CreateAccessKey", "UpdateAccessKey", "DeleteAccessKey", "ListAccessKeys": try performForKey()
+        case "ListPolicies": try listManagedPolicies()
+        case "GetAccountSummary": try summarize()
+        // There are none, which tools want to know before they delete something.
+        case "ListOpenIDConnectProviders": try listNothing("OpenIDConnectProviderList", of: nil)
+        case "ListInstanceProfilesForRole": try listNothing("InstanceProfiles", of: .role)
+        case "ListMFADevices": try listNothing("MFADevices", of: .user)
+        case "ListSigningCertificates": try listNothing("Certificates", of: .user)
+        case "ListSSHPublicKeys": try listNothing("SSHPublicKeys", of: .user)
+        case "ListServiceSpecificCredentials": try listNothing("ServiceSpecificCredentials", of: .user)
+        case "DeleteLoginProfile": throw ServiceError("NoSuchEntity", 404, "The user has no login profile.")
+        default: throw unknownAction
+        }
+    }
+
+    /// What is alike for users, groups and roles; `false`: it is none of that.
+    private func perform(for kind: PrincipalKind) throws(ServiceError) -> Bool {
+        switch action {
+        case "List\(kind.noun)s": try listAll(kind)
+        case "Create\(kind.noun)": try create(kind)
+        case "Delete\(kind.noun)": try delete(kind)
+        case "List\(kind.noun)Policies": try listPolicies(kind)
+        case "Get\(kind.noun)Policy": try getPolicy(kind)
+        case "Put\(kind.noun)Policy": try putPolicy(kind)
+        case "Delete\(kind.noun)Policy": try deletePolicy(kind)
+        case "ListAttached\(kind.noun)Policies": try listAttached(kind)
+        case "Attach\(kind.noun)Policy": try setAttached(true, kind)
+        case "Detach\(kind.noun)Policy": try setAttached(false, kind)
+        default: return false
+        }
+        return true
+    }
+
+    /// As they are now.
+    var users: UserFile { api.users.users(now: api.now()) { $0 } }
+
+    /// What the request names, if the sender may do that with it.
+    ///
+    /// - Parameters:
+    ///   - changes: whether it is changed: by nobody who has fewer roles, and could give them to himself.
+    ///   - orCaller: whether the sender is meant where nobody is named.
+    func subject(_ kind: PrincipalKind, changes: Bool = false, orCaller: Bool = false) throws(ServiceError)
+        -> UserFile.User
+    {
+        let isCaller = orCaller && fields.value(of: kind.field) == nil
+        let name = isCaller ? place.name : try required(kind.field)
+        let found = users.principal(kind, name, of: place.account)
+        try allow(on: kind.arn(place.account, path: found?.path ?? UserFile.User.root, name: found?.shortName ?? name))
+        guard let found, !found.isRoot || isCaller else { throw kind.missing }
+        let own = try signer.roles
+        guard !changes || found.roles.isSubset(of: own) else { throw .accessDenied }
+        return found
+    }
+
+    /// Changes a user, a group or a role, and answers.
+    func change(
+        _ subject: UserFile.User, _ body: @escaping @Sendable (inout UserFile.User) throws(UserFile.Failure) -> Void
+    ) {
+        let now = api.timestamps.wallTicks()
+        edit { users throws(UserFile.Failure) in try users.change(subject.account, subject.name, now: now, body) }
+    }
+
+    private func summarize() throws(ServiceError) {
+        try allow(on: [UInt8(ascii: "*")])
+        var figures = [
+            ("AccessKeysPerUserQuota", UserFile.User.maximumAccessKeys),
+            ("GroupsPerUserQuota", UserFile.User.maximumGroups),
+        ]
+        for kind in PrincipalKind.allCases {
+            figures.append(("\(kind.noun)s", users.principals(kind, of: place.account).count { !$0.isRoot }))
+            figures.append(("\(kind.noun)sQuota", kind.quota))
+            figures.append(("\(kind.noun)PolicySizeQuota", NamedPolicy.limit))
+        }
+        answer { xml in
+            xml.add("SummaryMap") { xml in
+                for (name, number) in figures {
+                    xml.add("entry") { xml in
+                        xml.add("key", name.utf8)
+                        xml.add("value", number)
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: Lists
+
+    /// - Parameter kind: `nil`: it is about the account.
+    private func listNothing(_ name: String, of kind: PrincipalKind?) throws(ServiceError) {
+        if let kind { _ = try subject(kind, orCaller: kind == .user) } else { try allow(on: [UInt8(ascii: "*")]) }
+        try list(name, [])
+    }
+
+    func list(_ name: String, _ principals: [UserFile.User]) throws(ServiceError) {
+        try list(name, principals, by: \.shortName) { $0.addFields(of: $1) }
+    }
+
+    /// A page of a list, in the order of names, whose case doesn't count.
+    ///
+    /// - Parameter owner: whose list it is, where the answer tells that.
+    func list<Item>(
+        _ name: String, _ items: [Item], of owner: UserFile.User? = nil, by key: (Item) -> [UInt8],
+        _ write: (inout XMLWriter, Item) -> Void
+    ) throws(ServiceError) {
+        func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+            let (lower, other) = (left.map(ASCII.lower), right.map(ASCII.lower))
+            return lower == other ? left.lexicographicallyPrecedes(right) : lower.lexicographicallyPrecedes(other)
+        }
+        let limit = Int(try number("MaxItems", in: 1...1000) ?? Self.pageSize)
+        let marker = optional("Marker")
+        let rest = items.sorted { precedes(key($0), key($1)) }.filter { item in
+            marker.map { precedes($0, key(item)) } ?? true
+        }
+        answer { xml in
+            if let owner { xml.add(owner) }
+            xml.add(named: name) { xml in
+                for item in rest.prefix(limit) { xml.add("member") { write(&$0, item) } }
+            }
+            xml.add("IsTruncated", rest.count > limit)
+            if rest.count > limit { xml.add("Marker", key(rest[limit - 1])) }
+        }
+    }
+}
+
+extension PrincipalKind {
+    /// As in the names of operations.
+    var noun: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+
+    /// Of requests and answers, with its name.
+    var field: StaticString {
+        switch self {
+        case .user: "UserName"
+        case .group: "GroupName"
+        case .role: "RoleName"
+        }
+    }
+
+    /// How many an account can make, as in AWS.
+    var quota: Int {
+        switch self {
+        case .user: 5000
+        case .group: 300
+        case .role: 1000
+        }
+    }
+
+    var missing: ServiceError { ServiceError("NoSuchEntity", 404, "There is no such \(rawValue).") }
+
+    func arn(_ account: [UInt8], path: [UInt8], name: [UInt8]) -> [UInt8] {
+        Array("arn:aws:iam::".utf8) + StorageAccount.name(of: account) + Array(":\(rawValue)".utf8) + path + name
+    }
+}
+
+extension UserFile.User {
+    var arn: [UInt8] {
+        guard isRoot else { return kind.arn(account, path: path, name: shortName) }
+        return Array("arn:aws:iam::".utf8) + StorageAccount.name(of: account) + Array(":root".utf8)
+    }
+}

@@ -1,0 +1,134 @@
+"""The version that is called `null`, deletions with conditions, and what counts as a change of an object."""
+
+import concurrent.futures
+import datetime
+import time
+
+import botocore.exceptions
+
+from s3 import Bucket, S3TestCase, connect
+
+
+class VersionTestCase(S3TestCase):
+    def versioning(self, status):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": status})
+
+    def versions(self, kind="Versions"):
+        """The same, however long the pages are."""
+        paginate = self.s3.get_paginator("list_object_versions").paginate
+        whole, single = (
+            [row["VersionId"] for page in paginate(Bucket=self.name, MaxKeys=size) for row in page.get(kind, [])]
+            for size in (1000, 1)
+        )
+        self.assertEqual(whole, single)
+        return whole
+
+
+class NullTests(VersionTestCase):
+    def setUp(self):
+        super().setUp()
+        self.put("o", b"before")
+        self.versioning("Enabled")
+        self.new = self.put("o", b"new")["VersionId"]
+
+    def test_it_keeps_its_name_among_others(self):
+        self.assertEqual((self.versions(), self.get("o", VersionId="null")), ([self.new, "null"], b"before"))
+        self.assertNotIn("Versions", self.bucket.list_object_versions(KeyMarker="o", VersionIdMarker="null"))
+        tags = [{"Key": "a", "Value": "b"}]
+        self.bucket.put_object_tagging(Key="o", VersionId="null", Tagging={"TagSet": tags})
+        copy = self.bucket.copy_object(Key="p", CopySource={"Bucket": self.name, "Key": "o", "VersionId": "null"})
+        self.assertEqual((copy["CopySourceVersionId"], self.get("p")), ("null", b"before"))
+        self.assertEqual(self.bucket.get_object_tagging(Key="p")["TagSet"], tags)
+        self.bucket.delete_object(Key="o", VersionId=self.new)
+        self.assertEqual((self.bucket.head_object(Key="o")["VersionId"], self.get("o")), ("null", b"before"))
+        self.bucket.delete_objects(Delete={"Objects": [{"Key": "o", "VersionId": "null"}]})
+        self.assertEqual((self.versions(), self.keys()), ([copy["VersionId"]], ["p"]))
+
+    def test_a_new_one_replaces_it(self):
+        self.versioning("Suspended")
+        self.put("o", b"after")
+        self.assertEqual((self.versions(), self.get("o", VersionId="null")), (["null", self.new], b"after"))
+        self.bucket.delete_object(Key="o", VersionId="null")
+        self.assertEqual((self.versions(), self.get("o")), ([self.new], b"new"))
+
+    def test_a_mark_replaces_it(self):
+        self.versioning("Suspended")
+        for condition in ({"IfMatch": "*"}, {}):
+            mark = self.bucket.delete_object(Key="o", **condition)
+            self.assertEqual((mark["DeleteMarker"], mark["VersionId"]), (True, "null"))
+            self.assertEqual((self.versions(), self.versions("DeleteMarkers"), self.keys()), ([self.new], ["null"], []))
+        self.assertRefused("MethodNotAllowed", self.get, key="o", VersionId="null")
+        self.assertTrue(self.bucket.delete_object(Key="o", VersionId="null")["DeleteMarker"])
+        self.assertEqual(self.get("o"), b"new")
+
+    def test_the_swift_api_deletes_no_version(self):
+        self.versioning("Suspended")
+        self.assertEqual(self.client("PUT", f"/{self.name}/o", b"swift").status, 201)
+        self.assertEqual([self.get("o", VersionId=name) for name in self.versions()], [b"swift", b"new", b"before"])
+        self.assertEqual([self.bucket.head_object(Key="o", VersionId=name)["VersionId"] for name in self.versions()], self.versions())
+
+    def test_of_a_write_and_a_deletion_one_is_the_latest(self):
+        self.versioning("Suspended")
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            for _ in range(20):
+                list(pool.map(lambda change: change(Key="o"), (self.bucket.delete_object, self.bucket.put_object)))
+                listing = self.bucket.list_object_versions()
+                rows = listing["Versions"] + listing.get("DeleteMarkers", [])
+                self.assertEqual([row["VersionId"] for row in rows if row["IsLatest"]], ["null"])
+
+    def test_a_lock_holds_it(self):
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        self.bucket.put_object_legal_hold(Key="o", VersionId="null", LegalHold={"Status": "ON"})
+        self.assertRefused("AccessDenied", self.bucket.delete_object, Key="o", VersionId="null")
+
+
+class DeletionTests(VersionTestCase):
+    def test_each_of_many_has_its_condition(self):
+        etag = [self.put(key)["ETag"] for key in "abcdef"][0]
+        conditions = {
+            "a": {"ETag": etag}, "b": {"ETag": '"other"'}, "c": {"Size": 1}, "d": {"Size": 2},
+            "e": {"LastModifiedTime": self.bucket.head_object(Key="e")["LastModified"]},
+            "f": {"LastModifiedTime": datetime.datetime(2015, 1, 1)}, "g": {"ETag": "*"}, "h": {"Size": 1},
+        }
+        done = self.bucket.delete_objects(Delete={"Objects": [{"Key": key, **said} for key, said in conditions.items()]})
+        refusals = {**dict.fromkeys("bdf", "PreconditionFailed"), "g": "NoSuchKey"}
+        self.assertEqual(({row["Key"]: row["Code"] for row in done["Errors"]}, self.keys()), (refusals, list("bdf")))
+
+    def test_one_of_several_makes_the_mark(self):
+        bucket = Bucket(connect(self.store), self.name)
+
+        def delete(key):
+            try:
+                return bucket.delete_object(Key=key, IfMatch="*")["DeleteMarker"]
+            except botocore.exceptions.ClientError:
+                return False
+
+        self.put("before")
+        self.versioning("Enabled")
+        for number in range(10):
+            self.put(f"o{number}")
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            for key in self.keys():
+                self.assertEqual(sum(pool.map(delete, [key] * 6)), 1, key)
+        self.assertEqual((len(self.versions("DeleteMarkers")), self.get("before", VersionId="null")), (11, b"x"))
+
+
+class TimeTests(VersionTestCase):
+    def times(self):
+        rows = self.bucket.list_objects_v2()["Contents"] + self.bucket.list_object_versions()["Versions"]
+        return {row["LastModified"] for row in [*rows, self.bucket.head_object(Key="o")]}
+
+    def test_tags_lists_and_other_versions_are_no_change(self):
+        self.put("o", ContentType="text/plain; charset=utf-8")
+        (written,) = self.times()
+        time.sleep(1.1)
+        self.bucket.put_object_tagging(Key="o", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        self.bucket.put_object_acl(Key="o", ACL="public-read")
+        self.assertEqual(self.times(), {written})
+        self.versioning("Enabled")
+        self.bucket.delete_object(Key="o", VersionId=self.put("o", b"new")["VersionId"])
+        self.assertEqual(self.times(), {written})
+        self.assertEqual(self.bucket.head_object(Key="o", IfUnmodifiedSince=written)["ContentType"], "text/plain; charset=utf-8")
+        self.assertNotIn(b"swift_", self.client("GET", f"/{self.name}?format=json").body)
+        self.assertEqual(self.client("POST", f"/{self.name}/o").status, 202)
+        self.assertGreater(min(self.times()), written)
