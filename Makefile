@@ -10,7 +10,7 @@ RELEASE := -c release -Xswiftc -enforce-exclusivity=unchecked
 ARGS ?=
 
 .PHONY: run test build unit integration torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
-.PHONY: bench-listings bench-s3 bench-identity conformance-s3 conformance-cloud
+.PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
 run:
@@ -66,11 +66,12 @@ planted:
 	scripts/install-dependencies build
 	python3 Tests/Simulate/planted.py $(ARGS)
 
-# OpenStack Swift's own functional tests against a store of ours. `make conformance ARGS="-k symlink"`.
+# OpenStack Swift's own functional tests against a store of ours, then tempest. Some of the first: `make conformance ARGS="-k symlink"`.
 conformance:
 	scripts/install-dependencies test
 	swift build $(RELEASE) --product ringfort $(CHECKS)
 	/usr/bin/python3 Tests/Conformance/conformance.py $(ARGS)
+	$(if $(ARGS),,.venv/bin/python Tests/Conformance/tempest.py)
 
 # Ceph's tests of the S3 API against a store of ours. `make conformance-s3 ARGS="-k multipart"`.
 conformance-s3:
@@ -129,6 +130,12 @@ bench-s3:
 	scripts/install-dependencies peers
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
+
+# A large image against the same bytes as objects. `make bench-images ARGS="--gibibytes 2"`.
+bench-images:
+	scripts/install-dependencies test
+	swift build $(RELEASE) --product ringfort
+	.venv/bin/python benchmarks/Images/bench.py $(ARGS)
 
 # Ringfort, OpenStack Swift and nginx in turn under the same load, then identity services. `make bench-peers ARGS="--quick --only ringfort,nginx"`.
 bench-peers:

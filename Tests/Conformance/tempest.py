@@ -119,14 +119,15 @@ def main():
                     print(line, flush=True)
             if "Passed" not in done.stdout:
                 sys.exit(done.stdout[-4000:] + done.stderr[-4000:])
+            return done.returncode
 
         if sys.argv[1:]:
             return run("raw,qcow2,iso" if "_download_" in sys.argv[1] else "raw", "--regex", *sys.argv[1:])
-        run("raw", "--exclude-regex", DOWNLOADS, "--regex", USUAL)
-        run("raw,qcow2,iso", "--regex", DOWNLOADS)
+        status = run("raw", "--exclude-regex", DOWNLOADS, "--regex", USUAL)
+        return run("raw,qcow2,iso", "--regex", DOWNLOADS) or status
     finally:
         store.remove()
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

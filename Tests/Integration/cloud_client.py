@@ -49,4 +49,5 @@ def become(arguments, environment, out, errors):
     finally:
         sys.stdout.flush()
         sys.stderr.flush()
-        os._exit(code)
+        # `federation protocol set` returns what it has changed, where others return a status.
+        os._exit(code if isinstance(code, int) else int(not isinstance(code, tuple)))

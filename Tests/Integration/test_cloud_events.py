@@ -4,7 +4,7 @@ import json
 import unittest
 
 from broker import Broker
-from ringfort import free_port, ringfort
+from ringfort import call, free_port, ringfort
 from test_identity import Cloud
 from test_images import connect
 from test_join import eventually
@@ -18,20 +18,22 @@ class CloudEventTests(unittest.TestCase):
         self.broker = Broker(self.store.scratch, free_port())
         self.addCleanup(self.broker.stop)
         self.listen()
+        self.token = self.cloud.authorize()
         ringfort("settings", "set", "--data", self.store.data, "cloud.broker", self.broker.url)
         # Settings count a moment later.
         eventually(self.is_heard, "the broker hears of changes")
 
     def listen(self):
-        self.assertEqual(self.broker.run("declare-queue", "--durable", "--queue", "notifications.info").returncode, 0)
+        for queue in ("notifications.info", "notifications.error"):
+            self.assertEqual(self.broker.run("declare-queue", "--durable", "--queue", queue).returncode, 0)
 
     def is_heard(self):
         self.cloud.identity.create_group(name=f"group{free_port()}")
         return self.take() is not None
 
-    def take(self):
+    def take(self, priority="info"):
         """The next event."""
-        envelope = self.broker.take("notifications.info")
+        envelope = self.broker.take(f"notifications.{priority}")
         return json.loads(envelope["oslo.message"]) if envelope else None
 
     def expect(self, *types):
@@ -45,9 +47,33 @@ class CloudEventTests(unittest.TestCase):
 
         eventually(all_there, f"{types} are told, and not only {[event['event_type'] for event in events]}")
         self.assertEqual([event["event_type"] for event in events], list(types))
+        self.assertLessEqual({event["publisher_id"].partition(".")[0] for event in events}, {"identity", "image"})
         return events
 
+    def check_sign_ins(self):
+        self.store.token()
+        self.store.token(password="wrong secret")
+        self.store.token(user="secret")
+        events = [event["payload"] for event in self.expect(*["identity.authenticate"] * 3)]
+        admin = self.cloud.current_user_id
+        told = [(event["outcome"], event["initiator"]["id"], event["initiator"]["host"]["address"]) for event in events]
+        self.assertEqual(told, [("success", admin, "127.0.0.1"), ("failure", admin, "127.0.0.1"), ("failure", None, "127.0.0.1")])
+        self.assertNotIn("secret", json.dumps(events))
+
+    def check_failures(self):
+        image = self.cloud.image.create_image("broken", disk_format="qcow2", container_format="bare")
+        headers = {"X-Auth-Token": self.token, "Content-Type": "application/octet-stream"}
+        self.assertEqual(call(self.store.cloud_port, "PUT", f"/image/v2/images/{image.id}/file", b"none", headers).status, 415)
+        self.expect("image.create", "image.prepare")
+        error = eventually(lambda: self.take("error"), "the failure is told")
+        self.assertEqual((error["event_type"], error["priority"]), ("image.upload", "ERROR"))
+        self.cloud.image.import_image(image, method="web-download", uri="http://127.0.0.1:1/secret")
+        events = self.expect("task.create", "task.run", "task.processing", "image.prepare", "image.update", "task.failure")
+        self.assertNotIn("secret", json.dumps(events))
+
     def test_changes_are_told(self):
+        self.check_sign_ins()
+        self.check_failures()
         user = self.cloud.identity.create_user(name="jane", password="secret")
         self.cloud.identity.update_user(user, email="jane@example.com")
         self.cloud.identity.delete_user(user)
@@ -66,9 +92,12 @@ class CloudEventTests(unittest.TestCase):
         self.assertEqual((grant["user"], grant["project"], grant["role"]), (user.id, "admin", role.id))
 
         image = self.cloud.image.create_image("disk", data=b"x" * 1000, disk_format="raw", container_format="bare")
+        events = self.expect("image.create", "image.prepare", "image.upload", "image.activate")
+        self.assertEqual([event["payload"]["status"] for event in events], ["queued", "saving", "active", "active"])
+        self.cloud.image.download_image(image)
+        sent = self.expect("image.send")[0]["payload"]
+        self.assertEqual((sent["bytes_sent"], sent["image_id"], sent["receiver_tenant_id"]), (1000, image.id, "admin"))
         # Who is away hears of it later.
-        events = self.expect("image.create", "image.upload", "image.activate")
-        self.assertEqual([event["payload"]["status"] for event in events], ["queued", "active", "active"])
         self.broker.stop()
         self.cloud.image.delete_image(image)
         self.broker.start()

@@ -9,8 +9,12 @@ import time
 import unittest
 import unittest.mock
 
+import test_cloud_commands
+import test_federation
 import test_identity
 import test_identity_detours
+import test_image_cache
+import test_image_stores
 import test_images
 from postgresql import PASSWORD, PostgreSQL
 from ringfort import BINARY, call
@@ -42,6 +46,22 @@ class DetourTests(OnPostgreSQL, test_identity_detours.DetourTests):
 
 class ImageTests(OnPostgreSQL, test_images.ImageTests):
     """The same as with files."""
+
+
+class CommandTests(OnPostgreSQL, test_cloud_commands.CommandTests):
+    pass
+
+
+class FederationTests(OnPostgreSQL, test_federation.FederationTests):
+    pass
+
+
+class ImageCacheTests(OnPostgreSQL, test_image_cache.ImageCacheTests):
+    pass
+
+
+class ImageStoreTests(OnPostgreSQL, test_image_stores.ImageStoreTests):
+    pass
 
 
 class Load:

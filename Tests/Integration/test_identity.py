@@ -74,7 +74,7 @@ class Signer(S3SigV4Auth):
         return super().signature(string_to_sign, request)
 
 
-class IdentityTests(unittest.TestCase):
+class CloudTestCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.store = Cloud().start()
@@ -89,6 +89,8 @@ class IdentityTests(unittest.TestCase):
         self.assertEqual(done.returncode, status, f"openstack {arguments}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout) if done.stdout.startswith(("{", "[")) else done.stdout + done.stderr
 
+
+class IdentityTests(CloudTestCase):
     def test_credentials_of_programs_do_only_what_they_are_for(self):
         rules = json.dumps([
             {"service": "object-store", "method": "GET", "path": "/v1/*/reports/**"},

@@ -161,9 +161,10 @@ package final class BrokerBus: MessageBus {
     package func notify(_ event: JSONValue) { events.send(event) }
 
     package func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {
-        let queue = BrokerQueue(
-            EventSender.queue, isDurable: durability != .transient, isReplicated: durability == .replicated)
-        return try BrokerServer(named: "events", to: broker, [queue], threads: threads, logger: logger, take: hear)
+        let queues = [EventSender.queue, EventSender.errorQueue].map {
+            BrokerQueue($0, isDurable: durability != .transient, isReplicated: durability == .replicated)
+        }
+        return try BrokerServer(named: "events", to: broker, queues, threads: threads, logger: logger, take: hear)
     }
 
     package func close() {

@@ -23,8 +23,10 @@ package final class EventSender: Sendable {
 
     /// For each event, and after the broker was found to be away.
     private static let (patience, rest) = (Duration.seconds(5), Duration.seconds(2))
-    /// The queue that listeners of oslo.messaging have.
-    static let queue = "notifications.info"
+    /// They tell of no change, and anybody can cause any number of them: they push no others out.
+    private static let reports: Set = ["identity.authenticate", "image.send"]
+    /// The queues that listeners of oslo.messaging have, by the priority.
+    static let (queue, errorQueue) = ("notifications.info", "notifications.error")
 
     /// - Parameter broker: may change; nil while nobody wants to hear.
     package init(logger: Logger, _ broker: @escaping @Sendable () -> BrokerAddress?) throws {
@@ -40,9 +42,11 @@ package final class EventSender: Sendable {
     package func send(_ event: JSONValue) {
         guard broker() != nil else { return }
         let message = OsloMessage.seal(event)
+        let isReport = Self.reports.contains(event["event_type"]?.string ?? "")
         let isFull = state.withLock { state in
+            guard !isReport || !state.waiting.isHalfFull else { return false }
             let wasFull = state.isFull
-            state.isFull = state.waiting.append(message) || wasFull
+            state.isFull = state.waiting.append(message, isError: event["priority"]?.string == "ERROR") || wasFull
             return state.isFull && !wasFull
         }
         if isFull { logger.error("The message broker is away for so long that events are given up, the oldest first") }
@@ -73,13 +77,14 @@ package final class EventSender: Sendable {
 
     /// False when the broker is away.
     private func deliverAll() -> Bool {
-        while let (number, message) = state.withLock({ $0.isClosed ? nil : $0.waiting.first }) {
+        while let (number, message, isError) = state.withLock({ $0.isClosed ? nil : $0.waiting.first }) {
             guard let address = broker() else {
                 state.withLock { $0.waiting = EventQueue() }
                 return true
             }
             do throws(BrokerSenders.Failure) {
-                try senders.send(.init(message, key: Self.queue), to: address, within: Self.patience)
+                try senders.send(
+                    .init(message, key: isError ? Self.errorQueue : Self.queue), to: address, within: Self.patience)
             } catch {
                 // Without a queue nobody listens.
                 guard case .refused = error else { return false }
@@ -95,7 +100,7 @@ package final class EventSender: Sendable {
 
 /// Messages in order, as many as there may be.
 struct EventQueue {
-    private var messages: [[UInt8]] = []
+    private var messages: [(bytes: [UInt8], isError: Bool)] = []
     /// Of `messages`: those before it have gone.
     private var start = 0
     private var bytes = 0
@@ -106,11 +111,15 @@ struct EventQueue {
     static let (most, mostBytes) = (10_000, 64 << 20)
 
     /// The oldest message, and its number.
-    var first: (number: Int, message: [UInt8])? { start < messages.count ? (gone, messages[start]) : nil }
+    var first: (number: Int, message: [UInt8], isError: Bool)? {
+        start < messages.count ? (gone, messages[start].bytes, messages[start].isError) : nil
+    }
+
+    var isHalfFull: Bool { messages.count - start > Self.most / 2 || bytes > Self.mostBytes / 2 }
 
     /// Whether others were given up for it.
-    mutating func append(_ message: [UInt8]) -> Bool {
-        messages.append(message)
+    mutating func append(_ message: [UInt8], isError: Bool = false) -> Bool {
+        messages.append((message, isError))
         bytes += message.count
         let before = gone
         while messages.count - start > Self.most || bytes > Self.mostBytes { removeFirst() }
@@ -121,8 +130,8 @@ struct EventQueue {
     mutating func remove(upTo number: Int) { while gone <= number, start < messages.count { removeFirst() } }
 
     private mutating func removeFirst() {
-        bytes -= messages[start].count
-        messages[start] = []
+        bytes -= messages[start].bytes.count
+        messages[start].bytes = []
         start += 1
         gone += 1
         if start > 1000, start > messages.count / 2 {

@@ -88,7 +88,7 @@ final class CloudAssembly: Sendable {
                             "An image can't be cached", metadata: ["image": "\(image)", "reason": "\(reason)"])
                     }),
                 protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
-                tell: events.tell,
+                tell: { events.tell($0, of: "image") },
                 caller: service.caller
             ) { WallClock.system.seconds }
         } catch {

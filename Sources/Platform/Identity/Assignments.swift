@@ -149,9 +149,20 @@ struct Assignments: Sendable {
         ("role.id", "role_id = ?"), ("scope.domain.id", "target_kind = 'domain' AND target_id = ?"),
     ]
 
+    /// The path of a row of `assignment`.
+    private static let path = """
+        CASE WHEN is_inherited = 1 THEN 'OS-INHERIT/' ELSE '' END
+        || CASE WHEN target_kind = 'system' THEN 'system' ELSE target_kind || 's/' || target_id END
+        || '/' || actor_kind || 's/' || actor_id || '/roles/' || role_id
+        || CASE WHEN is_inherited = 1 THEN '/inherited_to_projects' ELSE '' END
+        """
+
     /// What tokens would say: of users instead of their groups, in the projects below, with the roles that others imply. Roles of a domain are only there for what
     /// they imply. The time is to be given.
-    private static let effective = """
+    ///
+    /// - Parameter path: what is kept of a row of `assignment` that each comes from.
+    private static func effective(origin path: String = "0") -> String {
+        """
         WITH RECURSIVE
         member(user_id, group_id) AS (
             SELECT user_id, group_id FROM membership
@@ -159,25 +170,30 @@ struct Assignments: Sendable {
         below(top, id) AS (
             SELECT parent_id, id FROM project WHERE parent_id IS NOT NULL
             UNION SELECT below.top, project.id FROM project JOIN below ON project.parent_id = below.id),
-        given(user_id, target_kind, target_id, role_id) AS (
-            SELECT ifnull(member.user_id, actor_id), target_kind, target_id, role_id FROM assignment
+        given(user_id, target_kind, target_id, role_id, origin) AS (
+            SELECT ifnull(member.user_id, actor_id), target_kind, target_id, role_id, \(path) FROM assignment
                 LEFT JOIN member ON actor_kind = 'group' AND group_id = actor_id
                 WHERE is_inherited = 0 AND (actor_kind = 'user' OR member.user_id IS NOT NULL)
-            UNION SELECT ifnull(member.user_id, actor_id), 'project', below.id, role_id FROM assignment
+            UNION SELECT ifnull(member.user_id, actor_id), 'project', below.id, role_id, \(path) FROM assignment
                 JOIN below ON below.top = target_id LEFT JOIN member ON actor_kind = 'group' AND group_id = actor_id
                 WHERE is_inherited = 1 AND (actor_kind = 'user' OR member.user_id IS NOT NULL)
-            UNION SELECT user_id, target_kind, target_id, implied FROM implied_role JOIN given ON prior = role_id)
-        SELECT 'user' AS actor_kind, user_id AS actor_id, target_kind, target_id, role_id, 0 AS is_inherited
+            UNION SELECT user_id, target_kind, target_id, implied, origin FROM implied_role JOIN given ON prior = role_id)
+        SELECT 'user' AS actor_kind, user_id AS actor_id, target_kind, target_id, role_id, 0 AS is_inherited,
+            min(origin) AS origin
         FROM given JOIN role AS shown ON shown.id = role_id WHERE shown.domain_id IS NULL
+        GROUP BY user_id, target_kind, target_id, role_id
         """
+    }
 
     /// Whether a user has a role for a project or domain: the time, its kind and his id are to be given.
     static let isReachable =
-        "id IN (SELECT target_id FROM (\(effective)) AS given WHERE target_kind = ? AND actor_id = ?)"
+        "id IN (SELECT target_id FROM (\(effective())) AS given WHERE target_kind = ? AND actor_id = ?)"
 
     private func assignments(_ call: Call) throws -> Reply {
         let isEffective = call.isWanted("effective")
-        let source = isEffective ? "(\(Self.effective))" : "assignment"
+        let source =
+            isEffective
+            ? "(\(Self.effective(origin: Self.path)))" : "(SELECT *, \(Self.path) AS origin FROM assignment)"
         var (conditions, values) = (["1 = 1"], isEffective ? [SQLValue.integer(now())] : [])
         for (name, condition) in Self.filters {
             guard let value = call.query(name) else { continue }
@@ -233,18 +249,24 @@ struct Assignments: Sendable {
             }
             return .object(members)
         }
-        let (kind, target) = (row.text("target_kind") ?? "", row.text("target_id") ?? "")
+        let kind = row.text("target_kind") ?? ""
         let actor = row.text("actor_kind") ?? ""
         var scope: JSONValue =
             kind == "system"
             ? ["system": ["all": true]]
             : .object([JSONMember(kind, thing("target_id", "target", kind == "project" ? "target_domain" : nil))])
         if row.bool("is_inherited") { scope = scope.with([JSONMember("OS-INHERIT:inherited_to", "projects")]) }
-        let place = kind == "system" ? "system" : "\(kind)s/\(target)"
-        let link = "\(call.base)/v3/\(place)/\(actor)s/\(row.text("actor_id") ?? "")/roles/\(row.text("role_id") ?? "")"
+        let origin = row.text("origin") ?? ""
+        let holder = origin.split(separator: "/").dropLast(origin.hasPrefix("OS-") ? 3 : 2).suffix(2)
+        var links = [JSONMember("assignment", .string("\(call.base)/v3/\(origin)"))]
+        if actor == "user", holder.first == "groups", let group = holder.last {
+            links.append(
+                JSONMember("membership", .string("\(call.base)/v3/groups/\(group)/users/\(row.text("actor_id") ?? "")"))
+            )
+        }
         return [
             "role": thing("role_id", "role", nil), actor: thing("actor_id", "actor", "actor_domain"), "scope": scope,
-            "links": ["assignment": .string(link)],
+            "links": .object(links),
         ]
     }
 

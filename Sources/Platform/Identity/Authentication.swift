@@ -34,7 +34,7 @@ struct Authentication: Sendable {
 
     var routes: [Route] {
         return [
-            Route("POST", "/v3/auth/tokens", .open, issue),
+            Route("POST", "/v3/auth/tokens", .open, signIn),
             Route("GET", "/v3/auth/tokens", .anybody("identity:validate_token"), validate),
             Route("HEAD", "/v3/auth/tokens", .anybody("identity:check_token"), validate),
             Route("DELETE", "/v3/auth/tokens", .anybody("identity:revoke_token"), revoke),
@@ -78,6 +78,22 @@ struct Authentication: Sendable {
         var sourceText: String?
         var applicationCredential: ApplicationCredentials.Facts?
         var accessToken: OAuthTokens.Facts?
+    }
+
+    /// Others hear of refusals too.
+    private func signIn(_ call: Call) throws -> Reply {
+        let events = IdentityEvents(now: now)
+        do {
+            let reply = try issue(call)
+            let user = (reply.body?["token"] ?? reply.body?["receipt"])?["user"]?["id"]?.string
+            call.tell(events.authentication(reply.status == 201 ? "success" : "pending", of: user, call))
+            return reply
+        } catch let fault as Fault where fault.status == 401 || fault.status == 403 {
+            // A name that nobody has may be a password that was typed in the wrong place.
+            let named = ["password", "totp"].compactMap { call.body["auth"]?["identity"]?[$0]?["user"] }.first
+            call.tell(events.authentication("failure", of: try named.flatMap(find)?.text("id"), call, fault))
+            throw fault
+        }
     }
 
     private func issue(_ call: Call) throws -> Reply {
@@ -137,7 +153,7 @@ struct Authentication: Sendable {
             let token = Token(
                 user: trust?.user ?? proof.user, methods: proof.methods,
                 scope: try (trust?.project ?? credential?.project ?? access?.project).map { .project($0) }
-                    ?? scope(auth["scope"], of: proof.user, rows),
+                    ?? (trust == nil ? scope(auth["scope"], of: proof.user, rows) : .nothing),
                 issued: issued,
                 expires: min(
                     issued + Self.lifetime, proof.source?.expires ?? .max, credential?.expires ?? .max,
@@ -178,6 +194,7 @@ struct Authentication: Sendable {
         guard let facts = try database.read({ try TokenFacts(token, $0, now: issued) }) else {
             throw Fault.unauthorized
         }
+        call.tell(IdentityEvents(now: now).authentication("success", of: user, call))
         return (try token.sealed(by: keys), try document(facts, call))
     }
 
@@ -417,6 +434,15 @@ struct Authentication: Sendable {
             JSONMember("expires_at", .string(Moment.text(token.expires, hasFraction: true))),
             JSONMember("issued_at", .string(Moment.text(token.issued, hasFraction: true))),
         ]
+        if let trust = facts.trust {
+            members.append(
+                JSONMember(
+                    "OS-TRUST:trust",
+                    [
+                        "id": .string(trust.id), "impersonation": .bool(trust.isImpersonation),
+                        "trustor_user": ["id": .string(trust.trustor)], "trustee_user": ["id": .string(trust.trustee)],
+                    ]))
+        }
         switch caller.scope {
         case .nothing: return ["token": .object(members)]
         case .project(let project, let domain):
@@ -437,15 +463,6 @@ struct Authentication: Sendable {
                             JSONMember("id", .string(credential.id)), JSONMember("name", .string(credential.name)),
                             JSONMember("restricted", .bool(!credential.isUnrestricted)),
                         ] + (rules.map { [JSONMember("access_rules", $0)] } ?? []))))
-        }
-        if let trust = facts.trust {
-            members.append(
-                JSONMember(
-                    "OS-TRUST:trust",
-                    [
-                        "id": .string(trust.id), "impersonation": .bool(trust.isImpersonation),
-                        "trustor_user": ["id": .string(trust.trustor)], "trustee_user": ["id": .string(trust.trustee)],
-                    ]))
         }
         if let access = facts.accessToken {
             members.append(

@@ -12,6 +12,7 @@ struct IdentityEvents: Sendable {
     private static let kinds: Set<String> = [
         "user", "group", "project", "domain", "role", "region", "service", "endpoint", "policy", "credential",
         "application_credential", "registered_limit", "limit", "identity_provider", "mapping", "protocol",
+        "service_provider", "endpoint_group", "access_rule",
     ]
     /// Those that events call otherwise than policies do.
     private static let otherNames = [
@@ -26,11 +27,17 @@ struct IdentityEvents: Sendable {
         if ["add_user_to_group", "remove_user_from_group"].contains(action) {
             return [event("group", "updated", call["id"], call, [JSONMember("user", .string(call["user"]))])]
         }
+        if action.contains("_project_tag") { return [event("project", "updated", call["id"], call)] }
+        if action.hasSuffix("_implied_role") { return [event("role", "updated", call["prior"], call)] }
         let words = action.split(separator: "_", maxSplits: 1)
         guard words.count == 2, let done = Self.verbs[String(words[0])] else { return [] }
         let kind = words[1].hasSuffix("limits") ? String(words[1].dropLast()) : String(words[1])
         guard let name = Self.kinds.contains(kind) ? kind : Self.otherNames[kind] else { return [] }
         guard kind != "grant" else { return [event(name, done, call["role"], call, Self.grant(route, call))] }
+        // Limits are made together.
+        if let all = reply.body?[kind + "s"]?.array {
+            return all.map { event(name, done, $0["id"]?.string ?? "", call) }
+        }
         let last = call.url().prefix { $0 != "?" }.split(separator: "/").last.map { String($0) }
         let id = (reply.body?[kind]?["id"] ?? reply.body?[kind]?["access"])?.string ?? last ?? ""
         let isDisabled = done == "updated" && call.body[kind]?["enabled"] == false
@@ -49,22 +56,42 @@ struct IdentityEvents: Sendable {
         ]
     }
 
-    private func event(_ kind: String, _ done: String, _ id: String, _ call: Call, _ more: [JSONMember] = []) -> Event {
-        let place = kind == "user" ? "data/security/account/\(kind)" : "data/security/\(kind)"
-        let payload: JSONValue = [
-            "typeURI": "http://schemas.dmtf.org/cloud/audit/1.0/event", "id": .string(UUIDText.make()),
-            "eventType": "activity", "eventTime": .string(Moment.text(now(), hasFraction: true)),
-            "action": .string("\(done).\(kind)"), "outcome": "success", "initiator": Self.initiator(call.caller),
-            "target": ["typeURI": .string(place), "id": .string(id)],
-            "observer": ["typeURI": "service/security", "id": "identity"], "resource_info": .string(id),
-        ]
-        return Event("identity.\(kind).\(done)", payload.with(more))
+    /// - Parameters:
+    ///   - outcome: `success`, `failure`, or `pending` for who has to show more.
+    ///   - user: `nil`: nobody who is known.
+    func authentication(_ outcome: String, of user: String?, _ call: Call, _ refusal: Fault? = nil) -> Event {
+        let reason = refusal.map {
+            [JSONMember("reason", ["reasonCode": .string("\($0.status)"), "reasonType": .string($0.message)])]
+        }
+        let target: JSONValue = ["typeURI": "service/security/account/user", "id": JSONValue(user)]
+        return Event(
+            "identity.authenticate", audit("authenticate", outcome, by: user, of: target, call).with(reason ?? []))
     }
 
-    private static func initiator(_ caller: Caller?) -> JSONValue {
-        [
-            "typeURI": "service/security/account/user", "id": JSONValue(caller?.user.id),
-            "name": JSONValue(caller?.user.name), "project_id": JSONValue(caller?.project?.id),
+    private func event(_ kind: String, _ done: String, _ id: String, _ call: Call, _ more: [JSONMember] = []) -> Event {
+        let place = kind == "user" ? "data/security/account/\(kind)" : "data/security/\(kind)"
+        let target: JSONValue = ["typeURI": .string(place), "id": .string(id)]
+        let payload = audit("\(done).\(kind)", "success", by: call.caller?.user.id, of: target, call)
+        return Event("identity.\(kind).\(done)", payload.with([JSONMember("resource_info", .string(id))] + more))
+    }
+
+    private func audit(_ action: String, _ outcome: String, by user: String?, of target: JSONValue, _ call: Call)
+        -> JSONValue
+    {
+        // A service may ask for somebody else.
+        let caller = call.caller?.user.id == user ? call.caller : nil
+        let name = JSONValue(caller?.user.name)
+        let agent = call.header("user-agent").map { String($0.prefix(255)) }
+        let initiator: JSONValue = [
+            "typeURI": "service/security/account/user", "id": JSONValue(user), "user_id": JSONValue(user), "name": name,
+            "username": name, "project_id": JSONValue(caller?.project?.id), "request_id": .string(call.id),
+            "host": ["address": JSONValue(call.address), "agent": JSONValue(agent)],
+        ]
+        return [
+            "typeURI": "http://schemas.dmtf.org/cloud/audit/1.0/event", "id": .string(UUIDText.make()),
+            "eventType": "activity", "eventTime": .string(Moment.text(now(), hasFraction: true)),
+            "action": .string(action), "outcome": .string(outcome), "initiator": initiator, "target": target,
+            "observer": ["typeURI": "service/security", "id": "identity"],
         ]
     }
 }

@@ -69,7 +69,8 @@ package final class IdentityService: Sendable {
 
     private var routes: [Route] {
         let rights = DomainRights(database: database)
-        return allRoutes.map { rights.extend(Self.openToReaders($0)) }
+        let routes = allRoutes.map { rights.extend(Self.openToReaders($0)) }
+        return About(others: routes).routes + routes
     }
 
     /// What whoever reads the whole system does not see: answers with secrets, and what users have agreed with programs.
@@ -88,9 +89,8 @@ package final class IdentityService: Sendable {
     }
 
     private var allRoutes: [Route] {
-        let about = About()
         let assignments = Assignments(database: database, now: authentication.now)
-        return about.routes + authentication.routes + assignments.routes + People(authentication.passwords).routes
+        return authentication.routes + assignments.routes + People(authentication.passwords).routes
             + managed(domains) + managed(projects, show: tree.show) + managed(roles)
             + managed(regions, isForAll: true) + managed(Resources(kind: .service, database: database))
             + managed(endpoints)
@@ -195,9 +195,6 @@ package final class IdentityService: Sendable {
             let domain = columns["domain_id"]?.text ?? above ?? call.caller?.domain.id ?? "default"
             guard above == nil || above == domain else {
                 throw Fault.invalid("A project is in the domain of its parent.")
-            }
-            guard try rows.row("SELECT 1 FROM project WHERE id = ? AND is_domain = 1", [.text(domain)]) != nil else {
-                throw Fault.missing("domain", domain)
             }
             columns["domain_id"] = .text(domain)
             columns["parent_id"] = .text(parent?.text("id") ?? domain)

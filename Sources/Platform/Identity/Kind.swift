@@ -41,6 +41,13 @@ struct Kind: Sendable {
             throw .invalid("Invalid input for field '\(name)': \(json.text.prefix(200))")
         }
 
+        var isNumber: Bool {
+            switch shape {
+            case .flag, .count: true
+            case .text, .choice: false
+            }
+        }
+
         func json(_ row: SQLRow) -> JSONValue {
             switch shape {
             case .flag: .bool(row.bool(name))
@@ -66,6 +73,14 @@ struct Kind: Sendable {
     var mayBeImmutable = false
     /// What is below each thing, and linked from it.
     var collections: [String] = []
+
+    /// Most clients don't ask for a second page.
+    var listing: Page.Listing {
+        Page.Listing(
+            table, columns: fields.filter { !$0.mayBeNull }.map(\.name),
+            texts: fields.filter { !$0.isNumber }.map(\.name), numbers: fields.filter(\.isNumber).map(\.name),
+            isNewestFirst: false, limits: (10_000, 10_000))
+    }
 
     static let names = [
         domain.singular: domain, project.singular: project, user.singular: user, group.singular: group,
@@ -135,6 +150,14 @@ struct Kind: Sendable {
             Field(name: "enabled", shape: .flag, fallback: 0),
             Field(name: "authorization_ttl", shape: .count, mayBeNull: true),
         ], reserved: ["remote_ids"], place: "OS-FEDERATION/", collections: ["protocols"])
+    static let serviceProvider = Kind(
+        singular: "service_provider", plural: "service_providers", table: "service_provider",
+        fields: [
+            Field(name: "auth_url", shape: .text(most: 256), isRequired: true),
+            Field(name: "sp_url", shape: .text(most: 256), isRequired: true), optional,
+            Field(name: "enabled", shape: .flag, fallback: 0),
+            Field(name: "relay_state_prefix", shape: .text(most: 256), fallback: "ss:mem:"),
+        ], place: "OS-FEDERATION/")
     static let mapping = Kind(
         singular: "mapping", plural: "mappings", table: "mapping",
         fields: [Field(name: "schema_version", shape: .choice(MappingRules.versions), fallback: "1.0")],

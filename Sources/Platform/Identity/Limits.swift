@@ -165,6 +165,15 @@ struct Limits: Sendable {
         return Self.page("limits", rows.map { Self.limit($0, call) }, call)
     }
 
+    /// Those of a project, as they stand beside it in a tree.
+    func all(of project: String, _ call: Call) throws -> JSONValue {
+        let rows = try database.read {
+            try $0.rows(
+                "\(Self.select) WHERE project_id = ? ORDER BY project_limit.id LIMIT \(Self.most)", [.text(project)])
+        }
+        return .array(rows.map { ["limit": Self.limit($0, call)] })
+    }
+
     /// The project or domain that a caller may know the limits of.
     private static func own(_ caller: Caller) -> String {
         if case .domain(let domain) = caller.scope { domain.id } else { caller.project?.id ?? "" }

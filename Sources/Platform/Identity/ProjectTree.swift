@@ -69,7 +69,12 @@ struct ProjectTree: Sendable {
             [.integer(now()), .text(Grants.Target.project.rawValue), .text(call.caller?.user.id ?? "")])
         let known = Dictionary(
             (reachable.body?["projects"]?.array ?? []).map { ($0["id"]?.string ?? "", $0) }, uniquingKeysWith: { $1 })
-        return .array(ids.compactMap { known[$0.text("id") ?? ""] }.map { ["project": $0] })
+        let shown = try ids.compactMap { known[$0.text("id") ?? ""] }.map { project in
+            guard call.isWanted("include_limits") else { return project }
+            let limits = try Limits(database: projects.database).all(of: project["id"]?.string ?? "", call)
+            return project.with([JSONMember("limits", limits)])
+        }
+        return .array(shown.map { ["project": $0] })
     }
 
     // MARK: When one is disabled

@@ -35,7 +35,7 @@ enum Redelegation {
 
     /// Throws where a trust would lend more than the one that it passes on.
     static func check(
-        _ source: Trusts.Facts, project: String, isImpersonation: Bool, expires: Int64?
+        _ source: Trusts.Facts, project: String?, isImpersonation: Bool, expires: Int64?
     ) throws(Fault) {
         guard source.project == project else { throw Fault(403, "The trust \(source.id) is for another project.") }
         guard source.isImpersonation || !isImpersonation else {

@@ -30,36 +30,20 @@ struct Resources: Sendable {
 
     /// - Parameter condition: which of them, with its values.
     func list(_ call: Call, where condition: String, _ values: [SQLValue]) throws -> Reply {
-        var conditions = [kind.condition, condition]
-        var values = values
+        var wanted = Page.Filter()
+        wanted.add(kind.condition)
+        wanted.add(condition, values)
         for (name, value) in call.query {
-            guard let (sql, bound) = try filters(name, value) ?? filter(name, value) else { continue }
-            conditions.append(sql)
-            values += bound
+            if let (sql, bound) = try filters(name, value) ?? filter(name, value) { wanted.add(sql, bound) }
         }
         for (name, value) in usualFilters where call.query(name) == nil {
-            conditions.append(value == .null ? "\(name) IS NULL" : "\(name) = ?")
-            if value != .null { values.append(value) }
+            if value == .null { wanted.add("\(name) IS NULL") } else { wanted.add("\(name) = ?", [value]) }
         }
-        if let marker = call.query("marker") {
-            conditions.append("id > ?")
-            values.append(.text(marker))
-        }
-        let limit = call.query("limit").flatMap { Int($0) }
-        if let limit, limit < 0 { throw Fault.invalid("limit must not be negative") }
-        let most = min(limit ?? Self.most, Self.most)
-        let sql = """
-            \(select) WHERE \(conditions.map { "(\($0))" }.joined(separator: " AND ")) ORDER BY id LIMIT \(most)
-            """
-        let rows = try database.read { try $0.rows(sql, values) }
-        let last = rows.count == most && most > 0 ? rows.last?.text("id") : nil
-        let next = last.map { call.url(with: [("limit", "\(most)"), ("marker", $0)]) }
+        let page = try Page(call, kind.listing)
+        let rows = try database.read { try page.rows(selected, where: wanted, in: $0) }
         return Reply(
             200,
-            [
-                "links": ["next": JSONValue(next), "self": .string(call.url()), "previous": nil],
-                kind.plural: .array(rows.map { view($0, call) }),
-            ])
+            ["links": page.links(next: page.marker(after: rows)), kind.plural: .array(rows.map { view($0, call) })])
     }
 
     func create(_ call: Call) throws -> Reply {
@@ -72,6 +56,12 @@ struct Resources: Sendable {
             columns["extra"] = .text(extras(of: object, over: nil).text)
             if kind.mayBeImmutable { columns["immutable"] = SQLValue(try ImmutableOption.wanted(object) ?? false) }
             try complete(&columns, call, rows)
+            // Projects are in the same table.
+            if let domain = columns["domain_id"]?.text,
+                try rows.row("SELECT 1 FROM project WHERE id = ? AND is_domain = 1", [.text(domain)]) == nil
+            {
+                throw Fault.missing("domain", domain)
+            }
             try amend(&columns, call, rows)
             let names = columns.keys.sorted()
             let places = names.map { _ in "?" }.joined(separator: ", ")
@@ -134,16 +124,13 @@ struct Resources: Sendable {
 
     // MARK: Parts
 
-    private var select: String { "SELECT *\(kind.more.isEmpty ? "" : ", \(kind.more)") FROM \(kind.table)" }
-
-    /// Of one page.
-    private static let most = 10_000
+    private var selected: String { kind.more.isEmpty ? "*" : "*, \(kind.more)" }
 
     /// 32 hexadecimal digits.
     static func makeID() throws -> String { String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self) }
 
     func find(_ id: String, _ rows: SQLConnection) throws -> SQLRow {
-        let row = try rows.row("\(select) WHERE id = ? AND \(kind.condition)", [.text(id)])
+        let row = try rows.row("SELECT \(selected) FROM \(kind.table) WHERE id = ? AND \(kind.condition)", [.text(id)])
         guard let row else { throw Fault.missing(kind.singular, id) }
         return row
     }

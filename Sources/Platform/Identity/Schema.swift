@@ -220,5 +220,15 @@ enum Schema {
         ALTER TABLE endpoint ADD COLUMN usual_url TEXT;
         UPDATE endpoint SET usual_url = url;
         """,
+        """
+        CREATE TABLE service_provider (
+            id TEXT PRIMARY KEY, auth_url TEXT NOT NULL, sp_url TEXT NOT NULL, description TEXT, enabled INTEGER NOT NULL,
+            relay_state_prefix TEXT NOT NULL, extra TEXT NOT NULL);
+        -- A trust may be for no project.
+        ALTER TABLE trust ADD COLUMN place TEXT REFERENCES project(id) ON DELETE CASCADE;
+        UPDATE trust SET place = project_id;
+        ALTER TABLE trust DROP COLUMN project_id;
+        ALTER TABLE trust RENAME COLUMN place TO project_id;
+        """,
     ]
 }

@@ -50,6 +50,8 @@ struct Token: Equatable, Sendable {
 
     // MARK: Keystone's format
 
+    private static var noProject: MessagePack { .array([.bool(false), .null]) }
+
     func sealed(by keys: FernetKeys) throws -> String {
         let methods = MessagePack.integer(methods.reduce(0) { $0 | $1.bit })
         let rest = [MessagePack.double(Double(expires)), .array(auditIDs.map { .bytes($0) })]
@@ -60,6 +62,8 @@ struct Token: Equatable, Sendable {
         }
         let payload: [MessagePack] =
             switch scope {
+            case .nothing where trust != nil:
+                [.integer(3)] + begin + [Self.noProject] + rest + [Self.packed(trust ?? "")]
             case .nothing: [.integer(source == nil ? 0 : 4)] + begin + (source ?? []) + rest
             case .project(let id) where source != nil:
                 [.integer(5)] + begin + [Self.pair(id)] + (source ?? []) + rest
@@ -89,7 +93,8 @@ struct Token: Equatable, Sendable {
         case 1, 6:
             guard let id = Self.id(fields.removeFirst()) else { return nil }
             scope = .domain(id)
-        case 2, 3, 5, 7, 9:
+        case 3: scope = Self.id(fields.removeFirst()).map { .project($0) } ?? .nothing
+        case 2, 5, 7, 9:
             guard let id = Self.id(fields.removeFirst()) else { return nil }
             scope = .project(id)
         case 8:

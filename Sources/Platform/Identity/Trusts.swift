@@ -47,7 +47,8 @@ struct Trusts: Sendable {
         let lender: String
         /// All who have lent and borrowed on the way. Each of them ends it by being locked out.
         let people: Set<String>
-        let project: String
+        /// `nil`: no roles are lent, and its tokens have no scope.
+        let project: String?
         /// Whether its tokens are the trustor's, for all who look at them.
         let isImpersonation: Bool
         /// Ids.
@@ -70,7 +71,7 @@ struct Trusts: Sendable {
             self.id = id
             trustor = row.text("trustor_user_id") ?? ""
             trustee = row.text("trustee_user_id") ?? ""
-            project = row.text("project_id") ?? ""
+            project = row.text("project_id")
             isImpersonation = row.bool("impersonation")
             expires = row.integer("expires")
             isCounted = row.integer("remaining_uses") != nil
@@ -152,9 +153,13 @@ struct Trusts: Sendable {
         else {
             throw Fault.forbidden("identity:create_trust")
         }
-        guard let trustee = wanted["trustee_user_id"]?.string, let project = wanted["project_id"]?.string,
+        guard let trustee = wanted["trustee_user_id"]?.string,
             let isImpersonation = wanted["impersonation"]?.bool
-        else { throw Fault.invalid("Invalid input: 'trustee_user_id', 'project_id' and 'impersonation' are required") }
+        else { throw Fault.invalid("Invalid input: 'trustee_user_id' and 'impersonation' are required") }
+        let project = wanted["project_id"]?.string
+        guard project != nil || wanted["project_id"] ?? .null == .null else {
+            throw Fault.invalid("project_id is a text")
+        }
         let uses = wanted["remaining_uses"] ?? .null
         guard uses == .null || uses.integer.map({ $0 > 0 }) ?? false else {
             throw Fault.invalid("remaining_uses is a number above 0, or null")
@@ -182,7 +187,7 @@ struct Trusts: Sendable {
                 VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
                 """,
                 [
-                    .text(id), .text(caller.user.id), .text(trustee), .text(project), SQLValue(isImpersonation),
+                    .text(id), .text(caller.user.id), .text(trustee), SQLValue(project), SQLValue(isImpersonation),
                     expires.map { .integer($0) } ?? .null, uses.integer.map { .integer(Int64($0)) } ?? .null,
                     SQLValue(source?.id), .integer(depth),
                 ])
@@ -202,8 +207,12 @@ struct Trusts: Sendable {
 
     /// The ids of those that are lent: each is the lender's own, or one that was lent to him.
     private func roles(
-        _ json: JSONValue?, of caller: Caller, in project: String, passedOn source: Facts?, _ rows: SQLConnection
+        _ json: JSONValue?, of caller: Caller, in project: String?, passedOn source: Facts?, _ rows: SQLConnection
     ) throws -> Set<String> {
+        guard let project else {
+            guard json?.array?.isEmpty ?? true else { throw Fault.invalid("Roles are lent in a project.") }
+            return []
+        }
         var own = try Grants.roles(of: source?.lender ?? caller.user.id, in: .project(project), rows, now: now())
         // A program lends what it has itself.
         if caller.program != nil {
@@ -258,6 +267,7 @@ struct Trusts: Sendable {
             "expires_at": JSONValue(row.integer("expires").map { Moment.text($0, hasFraction: true) }),
             "remaining_uses": row.integer("remaining_uses").map { .integer(Int($0)) } ?? .null, "deleted_at": nil,
             "redelegation_count": .integer(Int(row.integer("redelegation_count") ?? 0)),
+            "allow_redelegation": .bool(row.integer("redelegation_count") ?? 0 > 0),
             "redelegated_trust_id": JSONValue(row.text("redelegated_trust_id")),
             "roles": .array(try roles(of: row, call, rows)),
             "roles_links": ["self": .string("\(url)/roles"), "next": nil, "previous": nil],

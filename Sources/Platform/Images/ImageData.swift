@@ -75,12 +75,15 @@ struct ImageData: Sendable {
             try expect(upload, rows)
             return try begin(call, way, rows)
         }
+        let events = ImageEvents(images: images)
+        if way.state == .there { for event in events.events(["image.prepare"], call["id"]) { call.tell(event) } }
         do {
             let found = try take(
                 pipe.next, as: upload, format, expected: call.header("x-openstack-image-size"))
             try database.write { try finish(call["id"], upload, way, found, $0) }
         } catch {
             giveUp(call["id"], upload, way)
+            call.tell(events.failedUpload(of: call["id"], error))
             throw error
         }
         return .done
@@ -237,7 +240,15 @@ struct ImageData: Sendable {
         }
         let wanted = range ?? 0..<size
         let sources = (cached(image.id, wanted).map { [$0] } ?? []) + copies.map(source)
-        reply.stream = Reply.Stream(length: Int64(wanted.count)) { try Self.give(wanted, from: sources, to: $0) }
+        reply.stream = Reply.Stream(length: Int64(wanted.count)) {
+            [id = image.id, owner = image.row.text("owner")] write in
+            var sent = 0
+            defer { call.tell(ImageEvents.sending(id, of: owner, bytes: sent, isWhole: sent == wanted.count, call)) }
+            try Self.give(wanted, from: sources) { bytes in
+                try write(bytes)
+                sent += bytes.readableBytes
+            }
+        }
         return reply
     }
 

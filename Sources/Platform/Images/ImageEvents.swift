@@ -17,9 +17,6 @@ struct ImageEvents: Sendable {
 
     func events(_ route: Route, _ call: Call, _ reply: Reply) -> [Event] {
         if route.rule.action.contains("_metadef_") { return definitionEvents(route, call, reply) }
-        if route.rule.action == "add_task", let id = reply.body?["image_id"]?.string {
-            return events(["image.create"], id)
-        }
         guard let types = Self.types[route.rule.action], let id = reply.body?["id"]?.string ?? call.parameters["id"]
         else { return [] }
         guard !types[0].hasPrefix("image.member") else {
@@ -55,6 +52,23 @@ struct ImageEvents: Sendable {
 
     /// Of an image that is going to be deleted.
     func deletion(of image: Image) -> Event { Event("image.delete", Self.payload(image, deletedAt: images.now())) }
+
+    /// As with Glance, it is a sentence.
+    func failedUpload(of id: String, _ error: any Error) -> Event {
+        let reason = (error as? Fault)?.message ?? "An unexpected error happened."
+        return Event("image.upload", .string("The upload of image \(id) has failed: \(reason)"), isError: true)
+    }
+
+    /// A download has ended, which metering counts.
+    static func sending(_ id: String, of owner: String?, bytes: Int, isWhole: Bool, _ call: Call) -> Event {
+        let payload: JSONValue = [
+            "bytes_sent": .integer(bytes), "image_id": .string(id), "owner_id": JSONValue(owner),
+            "receiver_tenant_id": JSONValue(call.caller?.project?.id),
+            "receiver_user_id": JSONValue(call.caller?.user.id),
+            "destination_ip": JSONValue(call.address),
+        ]
+        return Event("image.send", payload, isError: !isWhole)
+    }
 
     private static let told: Set<String> = [
         "id", "name", "status", "created_at", "updated_at", "min_disk", "min_ram", "protected", "checksum", "owner",

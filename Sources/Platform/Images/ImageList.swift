@@ -4,7 +4,6 @@ import SQL
 
 /// `GET /v2/images` with its filters, its order and its pages.
 struct ImageList {
-    private static let (usual, most) = (25, 1000)
     /// A page ends there, whatever its limit is.
     private static let mostBytes = 2 << 20
     /// What filters compare with, together.
@@ -13,34 +12,26 @@ struct ImageList {
         "limit", "marker", "sort", "sort_key", "sort_dir", "tag", "visibility", "member_status", "os_hidden",
     ]
     private static let numbers = ["min_disk", "min_ram", "size", "virtual_size", "created_at", "updated_at"]
-    private static let keys: Set<String> = [
-        "name", "status", "container_format", "disk_format", "size", "id", "created_at", "updated_at", "visibility",
-        "owner",
-        "min_disk", "min_ram",
-    ]
+    private static let listing = Page.Listing(
+        "image", columns: ["created_at"],
+        texts: ["name", "status", "container_format", "disk_format", "visibility", "owner"], numbers: numbers,
+        isNewestFirst: true)
 
-    private var conditions = ["is_deleted = 0"]
-    private var values: [SQLValue] = []
+    private var wanted = Page.Filter()
 
-    mutating private func add(_ condition: String, _ values: SQLValue...) {
-        conditions.append("(\(condition))")
-        self.values += values
-    }
+    mutating private func add(_ condition: String, _ values: SQLValue...) { wanted.add(condition, values) }
 
     static func run(_ call: Call, _ store: ImageStore, _ rows: SQLConnection) throws -> Reply {
         var list = ImageList()
         try list.limitToVisible(call)
-        // What a marker says would tell of images that he can't see.
-        let visible = list
+        list.add("is_deleted = 0")
+        let visible = list.wanted
         try list.filter(call, store)
-        guard list.values.count <= mostValues else { throw Fault.invalid("There are more than \(mostValues) filters.") }
-        let limit = try Self.limit(call)
-        let order = try Self.order(call)
-        if let marker = call.query("marker") { try list.begin(after: marker, of: visible, order, rows) }
-        let sort = order.map { "\($0.key) \($0.isDescending ? "DESC" : "ASC")" }.joined(separator: ", ")
-        let found = try rows.rows(
-            "SELECT * FROM image WHERE \(list.conditions.joined(separator: " AND ")) ORDER BY \(sort) LIMIT \(limit)",
-            list.values)
+        guard list.wanted.values.count <= mostValues else {
+            throw Fault.invalid("There are more than \(mostValues) filters.")
+        }
+        let page = try Page(call, listing)
+        let found = try page.rows(where: list.wanted, markers: visible, in: rows)
         var images: [Image] = []
         var bytes = 0
         for row in found {
@@ -49,15 +40,11 @@ struct ImageList {
             bytes += image.weight
             if bytes >= mostBytes { break }
         }
-        var members = [
-            JSONMember("images", .array(images.map { store.view($0, call) })),
-            JSONMember("schema", "/v2/schemas/images"),
-            JSONMember("first", .string(call.path(with: [("marker", nil)]))),
+        let next = images.count < found.count ? images.last?.id : page.marker(after: found)
+        let document: JSONValue = [
+            "images": .array(images.map { store.view($0, call) }), "schema": "/v2/schemas/images",
         ]
-        if images.count == limit || images.count < found.count, let last = images.last {
-            members.append(JSONMember("next", .string(call.path(with: [("marker", last.id)]))))
-        }
-        return Reply(200, .object(members))
+        return Reply(200, document.with(page.paths(next: next)))
     }
 
     // MARK: What is shown
@@ -104,8 +91,7 @@ struct ImageList {
                 }
                 let words = Self.words(value.dropFirst(3))
                 guard !words.isEmpty else { throw Fault.invalid("in: wants values") }
-                conditions.append("\(name) IN (\(words.map { _ in "?" }.joined(separator: ", ")))")
-                values += words.map { .text($0) }
+                wanted.add("\(name) IN (\(words.map { _ in "?" }.joined(separator: ", ")))", words.map { .text($0) })
             case let name where Self.numbers.contains(name):
                 guard let number = Int64(value) else { throw Fault.invalid("\(name) is a number") }
                 add("\(name) = ?", .integer(number))
@@ -146,68 +132,5 @@ struct ImageList {
             throw Fault.invalid("\(name) is a time such as 2026-12-24T10:00:00Z")
         }
         add("\(name) \(sign) ?", .integer(seconds))
-    }
-
-    // MARK: Order and pages
-
-    private static func limit(_ call: Call) throws -> Int {
-        guard let text = call.query("limit") else { return usual }
-        guard let limit = Int(text), limit >= 0 else { throw Fault.invalid("limit must be a number, and not negative") }
-        return min(limit, most)
-    }
-
-    private static func order(_ call: Call) throws -> [(key: String, isDescending: Bool)] {
-        let names = call.query.filter { $0.name == "sort_key" }.map(\.value)
-        let directions = call.query.filter { $0.name == "sort_dir" }.map(\.value)
-        var order: [(key: String, isDescending: Bool)] = []
-        if let sort = call.query("sort") {
-            guard names.isEmpty, directions.isEmpty else {
-                throw Fault.invalid("sort goes without sort_key and sort_dir")
-            }
-            order = try sort.split(separator: ",").map { field in
-                let parts = field.split(separator: ":")
-                return (String(parts.first ?? ""), try isDescending(parts.count > 1 ? String(parts[1]) : "desc"))
-            }
-        } else {
-            order = try (names.isEmpty ? ["created_at"] : names).enumerated().map { index, name in
-                (name, try isDescending(index < directions.count ? directions[index] : directions.last ?? "desc"))
-            }
-        }
-        guard order.allSatisfy({ keys.contains($0.key) }), Set(order.map(\.key)).count == order.count else {
-            throw Fault.invalid("Images can't be sorted by that.")
-        }
-        if !order.contains(where: { $0.key == "id" }) { order.append(("id", order.first?.isDescending ?? true)) }
-        // NULL has no place in a comparison.
-        return order.map {
-            (numbers.contains($0.key) ? "ifnull(\($0.key), -1)" : "ifnull(\($0.key), '')", $0.isDescending)
-        }
-    }
-
-    private static func isDescending(_ text: String) throws -> Bool {
-        guard ["asc", "desc"].contains(text) else { throw Fault.invalid("Images are sorted asc or desc.") }
-        return text == "desc"
-    }
-
-    /// What comes behind an image in this order: equal in the first keys, and further in the next one.
-    private mutating func begin(
-        after marker: String, of visible: ImageList, _ order: [(key: String, isDescending: Bool)], _ rows: SQLConnection
-    ) throws {
-        let columns = order.enumerated().map { "\($1.key) AS k\($0)" }.joined(separator: ", ")
-        let row = try rows.row(
-            "SELECT \(columns) FROM image WHERE \(visible.conditions.joined(separator: " AND ")) AND id = ?",
-            visible.values + [.text(marker)])
-        guard let row else {
-            throw Fault.invalid("The marker is no image: \(marker.prefix(100))")
-        }
-        var alternatives: [String] = []
-        for index in order.indices {
-            let equal = order[..<index].map { "\($0.key) = ?" }
-            alternatives.append(
-                "("
-                    + (equal + ["\(order[index].key) \(order[index].isDescending ? "<" : ">") ?"]).joined(
-                        separator: " AND ") + ")")
-            values += (0...index).map { row["k\($0)"] }
-        }
-        conditions.append("(\(alternatives.joined(separator: " OR ")))")
     }
 }

@@ -66,7 +66,7 @@ package struct ImagesService: Sendable {
     ///
     /// - Parameter goesOn: asked before each object.
     package func sweep(while goesOn: () -> Bool) throws {
-        try imports.tasks.sweep()
+        for event in try imports.tasks.sweep() { tell(event) }
         try backends.adopt(in: database)
         try caching?.goOn()
         // Neither waits for what keeps the other from succeeding.
@@ -89,12 +89,10 @@ package struct ImagesService: Sendable {
         return service
     }
 
-    /// Any version of the API may be named: `/v2.9/images`.
+    /// Any version of the API may be named: `/v2.9/images`. Who names another one is told which there are.
     private static func path(_ path: [String]) -> [String] {
-        guard let version = path.first, version.hasPrefix("v2."), let minor = Int(version.dropFirst(3)),
-            (0...newestMinor).contains(minor)
-        else { return path }
-        return ["v2"] + path.dropFirst()
+        guard let version = path.first, version != "v2", version != "versions" else { return path }
+        return (0...newestMinor).contains { version == "v2.\($0)" } ? ["v2"] + path.dropFirst() : []
     }
 
     private var database: Database { images.database }
@@ -248,7 +246,13 @@ package struct ImagesService: Sendable {
             guard [from, to].contains(image.status) else {
                 throw Fault(403, "Not allowed to change the status of an image from \(image.status) to \(to).")
             }
-            try rows.run("UPDATE image SET status = ? WHERE id = ?", [.text(to), .text(image.id)])
+            let isAdmin = call.caller?.isAdmin ?? false
+            guard isAdmin || !image.row.bool("is_held") else {
+                throw Fault(403, "An administrator has deactivated the image, and only one can change that.")
+            }
+            try rows.run(
+                "UPDATE image SET status = ?, is_held = ? WHERE id = ?",
+                [.text(to), SQLValue(isAdmin && to == "deactivated"), .text(image.id)])
             return .done
         }
     }

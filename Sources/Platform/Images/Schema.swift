@@ -72,5 +72,9 @@ enum Schema {
         ALTER TABLE task ADD COLUMN request_id TEXT;
         """,
         Workflows.migration,
+        """
+        -- An administrator has deactivated it.
+        ALTER TABLE image ADD COLUMN is_held INTEGER NOT NULL DEFAULT 0;
+        """,
     ]
 }

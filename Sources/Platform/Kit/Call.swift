@@ -21,6 +21,10 @@ package struct Call: Sendable {
     package let id: String
     /// What the answer is to be turned into; handlers know the newest version alone.
     let version: Microversion?
+    /// Of the client.
+    package internal(set) var address: String?
+    /// Has others hear of something that is no successful change; for those there is `Service.events`.
+    package internal(set) var tell: @Sendable (Event) -> Void = { _ in }
 
     package init(
         head: RequestHead, parameters: [String: String] = [:], query: [(name: String, value: String)] = [],
@@ -42,9 +46,11 @@ package struct Call: Sendable {
     package func with(
         parameters: [String: String]? = nil, query: [(name: String, value: String)]? = nil, body: JSONValue? = nil
     ) -> Call {
-        Call(
+        var call = Call(
             head: head, parameters: parameters ?? self.parameters, query: query ?? self.query, body: body ?? self.body,
             pipe: pipe, caller: caller, base: base, id: id, version: version)
+        (call.address, call.tell) = (address, tell)
+        return call
     }
 
     /// What stands in a place of the path.
@@ -92,6 +98,8 @@ package struct Reply: Sendable {
     package var status: UInt16
     /// `nil`: there is none.
     package var body: JSONValue?
+    /// Of the body.
+    package var type = "application/json"
     package var headers: [(name: String, value: String)]
     /// Instead of a document: bytes that are sent while they are made.
     package var stream: Stream?

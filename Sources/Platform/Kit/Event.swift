@@ -5,8 +5,11 @@ package struct Event: Sendable {
     /// Such as `identity.user.created`.
     package let type: String
     package let payload: JSONValue
+    /// It has failed.
+    private let isError: Bool
 
-    package init(_ type: String, _ payload: JSONValue) {
+    package init(_ type: String, _ payload: JSONValue, isError: Bool = false) {
+        self.isError = isError
         self.type = type
         self.payload = payload
     }
@@ -14,14 +17,14 @@ package struct Event: Sendable {
     /// As oslo.messaging has notifications.
     ///
     /// - Parameters:
-    ///   - host: where the service runs.
+    ///   - publisher: the service and where it runs, `image.host1`.
     ///   - time: seconds since 1970.
-    package func notification(from host: String, time: Int64) -> JSONValue {
-        let service = type.prefix { $0 != "." }
+    package func notification(from publisher: String, time: Int64) -> JSONValue {
         let moment = Moment.text(time, hasFraction: true).dropLast().replacing("T", with: " ")
         return [
-            "message_id": .string(UUIDText.make()), "publisher_id": .string("\(service).\(host)"),
-            "event_type": .string(type), "priority": "INFO", "payload": payload, "timestamp": .string(String(moment)),
+            "message_id": .string(UUIDText.make()), "publisher_id": .string(publisher),
+            "event_type": .string(type), "priority": isError ? "ERROR" : "INFO", "payload": payload,
+            "timestamp": .string(String(moment)),
             "_unique_id": .string(UUIDText.make()),
         ]
     }

@@ -49,7 +49,7 @@ package final class ServiceApplication: HTTPApplication {
     private let workers: WorkerPool
     private let movers: WorkerPool
     private let logger: Logger
-    private let tell: @Sendable (Event) -> Void
+    private let tell: @Sendable (Event, _ service: String) -> Void
     let waiting = WaitingCalls()
     private let transfers = Transfers()
 
@@ -64,7 +64,7 @@ package final class ServiceApplication: HTTPApplication {
     ///   - tell: is given what the services have done.
     package init(
         _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
-        tell: @escaping @Sendable (Event) -> Void = { _ in }
+        tell: @escaping @Sendable (Event, _ service: String) -> Void = { _, _ in }
     ) {
         self.tell = tell
         self.movers = movers
@@ -109,7 +109,8 @@ package final class ServiceApplication: HTTPApplication {
     ///   - body: all of it.
     ///   - pipe: or what it comes through.
     func answer(
-        _ head: RequestHead, _ body: [UInt8], pipe: Inbox? = nil, then: @escaping @Sendable (Response) -> Void
+        _ head: RequestHead, _ body: [UInt8], pipe: Inbox? = nil, from address: SocketAddress? = nil,
+        then: @escaping @Sendable (Response) -> Void
     ) {
         guard waiting.begin() else {
             return then(Response(Fault(503, "The service is busy. Try again later."), nil))
@@ -123,7 +124,7 @@ package final class ServiceApplication: HTTPApplication {
                 return then(Response(Fault(404, "The resource could not be found."), nil))
             }
             do {
-                let (route, call) = try prepare(head, target, body, pipe, service, router)
+                let (route, call) = try prepare(head, target, body, pipe, from: address, service, router)
                 guard pipe != nil else { return then(try response(to: call, by: route, of: service)) }
                 let transfer = try transfers.begin(for: call.caller)
                 movers.submit { [self] activity in
@@ -164,7 +165,7 @@ package final class ServiceApplication: HTTPApplication {
     private func response(to call: Call, by route: Route, of service: Service) throws -> Response {
         var reply = try route.handler(call)
         if !["GET", "HEAD"].contains(route.method), 200..<300 ~= reply.status {
-            for event in service.events(route, call, reply) { tell(event) }
+            for event in service.events(route, call, reply) { tell(event, service.name) }
         }
         if let versions = service.versions, let version = call.version {
             reply.body = reply.body.map { versions.downgraded($0, to: version) }
@@ -213,7 +214,8 @@ package final class ServiceApplication: HTTPApplication {
 
     /// Finds out what is asked for, and whether he may who asks.
     private func prepare(
-        _ head: RequestHead, _ target: RequestTarget, _ body: [UInt8], _ pipe: Inbox?, _ service: Service,
+        _ head: RequestHead, _ target: RequestTarget, _ body: [UInt8], _ pipe: Inbox?, from address: SocketAddress?,
+        _ service: Service,
         _ router: Router
     ) throws -> (Route, Call) {
         guard !service.countsLastSlash || !target.endsWithSlash || target.path.count < 3 else {
@@ -247,9 +249,11 @@ package final class ServiceApplication: HTTPApplication {
             !(parameters.values + target.query.flatMap { [$0.name, $0.value] }).contains(where: { $0.utf8.contains(0) })
         else { throw Fault.invalid("Texts can't have NUL in them.") }
         let newest = try version.flatMap { try service.versions?.upgraded(json, from: $0) } ?? json
-        let call = Call(
+        var call = Call(
             head: head, parameters: parameters, query: target.query, body: newest, pipe: pipe, caller: caller,
             base: base(head, target, service), version: version)
+        call.address = address?.ipAddress
+        call.tell = { [tell, name = service.name] in tell($0, name) }
         if let caller, !caller.isAdmin, !route.rule.allows(caller, call) { throw Fault.forbidden(route.rule.action) }
         return (route, call)
     }

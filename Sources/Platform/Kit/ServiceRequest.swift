@@ -34,6 +34,7 @@ struct Response: Sendable {
         status = HTTPStatus(rawValue: reply.status)
         headers = reply.headers
         body = reply.body?.encoded
+        type = reply.type
     }
 
     /// - Parameters:
@@ -135,7 +136,8 @@ final class ServiceRequest: HTTPRequestHandler {
     }
 
     private func answer(_ body: [UInt8], pipe: Inbox?) {
-        application.answer(head, body, pipe: pipe) { [exchange, head, output, application] response in
+        application.answer(head, body, pipe: pipe, from: exchange.remoteAddress) {
+            [exchange, head, output, application] response in
             exchange.eventLoop.execute { Self.send(response, output, application, to: exchange, head) }
         }
     }

@@ -16,7 +16,7 @@ struct IdentityProviders: Sendable {
     var routes: [Route] {
         let protocols = "\(Self.place)/identity_providers/{idp}/protocols"
         let mayRead: @Sendable (Caller, Call) -> Bool = { caller, _ in caller.mayRead }
-        return managed(providers) + managed(mappings) + [
+        return managed(providers) + managed(mappings) + managed(serviceProviders) + [
             Route("GET", protocols, Rule("identity:list_protocols", or: mayRead), listProtocols),
             Route("GET", "\(protocols)/{id}", Rule("identity:get_protocol", or: mayRead)) { call in
                 Reply(200, ["protocol": Self.view(try database.read { try findProtocol(call, $0) }, call)])
@@ -61,6 +61,16 @@ struct IdentityProviders: Sendable {
 
     // MARK: Providers
 
+    /// Other clouds. They are kept for whoever asks: no assertions are made for them.
+    private var serviceProviders: Resources {
+        var providers = Resources(kind: .serviceProvider, database: database)
+        providers.complete = { columns, call, _ in
+            try Self.checkID(call["id"])
+            columns["id"] = .text(call["id"])
+        }
+        return providers
+    }
+
     private var providers: Resources {
         var providers = Resources(kind: .identityProvider, database: database)
         providers.complete = { columns, call, rows in
@@ -68,10 +78,6 @@ struct IdentityProviders: Sendable {
             try Self.checkID(id)
             columns["id"] = .text(id)
             guard columns["domain_id"]?.text == nil else {
-                let domain = columns["domain_id"] ?? .null
-                guard try rows.row("SELECT 1 FROM project WHERE id = ? AND is_domain = 1", [domain]) != nil else {
-                    throw Fault.missing("domain", domain.text ?? "")
-                }
                 return
             }
             // Its users have a domain of their own.

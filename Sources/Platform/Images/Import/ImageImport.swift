@@ -96,6 +96,7 @@ struct ImageImport: Sendable {
     /// The second half of an import whose bytes were staged. The answer does not wait for other stores than the one that has them.
     private func finishStaged(_ call: Call, _ targets: Targets) throws -> Reply {
         var isActive = false
+        var begun: ImportPlan?
         try workflows.begin { rows in
             let image = try data.images.find(call, .change, rows)
             guard image.status == "uploading",
@@ -105,6 +106,7 @@ struct ImageImport: Sendable {
                     "An image is imported when its bytes were staged, and this one is \(image.status).")
             }
             let plan = try prepare(call, "glance-direct", image, from: source, targets, rows)
+            begun = plan
             isActive = plan.keepsSource && (plan.targets.isEmpty || !targets.mustAllSucceed)
             if isActive {
                 try ImageLocation.set(.there, source, of: image.id, rows)
@@ -116,13 +118,17 @@ struct ImageImport: Sendable {
             try tasks.end(plan.task, nil, rows)
             return nil
         } recorded: {
-            if isActive { announce(["image.activate"], call["id"]) }
+            guard let begun else { return }
+            announce(Self.beginning, task: begun.task)
+            announce(["image.prepare", "image.upload"] + (isActive ? ["image.activate"] : []), call["id"])
+            if begun.targets.isEmpty { announce(["task.success"], task: begun.task) }
         }
         return Reply(202)
     }
 
     /// `copy-image`: further stores get an image that can be used already.
     private func copy(_ call: Call, _ targets: Targets) throws -> Reply {
+        var task: String?
         try workflows.begin { rows in
             let image = try data.images.find(call, .change, rows)
             guard image.status == "active", let source = try backends.sorted(image.locations, preferred: nil).first
@@ -136,7 +142,10 @@ struct ImageImport: Sendable {
             }
             guard !others.isEmpty else { return nil }
             let plan = try prepare(call, "copy-image", image, from: source, targets, rows)
+            task = plan.task
             return ImportWorkflow(imports: self, plan: plan, call: call).workflow
+        } recorded: {
+            if let task { announce(Self.beginning, task: task) }
         }
         return Reply(202)
     }
@@ -166,6 +175,11 @@ struct ImageImport: Sendable {
         for event in ImageEvents(images: data.images).events(types, image) { tell(event) }
     }
 
+    /// The same for a task.
+    func announce(_ types: [String], task: String) { for event in tasks.events(types, task) { tell(event) } }
+
+    private static let beginning = ["task.create", "task.run", "task.processing"]
+
     // MARK: What is on the web
 
     /// What was given as an address, if it is one.
@@ -189,9 +203,10 @@ struct ImageImport: Sendable {
         as type: String, _ prepare: (SQLConnection) throws -> Call
     ) throws -> String {
         let targets = targets ?? Targets(stores: [backends.usual])
-        var task = ""
+        var (task, image) = ("", "")
         try workflows.begin { rows in
             let call = try prepare(rows)
+            image = call["id"]
             try data.begin(call, .fetching(copies: targets.stores.count, mustAllSucceed: targets.mustAllSucceed), rows)
             for store in targets.stores { try ImageLocation.expect(store, of: call["id"], rows) }
             task = try tasks.begin(type, call["id"], input, call, rows)
@@ -200,6 +215,10 @@ struct ImageImport: Sendable {
                 source: targets.stores[0], targets: Array(targets.stores.dropFirst()), keepsSource: true,
                 mustAllSucceed: targets.mustAllSucceed)
             return ImportWorkflow(imports: self, plan: plan, call: call).workflow
+        } recorded: {
+            announce(Self.beginning, task: task)
+            // Tasks of the older kind make their image themselves.
+            announce(type == "import" ? ["image.create", "image.prepare"] : ["image.prepare"], image)
         }
         return task
     }

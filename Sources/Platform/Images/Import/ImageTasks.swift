@@ -6,7 +6,9 @@ import SQL
 struct ImageTasks: Sendable {
     let images: ImageStore
 
-    private static let (usual, most, mostOfImage) = (25, 1000, 100)
+    private static let mostOfImage = 100
+    private static let listing = Page.Listing(
+        "task", columns: ["type", "status", "created_at", "updated_at"], numbers: ["expires_at"], isNewestFirst: true)
     /// Bytes of what was asked for.
     private static let longestInput = 8192
     /// Under way or waiting, of one project and of all.
@@ -45,42 +47,27 @@ struct ImageTasks: Sendable {
     }
 
     private func list(_ call: Call) throws -> Reply {
-        var conditions = ["1"]
-        var values: [SQLValue] = []
-        func expect(_ column: String, _ value: String?) {
-            guard let value else { return }
-            conditions.append("\(column) = ?")
-            values.append(.text(value))
+        var visible = Page.Filter()
+        if !(call.caller?.isAdmin ?? false) { visible.add("owner = ?", [SQLValue(call.caller?.project?.id)]) }
+        var wanted = visible
+        for column in ["status", "type"] {
+            if let value = call.query(column) { wanted.add("\(column) = ?", [.text(value)]) }
         }
-        if !(call.caller?.isAdmin ?? false) { expect("owner", call.caller?.project?.id ?? "") }
-        expect("status", call.query("status"))
-        expect("type", call.query("type"))
-        let limit = call.query("limit").map { Int($0) ?? -1 } ?? Self.usual
-        guard limit >= 0 else { throw Fault.invalid("limit is a number from 0 on.") }
-        let count = min(limit, Self.most)
-        return try images.database.read { rows in
-            if let marker = call.query("marker") {
-                let row = try find(marker, call, rows)
-                conditions.append("(created_at, id) < (?, ?)")
-                values += [row["created_at"], row["id"]]
-            }
-            let found = try rows.rows(
-                "SELECT \(Self.columns) FROM task WHERE \(conditions.joined(separator: " AND ")) ORDER BY created_at DESC, id DESC LIMIT \(count)",
-                values)
-            // Lists leave out what may be long.
-            let views = found.map { row in
-                JSONValue.object(
-                    (Self.view(row).members ?? []).filter { !["input", "result", "message"].contains($0.name) })
-            }
-            var page: [JSONMember] = [
-                JSONMember("tasks", .array(views)), JSONMember("schema", "/v2/schemas/tasks"),
-                JSONMember("first", .string(call.path(with: [("marker", nil)]))),
-            ]
-            if found.count == count, let last = found.last?.text("id") {
-                page.append(JSONMember("next", .string(call.path(with: [("marker", last)]))))
-            }
-            return Reply(200, .object(page))
-        }
+        let page = try Page(call, Self.listing)
+        let found = try images.database.read { try page.rows(Self.columns, where: wanted, markers: visible, in: $0) }
+        let views = found.map { Self.view($0, without: ["input", "result", "message"]) }
+        let document: JSONValue = ["tasks": .array(views), "schema": "/v2/schemas/tasks"]
+        return Reply(200, document.with(page.paths(next: page.marker(after: found))))
+    }
+
+    /// What others hear of a task, but for its input: addresses may have secrets in them.
+    func events(_ types: [String], _ id: String) -> [Event] {
+        let row = try? images.database.read { try $0.row("SELECT * FROM task WHERE id = ?", [.text(id)]) }
+        return row.map { row in types.map { Event($0, Self.view(row, without: ["input", "self", "schema"])) } } ?? []
+    }
+
+    private static func view(_ row: SQLRow, without names: [String]) -> JSONValue {
+        .object((view(row).members ?? []).filter { !names.contains($0.name) })
     }
 
     static func view(_ row: SQLRow) -> JSONValue {
@@ -154,10 +141,16 @@ struct ImageTasks: Sendable {
             ])
     }
 
-    /// Forgets those that are over for long.
-    func sweep() throws {
-        let now = SQLValue.integer(images.now())
-        let isDue = try images.database.read { try $0.row("SELECT 1 FROM task WHERE expires_at < ?", [now]) != nil }
-        if isDue { try images.database.write { try $0.run("DELETE FROM task WHERE expires_at < ?", [now]) } }
+    /// Forgets some of those that are over for long, and says so.
+    func sweep() throws -> [Event] {
+        let due = try images.database.read {
+            try $0.rows("SELECT id FROM task WHERE expires_at < ? LIMIT \(Self.mostOfAll)", [.integer(images.now())])
+        }
+        guard !due.isEmpty else { return [] }
+        let events = due.flatMap { self.events(["task.delete"], $0.text("id") ?? "") }
+        try images.database.write { rows in
+            for task in due { try rows.run("DELETE FROM task WHERE id = ?", [task["id"]]) }
+        }
+        return events
     }
 }

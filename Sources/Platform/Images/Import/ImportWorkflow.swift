@@ -102,6 +102,7 @@ struct ImportWorkflow: Sendable {
             event = "image.activate"
         }
         imports.announce([event], plan.image)
+        imports.announce(["task.success"], task: plan.task)
     }
 
     // MARK: Back
@@ -122,6 +123,7 @@ struct ImportWorkflow: Sendable {
             try imports.tasks.end(plan.task, problem, rows)
         }
         imports.announce(["image.update"], plan.image)
+        imports.announce(["task.failure"], task: plan.task)
     }
 
     // MARK: Parts

@@ -7,6 +7,8 @@ struct Definitions: Sendable {
     let namespaces: Namespaces
 
     private static let most = 1000
+    private static let listing = Page.Listing(
+        "definition", id: "name", columns: ["created_at", "updated_at"], isNewestFirst: false, limits: (most, most))
     private var database: Database { namespaces.images.database }
 
     var routes: [Route] {
@@ -66,6 +68,10 @@ struct Definitions: Sendable {
         let found = try rows.rows(
             "SELECT * FROM definition WHERE namespace = ? AND kind = ? ORDER BY name",
             [.text(namespace), .text(kind.path)])
+        return view(found, kind, in: namespace)
+    }
+
+    private static func view(_ found: [SQLRow], _ kind: DefinitionKind, in namespace: String) -> JSONValue {
         let views = found.map { view($0, kind, in: namespace) }
         guard kind.isByName else { return .array(views) }
         return .object(
@@ -105,7 +111,10 @@ struct Definitions: Sendable {
     private func list(_ kind: DefinitionKind, _ call: Call) throws -> Reply {
         try database.read { rows in
             let namespace = try namespaces.find(call, rows).name
-            return Reply(200, .object([JSONMember(kind.list, try Self.all(kind, of: namespace, rows))]))
+            var own = Page.Filter()
+            own.add("namespace = ? AND kind = ?", [.text(namespace), .text(kind.path)])
+            let found = try Page(call, Self.listing).rows(where: own, in: rows)
+            return Reply(200, [kind.list: Self.view(found, kind, in: namespace)])
         }
     }
 

@@ -6,7 +6,10 @@ import SQL
 struct Namespaces: Sendable {
     let images: ImageStore
 
-    private static let (usual, most) = (25, 1000)
+    private static let listing = Page.Listing(
+        "namespace", id: "name", idKey: "namespace", columns: ["created_at", "updated_at"],
+        texts: ["display_name", "visibility", "owner"],
+        isNewestFirst: true)
     /// What definitions can be for, besides what any namespace names.
     private static let resourceTypes = [
         "OS::Cinder::Volume", "OS::Glance::Image", "OS::Nova::Aggregate", "OS::Nova::Flavor", "OS::Nova::Server",
@@ -113,46 +116,26 @@ struct Namespaces: Sendable {
     }
 
     private func list(_ call: Call) throws -> Reply {
-        var conditions = ["1"]
-        var values: [SQLValue] = []
+        var wanted = Page.Filter()
         if !(call.caller?.isAdmin ?? false) {
-            conditions.append("(visibility = 'public' OR owner = ?)")
-            values.append(SQLValue(call.caller?.project?.id))
+            wanted.add("visibility = 'public' OR owner = ?", [SQLValue(call.caller?.project?.id)])
         }
-        if let visibility = call.query("visibility") {
-            conditions.append("visibility = ?")
-            values.append(.text(visibility))
-        }
-        if let types = call.query("resource_types")?.split(separator: ",") {
+        if let visibility = call.query("visibility") { wanted.add("visibility = ?", [.text(visibility)]) }
+        if let types = call.query("resource_types")?.split(separator: ","), !types.isEmpty {
             let places = types.map { _ in "?" }.joined(separator: ", ")
-            conditions.append(
-                "name IN (SELECT namespace FROM definition WHERE kind = 'resource_types' AND name IN (\(places)))")
-            values += types.map { .text(String($0)) }
+            wanted.add(
+                "name IN (SELECT namespace FROM definition WHERE kind = 'resource_types' AND name IN (\(places)))",
+                types.map { .text(String($0)) })
         }
-        if let marker = call.query("marker") {
-            conditions.append("name > ?")
-            values.append(.text(marker))
-        }
-        guard let limit = call.query("limit").map({ Int($0) }) ?? Self.usual, limit >= 0 else {
-            throw Fault.invalid("limit must be a number, and not negative")
-        }
-        let count = min(limit, Self.most)
+        let page = try Page(call, Self.listing)
         return try images.database.read { rows in
-            let found = try rows.rows(
-                "SELECT * FROM namespace WHERE \(conditions.joined(separator: " AND ")) ORDER BY name LIMIT \(count)",
-                values)
+            let found = try page.rows(where: wanted, in: rows)
             let views = try found.map { row in
                 let types = try Definitions.all(.resourceTypes, of: row.text("name") ?? "", rows)
                 return Self.view(row).with([JSONMember(DefinitionKind.resourceTypes.list, types)])
             }
-            var members = [
-                JSONMember("namespaces", .array(views)), JSONMember("first", "/v2/metadefs/namespaces"),
-                JSONMember("schema", "/v2/schemas/metadefs/namespaces"),
-            ]
-            if found.count == count, let last = found.last?.text("name") {
-                members.append(JSONMember("next", .string(call.path(with: [("marker", last)]))))
-            }
-            return Reply(200, .object(members))
+            let document: JSONValue = ["namespaces": .array(views), "schema": "/v2/schemas/metadefs/namespaces"]
+            return Reply(200, document.with(page.paths(next: page.marker(after: found))))
         }
     }
 
