@@ -17,7 +17,7 @@ ALONE = ("test_simulation", "test_stopped", "test_torture")
 # The long ones begin first, in this order.
 LONG = (
     "test_cloud_postgresql", "test_users", "test_join", "test_disks", "test_reaper", "test_client", "test_policies", "test_gone_clients",
-    "test_large_objects", "test_encryption", "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings",
+    "test_cloud_commands", "test_large_objects", "test_encryption", "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings",
 )
 
 
