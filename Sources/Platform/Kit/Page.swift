@@ -66,7 +66,10 @@ package struct Page {
 
     /// - Throws: 400 for a limit or an order that is none.
     package init(_ call: Call, _ listing: Listing) throws(Fault) {
-        guard let limit = call.query("limit").map({ Int($0) }) ?? listing.limits.usual, limit >= 0 else {
+        let text = call.query("limit") ?? String(listing.limits.usual)
+        // More than can be counted is more than a page has, too.
+        let isNumber = !text.isEmpty && text.allSatisfy { $0.isASCII && $0.isNumber }
+        guard let limit = Int(text) ?? (isNumber ? Int.max : nil), limit >= 0 else {
             throw .invalid("limit must be a number, and not negative")
         }
         var order: [(key: String, isDescending: Bool)] = []
