@@ -204,7 +204,8 @@ class NotificationTests(S3TestCase):
         broker.stop()
         self.put("second")
         broker.start()
-        # A broker that is killed may bring back what was taken.
+        # A broker that is killed may forget a queue of its last seconds, and bring back what was taken.
+        self.assertEqual(broker.run("declare-queue", "--queue", "events", "--durable").returncode, 0)
         eventually(lambda: told() == "second", "what waited arrives", 60)
 
 
