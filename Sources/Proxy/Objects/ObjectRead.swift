@@ -38,11 +38,12 @@ package final class ObjectRead: DeadlineQueue.Entry {
     /// Replicas that were asked at the start.
     private var first = 0
     private let asksAll: Bool
-    /// Until then it is asked again.
+    /// Until then a large body that only a minority has is waited for.
     private var lastChance = NIODeadline.distantFuture
     /// A replica that is writing what counts again, above what would refuse it.
     private var overruling: Int?
-    private var wasRefused = false
+    /// From the first time that something else has come between.
+    private var retries: RetryWindow?
 
     /// Gives the bytes, where the object has left them to another storage policy.
     private var elsewhere: (read: ObjectRead, reply: ObjectReply?)?
@@ -198,19 +199,19 @@ package final class ObjectRead: DeadlineQueue.Entry {
             guard let reply = questions[index].reply else { return finish(.unavailable(lastFailure)) }
             source = index
             guard !stale.isEmpty else { return finish(.found(reply)) }
-            if reply.bodyLength > loop.limits.inlineBody, quorum.lacking(reply.version) > 0, !wasRefused, mayAskAgain {
+            if reply.bodyLength > loop.limits.inlineBody, quorum.lacking(reply.version) > 0, mayWait {
                 return askAgain()
             }
             repair(stale, .object(reply, from: index), reply.version) { [self] in finish(.found(reply)) }
         }
     }
 
-    private var mayAskAgain: Bool { loop.eventLoop.now < lastChance }
+    private var mayWait: Bool { retries == nil && loop.eventLoop.now < lastChance }
 
-    /// The first time that something else has come between: all the time may have gone into waiting for a large body.
-    private func grantTime() {
-        if !wasRefused { lastChance = loop.eventLoop.now + Self.patience }
-        wasRefused = true
+    private func mayTryAgain() -> Bool {
+        var window = retries ?? RetryWindow(Self.patience, from: loop.eventLoop.now)
+        defer { retries = window }
+        return window.allowsAnother(at: loop.eventLoop.now)
     }
 
     /// Large bodies become visible at one replica a moment before the others: better than to copy one is to wait for that.
@@ -239,9 +240,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             guard completion != nil else { return }
             switch outcome {
             case .done: then()
-            case .refused:
-                grantTime()
-                if mayAskAgain { askAgain() } else { finish(.unavailable(Self.isMinority)) }
+            case .refused: if mayTryAgain() { askAgain() } else { finish(.unavailable(Self.isMinority)) }
             case .failed: finish(.unavailable(Self.isMinority))
             }
         }
@@ -258,8 +257,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
     /// Has a replica that holds the newest version meet the one that would refuse it: it writes it again above that (`ObjectFetcher.overrule`). `false` when there
     /// is no time left for that.
     private func overrule(_ void: Int, by version: ReadQuorum.Version) -> Bool {
-        grantTime()
-        guard mayAskAgain, let holder = quorum.holder(of: version) else { return false }
+        guard mayTryAgain(), let holder = quorum.holder(of: version) else { return false }
         overruling = holder
         // What it was asked before may still be open, for the bytes of a large body.
         fanOut?.end(index: holder)
@@ -310,6 +308,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
                 elsewhere = nil
                 self.completion = completion
                 lastChance = loop.eventLoop.now + Self.patience
+                retries = nil
                 askAgain()
             }
         }

@@ -19,8 +19,7 @@ final class ObjectRepair {
     private var read: ObjectRead?
     private var fanOut: FanOut?
     private var completion: ((Outcome) -> Void)?
-    /// Until then it looks again.
-    private let lastChance: NIODeadline
+    private var retries: RetryWindow
 
     private static let patience = TimeAmount.seconds(2)
     private static let pause = TimeAmount.milliseconds(50)
@@ -29,7 +28,7 @@ final class ObjectRepair {
         self.loop = loop
         self.target = target
         self.completion = completion
-        lastChance = loop.eventLoop.now + Self.patience
+        retries = RetryWindow(Self.patience, from: loop.eventLoop.now)
     }
 
     static func run(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (Outcome) -> Void) {
@@ -76,7 +75,7 @@ final class ObjectRepair {
             let isRefused = replies.contains { if case .superseded = $0 { true } else { false } }
             let listed = replies.count { if case .stored(rowStored: true) = $0 { true } else { false } }
             if !isRefused, listed > replies.count / 2 || target.isEventual { return end(.missing) }
-            guard loop.eventLoop.now < lastChance else {
+            guard retries.allowsAnother(at: loop.eventLoop.now) else {
                 let reason = "the object was deleted, and a listing may still show it"
                 return end(.unavailable(StorageFailure(.busy, reason)))
             }
