@@ -1,13 +1,18 @@
+private import Glibc
+
 /// Tests and conversions of ASCII text in bytes.
 extension Collection<UInt8> {
     /// Whether these bytes are exactly `text`.
     func elementsEqual(_ text: StaticString) -> Bool {
-        count == text.utf8CodeUnitCount && text.withUTF8Buffer { elementsEqual($0) }
+        count == text.utf8CodeUnitCount && starts(with: text)
     }
 
     /// Whether these bytes begin with `text`.
     func starts(with text: StaticString) -> Bool {
-        count >= text.utf8CodeUnitCount && text.withUTF8Buffer { starts(with: $0) }
+        guard count >= text.utf8CodeUnitCount else { return false }
+        return withContiguousStorageIfAvailable { bytes in
+            bytes.baseAddress.map { memcmp($0, text.utf8Start, text.utf8CodeUnitCount) == 0 } ?? true
+        } ?? text.withUTF8Buffer { starts(with: $0) }
     }
 
     /// With small letters instead of capital ones.

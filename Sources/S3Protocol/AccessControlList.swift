@@ -167,12 +167,14 @@ extension AccessControlList {
 extension XMLWriter {
     /// The elements of an `AccessControlPolicy`.
     package mutating func add(_ list: AccessControlList, owner: [UInt8]) {
+        func isUser(_ grant: AccessControlList.Grant) -> Bool { if case .user = grant.grantee { true } else { false } }
         add("Owner") { xml in
             xml.add("ID", owner)
             xml.add("DisplayName", owner)
         }
         add("AccessControlList") { xml in
-            for grant in list.grants {
+            // Groups first, as in canned lists and with Ceph.
+            for grant in list.grants.filter({ !isUser($0) }) + list.grants.filter(isUser) {
                 xml.add("Grant") { xml in
                     xml.add(grant.grantee)
                     xml.add("Permission", grant.permission.rawValue.utf8)

@@ -31,30 +31,40 @@ final class RunningDigest: @unchecked Sendable {
     // Unchecked: one user at a time.
     private let context: OpaquePointer
     private let algorithm: DigestAlgorithm
+    /// libcrypto takes memory for each beginning, and most of these are used once.
+    private var hasBegun = false
 
     init(_ algorithm: DigestAlgorithm) {
         self.algorithm = algorithm
         context = EVP_MD_CTX_new()
-        EVP_DigestInit_ex2(context, algorithm.algorithm, nil)
     }
 
     deinit { EVP_MD_CTX_free(context) }
 
     func update(_ bytes: UnsafeRawBufferPointer) {
+        begin()
         EVP_DigestUpdate(context, bytes.baseAddress, bytes.count)
+    }
+
+    private func begin() {
+        if !hasBegun { EVP_DigestInit_ex2(context, algorithm.algorithm, nil) }
+        hasBegun = true
+    }
+
+    private func finish(into output: UnsafeMutableRawBufferPointer) {
+        begin()
+        EVP_DigestFinal_ex(context, output.baseAddress, nil)
+        hasBegun = false
     }
 
     /// That of a whole message, when no other is under way; takes no memory, unlike `DigestAlgorithm.digest`.
     func digest(of message: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer) {
         update(message)
-        EVP_DigestFinal_ex(context, output.baseAddress, nil)
-        EVP_DigestInit_ex2(context, algorithm.algorithm, nil)
+        finish(into: output)
     }
 
     /// The digest of what came since the last call. The next one begins with this.
     func finish() -> [UInt8] {
-        let digest = [UInt8](count: algorithm.length) { EVP_DigestFinal_ex(context, $0.baseAddress, nil) }
-        EVP_DigestInit_ex2(context, algorithm.algorithm, nil)
-        return digest
+        [UInt8](count: algorithm.length) { finish(into: $0) }
     }
 }

@@ -184,7 +184,6 @@ package struct LifecycleRules: Sendable {
         guard prefix == nil else { throw S3Error(.malformedXML) }
         // All of them have to hold, in `And` or beside it. Amazon wants that element, Ceph does not.
         let parts = element.children.flatMap { $0.has("And") ? $0.children : [$0] }
-        guard parts.count(where: { $0.has("Prefix") }) <= 1 else { throw S3Error(.malformedXML) }
         for part in parts {
             func size() throws(S3Error) -> Int64 {
                 guard let size = Int64(String(decoding: part.trimmedText, as: UTF8.self)), size >= 0 else {
@@ -193,7 +192,9 @@ package struct LifecycleRules: Sendable {
                 return size
             }
             if part.has("Prefix") {
-                filter.prefix = part.text
+                // Of two that can both hold the longer one says it all.
+                guard zip(filter.prefix, part.text).allSatisfy(==) else { throw S3Error(.malformedXML) }
+                if part.text.count > filter.prefix.count { filter.prefix = part.text }
             } else if part.has("Tag") {
                 guard let key = part.value(of: "Key"), let value = part.value(of: "Value") else {
                     throw S3Error(.malformedXML)

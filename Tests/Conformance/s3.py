@@ -89,7 +89,8 @@ def prepare(store):
     def command(*words):
         ringfort(*words, "--data", store.data)
 
-    for account, user in [*((user, user) for user in USERS.values()), ("iam", "alt")]:
+    # Two tests name `s3tenant1` in a policy, and only who is there can be named.
+    for account, user in [*((user, user) for user in USERS.values()), ("iam", "alt"), ("s3tenant1", "owner")]:
         command("user", "add", f"{account}:{user}", "--key", f"secret-{user}", "--role", ".admin")
     for name in CLASSES:
         command("policy", "add", name.lower())

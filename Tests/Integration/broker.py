@@ -44,6 +44,8 @@ class Broker:
             "RABBITMQ_CONFIG_FILE": str(home / "rabbitmq.conf"),
         }
         self.processes = []
+        # From then on it has written down the durable queues: it says that it has them a moment before.
+        self.settled = 0
         self.start()
 
     def start(self):
@@ -77,6 +79,7 @@ class Broker:
 
     def stop(self):
         """As if it had lost power."""
+        time.sleep(max(0, self.settled - time.monotonic()))
         while self.processes:
             process = self.processes.pop()
             if process.poll() is None:
@@ -91,7 +94,10 @@ class Broker:
                 return
 
     def run(self, action, *arguments):
-        return subprocess.run([f"amqp-{action}", "--url", self.url.rstrip("/"), *arguments], capture_output=True, timeout=30)
+        done = subprocess.run([f"amqp-{action}", "--url", self.url.rstrip("/"), *arguments], capture_output=True, timeout=30)
+        if "--durable" in arguments:
+            self.settled = time.monotonic() + 6
+        return done
 
     def take(self, queue):
         """The next message of a queue; None when it is empty."""

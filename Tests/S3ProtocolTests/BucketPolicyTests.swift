@@ -57,6 +57,8 @@ import Testing
         #expect(try allows("{\"AWS\": \"AUTH_bob\"}", bob))
         #expect(try allows("{\"AWS\": [\"AUTH_x\", \"arn:aws:iam::AUTH_bob:root\"]}", bob))
         #expect(try allows("{\"AWS\": \"arn:aws:iam::AUTH_bob:user/max\"}", bob))
+        #expect(try allows("{\"AWS\": \"arn:aws:iam::bob:user/max\"}", bob))
+        #expect(try !allows("{\"AWS\": \"arn:aws:iam::x:root\"}", bob))
         #expect(try !allows("{\"AWS\": \"arn:aws:iam::AUTH_bob:user/ann\"}", bob))
         // Who owns nothing is a user all the same.
         let plain = PolicyCaller(accounts: [], user: Array("bob:max".utf8))

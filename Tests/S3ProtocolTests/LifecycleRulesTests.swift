@@ -61,6 +61,16 @@ import Testing
         #expect(rules.storageClasses.count == 4)
     }
 
+    @Test(arguments: [("a", "ab"), ("ab", "a")]) func twoPrefixesHoldBoth(first: String, second: String) throws {
+        func rule(_ other: String) -> String {
+            "<Filter><Prefix>\(first)</Prefix><And><Prefix>\(other)</Prefix></And></Filter>"
+                + "<Status>Enabled</Status><Expiration><Days>1</Days></Expiration>"
+        }
+        #expect(try rules(rule(second)).expiration(of: item("abc"), tags: nil) != nil)
+        #expect(try rules(rule(second)).expiration(of: item("ac"), tags: nil) == nil)
+        #expect(throws: S3Error.self) { try rules(rule("b")) }
+    }
+
     @Test func filtersHaveToMatchInEverything() throws {
         let rules = try rules(
             """

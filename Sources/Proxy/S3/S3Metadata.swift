@@ -6,6 +6,7 @@ import S3Protocol
 ///     x-amz-meta-mtime: 1        X-Object-Meta-Mtime: 1
 extension ObjectMetadata {
     private static let prefix: StaticString = "x-amz-meta-"
+    private static let defaultType = Array("binary/octet-stream".utf8)
     /// Names and values together, in bytes, as with Amazon.
     private static let longest = 2048
     /// Of any other header that is kept, in bytes.
@@ -23,13 +24,12 @@ extension ObjectMetadata {
     ///
     /// - Throws: `NotImplemented`, `MetadataTooLarge`, `InvalidStorageClass`, `InvalidArgument`.
     init(s3 headers: some HeaderFields) throws(S3Error) {
-        self.init(contentType: Array("binary/octet-stream".utf8))
+        self.init(contentType: Self.defaultType)
         var failure: S3Error?
         var size = 0
         var isTagged = false
         headers.forEachField { name, value in
-            // All names that matter begin with one of these letters, and many others don't.
-            guard failure == nil, let first = name.first, "cex".utf8.contains(first | 32) else { return }
+            guard failure == nil, let first = name.first, Self.mayMatter(first) else { return }
             if name.hasPrefixIgnoringCase(Self.prefix) {
                 let own = name.dropFirst(Self.prefix.utf8CodeUnitCount)
                 size += own.count + value.count
@@ -72,10 +72,19 @@ extension ObjectMetadata {
         try check(size, Self.longest)
         try check(items.reduce(contentType.count) { max($0, $1.value.count) }, Self.longestHeader)
         guard contentType.isUTF8,
-            !contentType.split(separator: UInt8(ascii: ";")).dropFirst().contains(where: {
-                $0.trimmed.hasPrefixIgnoringCase(StoredType.reserved)
-            })
+            !contentType.contains(UInt8(ascii: ";"))
+                || !contentType.split(separator: UInt8(ascii: ";")).dropFirst().contains(where: {
+                    $0.trimmed.hasPrefixIgnoringCase(StoredType.reserved)
+                })
         else { throw S3Error(.invalidArgument, "Invalid Content-Type") }
+    }
+
+    /// All names that matter begin with one of these letters, and many others don't.
+    private static func mayMatter(_ first: UInt8) -> Bool {
+        switch ASCII.lower(first) {
+        case UInt8(ascii: "c"), UInt8(ascii: "e"), UInt8(ascii: "x"): true
+        default: false
+        }
     }
 
     /// Without `aws-chunked`, which says how the body was sent.

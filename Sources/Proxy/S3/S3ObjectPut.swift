@@ -7,6 +7,8 @@ import StorageWire
 /// PutObject.
 class S3ObjectPut: ObjectPut {
     private var payload: S3Payload?
+    /// Its checksum as it is kept and told, once it is whole.
+    private var shown: ObjectChecksum?
     /// How the body is encrypted.
     var encryption: Encryption?
     /// The object is not there, and has to be.
@@ -79,6 +81,7 @@ class S3ObjectPut: ObjectPut {
         do throws(S3Error) {
             if payload == nil { _ = try preparedPayload() }
             try payload?.finish()
+            shown = checksum.map(ObjectChecksum.init)
             super.bodyEnded()
         } catch {
             giveUp { fail(error) }
@@ -100,9 +103,9 @@ class S3ObjectPut: ObjectPut {
     override func refused() { fail(refusal ?? S3Error(.badDigest)) }
 
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
-        guard let checksum = payload?.checksum else { return metadata }
+        guard let shown else { return metadata }
         var metadata = metadata
-        metadata.items.set(MetadataItem(name: S3Item.checksum, value: ObjectChecksum(checksum).stored))
+        metadata.items.set(MetadataItem(name: S3Item.checksum, value: shown.stored))
         return metadata
     }
 
@@ -113,7 +116,7 @@ class S3ObjectPut: ObjectPut {
         var headers = headers()
         headers.append("Etag", bytes: ByteText.hex(etag))
         headers.add(encryption, nil)
-        if let checksum { ObjectChecksum(checksum).add(to: &headers) }
+        shown?.add(to: &headers)
         if let rules = facts?.lifecycle, let key = s3?.address.key,
             let tags = try? TagSet(query: head.value(of: "x-amz-tagging") ?? [])
         {
@@ -161,7 +164,7 @@ class S3DocumentRequest: WholeBodyRequest {
 
     final override func received(_ body: ByteBuffer) {
         do throws(S3Error) {
-            var payload = try S3Payload(self, describesBody: describesBody)
+            let payload = try S3Payload(self, describesBody: describesBody)
             var document: [UInt8] = []
             try payload.take(body) { document += $0.readableBytesView }
             try payload.finish()

@@ -3,7 +3,7 @@ import NIOCore
 import S3Protocol
 
 /// The body of a request as the S3 API sends it: taken out of its chunks, and compared with what the headers say of it.
-struct S3Payload {
+final class S3Payload {
     let description: BodyDescription
     private var chunks: ChunkedPayload?
     private let check: BodyCheck
@@ -41,7 +41,7 @@ struct S3Payload {
     /// Takes a piece of the body as it came.
     ///
     /// - Parameter body: is given what is in it.
-    mutating func take(_ piece: ByteBuffer, _ body: (ByteBuffer) -> Void) throws(S3Error) {
+    func take(_ piece: ByteBuffer, _ body: (ByteBuffer) -> Void) throws(S3Error) {
         guard chunks != nil else {
             if check.isNeeded { check.update(piece) }
             return body(piece)
@@ -56,7 +56,7 @@ struct S3Payload {
     /// The body is whole.
     ///
     /// - Throws: when it is not what it was said to be.
-    mutating func finish() throws(S3Error) {
+    func finish() throws(S3Error) {
         let trailer = try chunks?.finish()
         checksum = try check.finish(trailer: trailer)
     }
@@ -66,11 +66,13 @@ extension SignableRequest {
     /// No more than the headers that say something of the body.
     fileprivate init(describingBodyOf head: RequestHead, withChecksums: Bool) {
         let nothing = UnsafeRawBufferPointer(start: nil, count: 0)
-        self.init(method: nothing, target: nothing, room: 320)
+        self.init(method: nothing, target: nothing, room: 128)
         head.forEachField { name, value in
-            guard name.hasPrefixIgnoringCase("x-amz-") || name.equalsIgnoringCase("content-md5"),
-                !name.hasPrefixIgnoringCase("x-amz-meta-"),
-                withChecksums || !name.hasPrefixIgnoringCase("x-amz-checksum-")
+            guard
+                withChecksums && name.hasPrefixIgnoringCase("x-amz-checksum-")
+                    || name.equalsIgnoringCase("x-amz-sdk-checksum-algorithm") || name.equalsIgnoringCase("content-md5")
+                    || name.equalsIgnoringCase("x-amz-trailer")
+                    || name.equalsIgnoringCase("x-amz-decoded-content-length")
             else { return }
             append(name: name, value: value)
         }

@@ -43,7 +43,7 @@ package final class BodyCheck: @unchecked Sendable {
         let value = checksum?.finish()
         if case .sha256(let promised) = description.payload, let digest = hash?.finish() ?? value {
             let computed = ByteText.hex(digest)
-            guard computed.elementsEqual(promised.lowercased) else {
+            guard computed == promised || computed == promised.lowercased else {
                 throw S3Error(
                     .xAmzContentSHA256Mismatch,
                     details: [

@@ -15,6 +15,8 @@ package struct BodyDescription: Sendable {
     package let isInTrailer: Bool
 
     /// - Parameters:
+    ///   - request: needs no other headers than `Content-MD5`, `x-amz-checksum-*`, `x-amz-sdk-checksum-algorithm`, `x-amz-trailer` and
+    ///     `x-amz-decoded-content-length`.
     ///   - payload: of the signature; `.unsigned` without one.
     ///   - contentLength: of the HTTP message; nil if that comes in chunks of its own.
     /// - Throws: `MissingContentLength`, `InvalidDigest`, `InvalidRequest`, `MalformedTrailerError`, `IncompleteBody`, `InvalidArgument`.

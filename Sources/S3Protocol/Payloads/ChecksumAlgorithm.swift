@@ -22,13 +22,10 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
 
     /// Of a header or trailer such as `x-amz-checksum-crc32`.
     /// - Parameter header: in lower case.
-    package init?(header: some Sequence<UInt8>) {
-        let header = Array(header)
-        guard let named = Self.headers.first(where: { $0.header == header }) else { return nil }
+    package init?(header: some Collection<UInt8>) {
+        guard let named = Self.names.first(where: { header.elementsEqual($0.algorithm.header) }) else { return nil }
         self = named.algorithm
     }
-
-    private static let headers = allCases.map { (header: Array("\($0.header)".utf8), algorithm: $0) }
 
     /// The header or trailer that has it, in lower case.
     package var header: StaticString {
@@ -76,7 +73,6 @@ package struct Checksum: Equatable, Sendable {
 
     /// The bytes of base64 with exactly the padding that belongs to it.
     static func bytes(base64 text: some Collection<UInt8>) -> [UInt8]? {
-        let text = Array(text)
-        return ByteText.bytes(base64: text).flatMap { ByteText.base64($0) == text ? $0 : nil }
+        ByteText.bytes(base64: Array(text)).flatMap { ($0.count + 2) / 3 * 4 == text.count ? $0 : nil }
     }
 }

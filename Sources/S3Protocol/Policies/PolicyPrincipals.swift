@@ -38,6 +38,7 @@ package struct PolicyCaller: Sendable {
 /// Whom a statement is about.
 ///
 /// An account is named by its id (`AUTH_photos`) or as `arn:aws:iam::AUTH_photos:root`, and means all of its users; one of them is `arn:aws:iam::AUTH_photos:user/alice`, a role ends in `:role/readers`.
+/// In those `photos` will do for `AUTH_photos`, as in the policies that are written for Ceph.
 struct PolicyPrincipals: Sendable {
     private enum Principal: Equatable, Sendable {
         case everybody
@@ -86,13 +87,15 @@ struct PolicyPrincipals: Sendable {
         guard parts.count == 6, parts[2].elementsEqual("iam"), !parts[4].isEmpty else {
             throw BucketPolicy.malformed("Invalid principal in policy")
         }
-        if parts[5].elementsEqual("root") { return .account(parts[4]) }
+        // Ids have a prefix that ends so.
+        let account = parts[4].contains(UInt8(ascii: "_")) ? parts[4] : StorageAccount.name(of: parts[4])
+        if parts[5].elementsEqual("root") { return .account(account) }
         let kind = PrincipalKind(of: parts[5])
         guard kind == .role || parts[5].starts(with: "user/"), parts[5].count > 5 else {
             throw BucketPolicy.malformed("Invalid principal in policy")
         }
         // The path before the name gives nothing.
-        return .user(account: parts[4], name: kind.name(parts[5].split(separator: UInt8(ascii: "/")).last ?? []))
+        return .user(account: account, name: kind.name(parts[5].split(separator: UInt8(ascii: "/")).last ?? []))
     }
 
     func match(_ caller: PolicyCaller?) -> Bool {

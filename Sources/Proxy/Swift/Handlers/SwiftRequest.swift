@@ -105,10 +105,9 @@ class SwiftRequest: HTTPRequestHandler {
         return headers
     }
 
-    func respond(_ status: HTTPStatus, _ headers: ResponseHeaders, body: ByteBuffer? = nil) {
+    func respond(_ status: HTTPStatus, _ headers: consuming ResponseHeaders, body: ByteBuffer? = nil) {
         guard !isAnswered else { return }
         isAnswered = true
-        var headers = headers
         addCORS(to: &headers)
         if quotesETags { headers.quoteValue(of: "Etag") }
         // The server leaves it out, as RFC 9110 8.6 has it; clients of OpenStack Swift have always seen it.
