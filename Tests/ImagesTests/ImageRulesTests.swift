@@ -8,7 +8,7 @@ import Testing
 @testable import Images
 @testable import PlatformKit
 
-/// Who may use which route at all. Whose images they are is looked at later.
+/// Who may use which route at all, and with whose images.
 final class ImageRulesTests {
     private let database = TestDatabase()
 
@@ -45,6 +45,29 @@ final class ImageRulesTests {
             // Definitions are for everybody, and administrators make them.
             let isForMembers = !isChange || !route.path.hasPrefix("/v2/metadefs")
             #expect(route.rule.allows(caller(["member"]), call) == isForMembers, "\(name)")
+            #expect(route.rule.allows(caller(["manager", "member"]), call) == isForMembers, "\(name)")
         }
+    }
+
+    @Test func strangersFindNoImageOnAnyRoute() throws {
+        let ask = try ImageCaller(MemoryStores(["fast", "deep"]))
+        let image = try ask.make()
+        let before = try ask.show(image)
+        let routes = ask.service.service.routes.filter { $0.path.contains("{id}") }
+        #expect(routes.count > 15)
+        let document: JSONValue = [
+            "member": "other", "status": "accepted", "method": ["name": "glance-direct"], "url": "http://a/",
+        ]
+        for route in routes {
+            let path = route.path.replacing("{id}", with: image).replacing("{store}", with: "fast")
+            let type = route.method == "PATCH" ? "openstack-images-v2.1-json-patch" : "octet-stream"
+            let fault = #expect(throws: Fault.self, "\(route.method) \(route.path)") {
+                try ask(
+                    route.method, path, route.method == "PATCH" ? [] : document, by: "other",
+                    headers: "Content-Type: application/\(type)\r\n", bytes: [1])
+            }
+            #expect(fault?.status == 404, "\(route.method) \(route.path)")
+        }
+        #expect(try ask.show(image) == before)
     }
 }

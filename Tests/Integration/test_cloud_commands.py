@@ -96,6 +96,25 @@ class CommandTests(CloudTestCase):
         auth = {"identity": {"methods": ["token"], "token": {"id": token}}}
         self.assertEqual(self.store.ask("POST", "/v3/auth/tokens", body={"auth": auth})[0], 401)
 
+    def test_trusts_have_a_limit_and_pages(self):
+        giver, taker = (self.make("user", name=name, password="x") for name in ("giver", "taker"))
+        path, token = "/identity/v3/OS-TRUST/trusts", self.store.token("giver", "x")
+        trust = {"trustor_user_id": giver, "trustee_user_id": taker, "impersonation": False}
+        self.assertEqual(self.ask("POST", path, token, {"trust": trust | {"roles": "x"}})[0], 400)
+        self.assertEqual([self.ask("POST", path, token, {"trust": trust})[0] for _ in range(1001)], [201] * 1000 + [403])
+        page = self.ask("GET", f"{path}?trustor_user_id={giver}&limit=999", token)[1]
+        rest = self.ask("GET", path + page["links"]["next"].partition(path)[2], token)[1]
+        self.assertEqual((len(page["trusts"]), len(rest["trusts"])), (999, 1))
+
+    def test_images_are_deleted_page_by_page(self):
+        for _ in range(2):
+            self.ask("POST", "/image/v2/images", self.admin, {"name": "doomed"})
+        link = "/v2/images?name=doomed&limit=1"
+        for _ in range(2):
+            page = self.ask("GET", f"/image{link}", self.admin)[1]
+            self.assertEqual(self.ask("DELETE", f"/image/v2/images/{page['images'][0]['id']}", self.admin)[0], 204)
+            link = page["next"]
+
     def test_sorted_pages(self):
         domain = self.make("domain", name="sorted")
         for name in "bDaEc":

@@ -60,6 +60,15 @@ class CloudEventTests(unittest.TestCase):
         self.assertEqual(told, [("success", admin, "127.0.0.1"), ("failure", admin, "127.0.0.1"), ("failure", None, "127.0.0.1")])
         self.assertNotIn("secret", json.dumps(events))
 
+    def check_guesses(self):
+        """They are told of the user whose secret was guessed at, whoever else is named."""
+        admin = self.cloud.current_user_id
+        identity = {"methods": ["totp"], "totp": {"user": {"id": admin, "passcode": "000000"}}, "password": {"user": {"id": "x"}}}
+        self.store.ask("POST", "/v3/auth/tokens", body={"auth": {"identity": identity}})
+        self.store.ask("POST", f"/v3/users/{admin}/password", body={"user": {"original_password": "x", "password": "y"}})
+        for event in self.expect(*["identity.authenticate"] * 2):
+            self.assertEqual((event["payload"]["outcome"], event["payload"]["initiator"]["id"]), ("failure", admin))
+
     def check_failures(self):
         image = self.cloud.image.create_image("broken", disk_format="qcow2", container_format="bare")
         headers = {"X-Auth-Token": self.token, "Content-Type": "application/octet-stream"}
@@ -73,6 +82,7 @@ class CloudEventTests(unittest.TestCase):
 
     def test_changes_are_told(self):
         self.check_sign_ins()
+        self.check_guesses()
         self.check_failures()
         user = self.cloud.identity.create_user(name="jane", password="secret")
         self.cloud.identity.update_user(user, email="jane@example.com")

@@ -83,20 +83,20 @@ struct Authentication: Sendable {
     /// Others hear of refusals too.
     private func signIn(_ call: Call) throws -> Reply {
         let events = IdentityEvents(now: now)
+        // Only who is known: a name that nobody has may be a password that was typed in the wrong place.
+        var claimant: String?
         do {
-            let reply = try issue(call)
-            let user = (reply.body?["token"] ?? reply.body?["receipt"])?["user"]?["id"]?.string
-            call.tell(events.authentication(reply.status == 201 ? "success" : "pending", of: user, call))
+            let reply = try issue(call, &claimant)
+            call.tell(events.authentication(reply.status == 201 ? "success" : "pending", of: claimant, call))
             return reply
         } catch let fault as Fault where fault.status == 401 || fault.status == 403 {
-            // A name that nobody has may be a password that was typed in the wrong place.
-            let named = ["password", "totp"].compactMap { call.body["auth"]?["identity"]?[$0]?["user"] }.first
-            call.tell(events.authentication("failure", of: try named.flatMap(find)?.text("id"), call, fault))
+            call.tell(events.authentication("failure", of: claimant, call, fault))
             throw fault
         }
     }
 
-    private func issue(_ call: Call) throws -> Reply {
+    /// - Parameter claimant: becomes the user whose secret was looked at last. With a trust the token may be in the name of another one.
+    private func issue(_ call: Call, _ claimant: inout String?) throws -> Reply {
         guard let auth = call.body["auth"], let identity = auth["identity"], let names = identity["methods"]?.array
         else {
             throw Fault.invalid("Invalid input: 'auth' and its 'identity' with 'methods' are required")
@@ -106,13 +106,14 @@ struct Authentication: Sendable {
         for name in Set(names).sorted(by: { $0.text < $1.text }) {
             let next: Proof =
                 switch name.string.flatMap({ Token.Method(rawValue: $0) }) {
-                case .password: try provePassword(identity["password"] ?? .null)
+                case .password: try provePassword(identity["password"] ?? .null, &claimant)
                 case .token: try proveToken(identity["token"] ?? .null)
-                case .applicationCredential: try proveCredential(identity["application_credential"] ?? .null)
-                case .totp: try proveCode(identity["totp"] ?? .null)
+                case .applicationCredential: try proveCredential(identity["application_credential"] ?? .null, &claimant)
+                case .totp: try proveCode(identity["totp"] ?? .null, &claimant)
                 case .oauth1: try proveAccess(call)
                 case .external, .mapped, nil: throw Fault.unauthorized
                 }
+            claimant = next.user
             guard proof == nil || proof?.user == next.user else { throw Fault.unauthorized }
             proof = Proof(
                 user: next.user, methods: next.methods.union(proof?.methods ?? []),
@@ -131,7 +132,11 @@ struct Authentication: Sendable {
             else { throw Fault.unauthorized }
             proof.methods.formUnion(receipt.methods)
         }
-        if let reply = try askForMore(proof) { return reply }
+        return try askForMore(proof) ?? issue(for: proof, auth, call)
+    }
+
+    /// The token of somebody who has shown all that he has to.
+    private func issue(for proof: Proof, _ auth: JSONValue, _ call: Call) throws -> Reply {
         let credential = proof.applicationCredential
         guard credential == nil || auth["scope"] == nil else {
             throw Fault.unauthorized
@@ -218,10 +223,11 @@ struct Authentication: Sendable {
             ], headers: [("Openstack-Auth-Receipt", try receipt.sealed(by: keys, now: now()))])
     }
 
-    private func provePassword(_ json: JSONValue) throws -> Proof {
+    private func provePassword(_ json: JSONValue, _ claimant: inout String?) throws -> Proof {
         guard let user = json["user"], let password = user["password"]?.string, password.utf8.count <= Password.longest
         else { throw Fault.invalid("Invalid input: 'user' with its 'password' is required") }
         let known = try find(user)
+        claimant = known?.text("id")
         guard try passwords.isRight(password, of: known), let known, let id = known.text("id") else {
             throw Fault.unauthorized
         }
@@ -229,11 +235,12 @@ struct Authentication: Sendable {
         return Proof(user: id, methods: [.password], password: known.text("password"))
     }
 
-    private func proveCode(_ json: JSONValue) throws -> Proof {
+    private func proveCode(_ json: JSONValue, _ claimant: inout String?) throws -> Proof {
         guard let user = json["user"], let code = user["passcode"]?.string else {
             throw Fault.invalid("Invalid input: 'user' with its 'passcode' is required")
         }
         let known = try find(user)
+        claimant = known?.text("id")
         guard try passwords.isRight(code: code, of: known), let id = known?.text("id") else { throw Fault.unauthorized }
         return Proof(user: id, methods: [.totp])
     }
@@ -264,7 +271,7 @@ struct Authentication: Sendable {
         } != nil
     }
 
-    private func proveCredential(_ json: JSONValue) throws -> Proof {
+    private func proveCredential(_ json: JSONValue, _ claimant: inout String?) throws -> Proof {
         guard let secret = json["secret"]?.string, secret.utf8.count <= Password.longest else {
             throw Fault.invalid("Invalid input: 'secret' is required")
         }
@@ -286,6 +293,7 @@ struct Authentication: Sendable {
             let row = try rows.row("SELECT secret FROM application_credential WHERE id = ?", [.text(id)])
             return (try ApplicationCredentials.Facts(id, rows, now: now()), row?.text("secret"))
         }
+        claimant = known?.user
         guard Password.isRight(secret, for: stored ?? Self.nobody ?? ""), let known, stored != nil else {
             throw Fault.unauthorized
         }

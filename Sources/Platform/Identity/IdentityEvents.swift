@@ -81,7 +81,7 @@ struct IdentityEvents: Sendable {
         // A service may ask for somebody else.
         let caller = call.caller?.user.id == user ? call.caller : nil
         let name = JSONValue(caller?.user.name)
-        let agent = call.header("user-agent").map { String($0.prefix(255)) }
+        let agent = call.header("user-agent").map { String(decoding: $0.utf8.prefix(255), as: UTF8.self) }
         let initiator: JSONValue = [
             "typeURI": "service/security/account/user", "id": JSONValue(user), "user_id": JSONValue(user), "name": name,
             "username": name, "project_id": JSONValue(caller?.project?.id), "request_id": .string(call.id),

@@ -135,7 +135,10 @@ struct People: Sendable {
                 WHERE user.id = ? AND user.enabled = 1 AND project.enabled = 1
                 """, [.text(call["id"])])
         }
-        guard try passwords.isRight(old, of: known), let known else { throw Fault.unauthorized }
+        guard try passwords.isRight(old, of: known), let known else {
+            call.tell(IdentityEvents(now: now).authentication("failure", of: known?.text("id"), call, .unauthorized))
+            throw Fault.unauthorized
+        }
         let hash = try Self.hash(new)
         try passwords.expectNew(new.string ?? "", known)
         return try database.write { rows in

@@ -69,8 +69,10 @@ struct ProjectTree: Sendable {
             [.integer(now()), .text(Grants.Target.project.rawValue), .text(call.caller?.user.id ?? "")])
         let known = Dictionary(
             (reachable.body?["projects"]?.array ?? []).map { ($0["id"]?.string ?? "", $0) }, uniquingKeysWith: { $1 })
+        // A program has its owner's rights in one project only.
+        let showsLimits = call.isWanted("include_limits") && call.caller.map { $0.program == nil || $0.mayRead } == true
         let shown = try ids.compactMap { known[$0.text("id") ?? ""] }.map { project in
-            guard call.isWanted("include_limits") else { return project }
+            guard showsLimits else { return project }
             let limits = try Limits(database: projects.database).all(of: project["id"]?.string ?? "", call)
             return project.with([JSONMember("limits", limits)])
         }

@@ -128,21 +128,31 @@ struct Trusts: Sendable {
         return row
     }
 
+    private static let listing = Page.Listing("trust", isNewestFirst: false, limits: (10_000, 10_000))
+    /// That one user has given.
+    private static let most: Int64 = 1000
+
     private func list(_ call: Call) throws -> Reply {
-        let trusts = try database.read { rows in
-            try rows.rows(
-                """
-                SELECT * FROM trust WHERE (remaining_uses IS NULL OR remaining_uses > 0)
-                AND (?1 IS NULL OR trustor_user_id = ?1) AND (?2 IS NULL OR trustee_user_id = ?2) ORDER BY id
-                """, [SQLValue(call.query("trustor_user_id")), SQLValue(call.query("trustee_user_id"))]
-            ).map { try view($0, call, rows) }
+        let page = try Page(call, Self.listing)
+        var filter = Page.Filter()
+        filter.add("remaining_uses IS NULL OR remaining_uses > 0")
+        for side in ["trustor_user_id", "trustee_user_id"] {
+            if let user = call.query(side) { filter.add("\(side) = ?", [.text(user)]) }
         }
-        return Reply(
-            200,
-            [
-                "trusts": .array(trusts),
-                "links": ["self": .string(call.base + Self.path), "next": nil, "previous": nil],
-            ])
+        return try database.read { rows in
+            let found = try page.rows(where: filter, in: rows)
+            let trusts = try found.map { try view($0, call, rows) }
+            return Reply(200, ["trusts": .array(trusts), "links": page.links(next: page.marker(after: found))])
+        }
+    }
+
+    /// Those that have expired make room when it is needed.
+    private func expectRoom(for trustor: String, _ rows: SQLConnection) throws {
+        let known = try rows.row("SELECT count(*) AS count FROM trust WHERE trustor_user_id = ?", [.text(trustor)])
+        guard known?.integer("count") ?? 0 >= Self.most else { return }
+        let gone = try rows.run(
+            "DELETE FROM trust WHERE trustor_user_id = ? AND expires <= ?", [.text(trustor), .integer(now())])
+        guard gone > 0 else { throw Fault(403, "A user gives \(Self.most) trusts at most: delete some.") }
     }
 
     private func create(_ call: Call) throws -> Reply {
@@ -170,6 +180,7 @@ struct Trusts: Sendable {
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(trustee)]) != nil else {
                 throw Fault.missing("user", trustee)
             }
+            try expectRoom(for: caller.user.id, rows)
             let source = try caller.trust.map { id in
                 guard let source = try Facts(id, rows, now: now()) else { throw Fault.missing("trust", id) }
                 return source
@@ -210,7 +221,9 @@ struct Trusts: Sendable {
         _ json: JSONValue?, of caller: Caller, in project: String?, passedOn source: Facts?, _ rows: SQLConnection
     ) throws -> Set<String> {
         guard let project else {
-            guard json?.array?.isEmpty ?? true else { throw Fault.invalid("Roles are lent in a project.") }
+            guard json ?? .null == .null || json?.array?.isEmpty == true else {
+                throw Fault.invalid("Roles are lent in a project.")
+            }
             return []
         }
         var own = try Grants.roles(of: source?.lender ?? caller.user.id, in: .project(project), rows, now: now())

@@ -24,8 +24,10 @@ struct ImageList {
     static func run(_ call: Call, _ store: ImageStore, _ rows: SQLConnection) throws -> Reply {
         var list = ImageList()
         try list.limitToVisible(call)
+        let withDeleted = list.wanted
         list.add("is_deleted = 0")
-        let visible = list.wanted
+        // Who deletes what he lists goes on behind an image that is gone. That keeps its place in the usual order, but not its name.
+        let visible = call.query.contains { $0.name.hasPrefix("sort") } ? list.wanted : withDeleted
         try list.filter(call, store)
         guard list.wanted.values.count <= mostValues else {
             throw Fault.invalid("There are more than \(mostValues) filters.")

@@ -3,7 +3,7 @@ package import SQL
 
 /// The part of a list that a request asks for: `limit`, `marker`, and `sort_key` with `sort_dir`, or `sort=name:asc,size`.
 ///
-/// It begins behind the values that the marker has, never at an offset: what comes and goes meanwhile moves nothing.
+/// It begins behind the values that the marker has, never at an offset: what comes and goes meanwhile moves nothing. Unless the order is by id alone, the row of the marker has to be there still.
 package struct Page {
     /// How the rows of a table are listed.
     package struct Listing: Sendable {
