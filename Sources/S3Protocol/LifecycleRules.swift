@@ -73,6 +73,8 @@ package struct LifecycleRules: Sendable {
     private let rules: [Rule]
     /// Seconds that count as a day of age.
     package var dayLength = Self.day
+    /// Bytes that an object needs to be moved by a rule that says nothing of sizes.
+    package var smallestMoved: Int64 = 0
     /// As it is given back: with an id for each rule.
     package let document: XMLElement
 
@@ -289,6 +291,7 @@ package struct LifecycleRules: Sendable {
     ) -> [UInt8]? {
         var last: (date: Int64, storageClass: [UInt8])?
         for rule in rules where rule.isEnabled && rule.filter.match(item, tags) {
+            guard item.size >= smallestMoved || rule.filter.above != nil || rule.filter.below != nil else { continue }
             for transition in rule[keyPath: kind] {
                 guard let date = date(transition), date <= now, date >= last?.date ?? .min else { continue }
                 last = (date, transition.storageClass)
@@ -304,10 +307,15 @@ package struct LifecycleRules: Sendable {
 
     /// Whether an upload goes that has begun then and never ended.
     package func abortsUpload(of key: [UInt8], begun: Int64, now: Int64) -> Bool {
-        rules.contains { rule in
-            guard rule.isEnabled, let days = rule.uploads else { return false }
-            return end(days, after: begun) <= now && key.starts(with: rule.filter.prefix)
-        }
+        abortion(of: key, begun: begun).map { $0.date <= now } ?? false
+    }
+
+    /// When that will be, in seconds since 1970, and by which rule.
+    package func abortion(of key: [UInt8], begun: Int64) -> (date: Int64, rule: [UInt8])? {
+        rules.compactMap { rule -> (date: Int64, rule: [UInt8])? in
+            guard rule.isEnabled, let days = rule.uploads, key.starts(with: rule.filter.prefix) else { return nil }
+            return (end(days, after: begun), rule.id)
+        }.min { $0.date < $1.date }
     }
 
     package var hasNoncurrent: Bool { rules.contains { $0.isEnabled && $0.noncurrent != nil } }

@@ -45,6 +45,15 @@ class GroupTests(PrincipalTestCase):
         bucket.list_objects_v2(Prefix="bob/")
         self.assertRefused("AccessDenied", bucket.list_objects_v2, Prefix="ann/")
 
+    def test_nobody_binds_an_owner_through_his_group(self):
+        ringfort("user", "add", "--data", self.store.data, "admin:boss", "--key", "k", "--role", ".admin")
+        iam = self.service("iam", *self.user("clerk", statement("Allow", "iam:*")))
+        self.iam.create_group(GroupName="bosses")
+        change = {"GroupName": "bosses", "PolicyName": "p", "PolicyDocument": policy(statement("Deny", "s3:*"))}
+        iam.put_group_policy(**change)
+        self.iam.add_user_to_group(GroupName="bosses", UserName="boss")
+        self.assertRefused("AccessDenied", iam.put_group_policy, **change)
+
     def test_a_group_is_no_user(self):
         self.iam.create_group(GroupName="g")
         self.assertRefused("NoSuchEntity", self.iam.create_access_key, UserName="group/g")
@@ -75,6 +84,15 @@ class RoleTests(PrincipalTestCase):
         self.iam.delete_role(RoleName="audit")
         self.role("audit", "AUTH_others")
         self.assertRefused("ExpiredToken", bucket.list_objects_v2)
+
+    def test_policies_that_would_not_do_what_they_say_are_refused(self):
+        for principal in ("AUTH_ghost", "arn:aws:iam::AUTH_admin:user/ghost"):
+            self.assertRefused("MalformedPolicyDocument", self.role, name="r", principal=principal)
+            denial = {**statement("Deny", "s3:*"), "Principal": {"AWS": principal}}
+            self.assertRefused("MalformedPolicy", self.bucket.put_bucket_policy, Policy=policy(denial))
+        self.role("r", "AUTH_admin")
+        denial = {**statement("Deny", "*"), "Condition": {"DateLessThan": {"aws:TokenIssueTime": "2030-01-01T00:00:00Z"}}}
+        self.assertRefused("MalformedPolicyDocument", self.iam.put_role_policy, RoleName="r", PolicyName="p", PolicyDocument=policy(denial))
 
     def test_who_of_a_trusted_account_may(self):
         role = self.role("all", "AUTH_admin")

@@ -55,6 +55,35 @@ class LifecycleTests(unittest.TestCase):
         rows = [(row["Key"], False) for row in found.get("Versions", [])]
         return sorted(rows + [(row["Key"], True) for row in found.get("DeleteMarkers", [])])
 
+    def test_the_last_version_is_an_old_one_behind_null(self):
+        self.start(0)
+        ringfort("settings", "set", "--data", self.store.data, "s3.lifecycle-day", 2)
+        bucket = Bucket(self.s3, "versions")
+        bucket.create_bucket()
+        for status in ("Enabled", "Enabled", "Suspended"):
+            bucket.put_bucket_versioning(VersioningConfiguration={"Status": status})
+            bucket.put_object(Key="o", Body=status.encode())
+        rules = [rule("", NoncurrentVersionExpiration={"NoncurrentDays": 1})]
+        bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": rules})
+        self.until(self.versions, [("o", False)])
+        self.assertEqual(bucket.get_object(Key="o")["Body"].read(), b"Suspended")
+
+    def test_what_was_set_is_told(self):
+        self.start(0)
+        bucket = Bucket(self.s3, "told")
+        bucket.create_bucket()
+        rules = {"Rules": [rule("a", AbortIncompleteMultipartUpload={"DaysAfterInitiation": 2})]}
+        for size in ("all_storage_classes_128K", "varies_by_storage_class"):
+            bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration=rules, TransitionDefaultMinimumObjectSize=size)
+            self.assertEqual(bucket.get_bucket_lifecycle_configuration()["TransitionDefaultMinimumObjectSize"], size)
+        upload = bucket.create_multipart_upload(Key="a", ServerSideEncryption="aws:kms", BucketKeyEnabled=True)
+        self.assertEqual((upload["AbortRuleId"], upload["BucketKeyEnabled"]), ("rule of a", True))
+        self.assertAlmostEqual(upload["AbortDate"].timestamp() - time.time(), 2.5 * DAY, delta=0.51 * DAY)
+        self.assertNotIn("AbortDate", bucket.create_multipart_upload(Key="b"))
+        default = {"Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}, "BucketKeyEnabled": True}]}
+        bucket.put_bucket_encryption(ServerSideEncryptionConfiguration=default)
+        self.assertEqual(bucket.get_bucket_encryption()["ServerSideEncryptionConfiguration"], default)
+
     def test_what_is_old_goes(self):
         # Shortly before a midnight, so that a day later all of it is due.
         self.start(-(int(time.time()) % DAY + 200) if time.time() % DAY < DAY - 300 else -DAY)

@@ -54,24 +54,32 @@ class ConditionTests(unittest.TestCase):
             self.cluster.storage[0].start()
 
     def test_one_of_all_makes_the_object(self):
+        self.race(lambda number, _: (f"/races/key-{number}", "If-None-Match: *"))
+
+    def test_one_of_all_swaps_the_object(self):
+        self.race(lambda _, last: ("/races/key", f"If-Match: {last.headers['ETag']}" if last else "If-None-Match: *"))
+
+    def race(self, aim):
+        """`aim` gives path and condition of a round, by its number and what was read after the one before."""
         clients = [socket.create_connection(("127.0.0.1", port)) for port in self.ports for _ in range(CLIENTS // 2)]
         for client in clients:
             self.addCleanup(client.close)
             client.settimeout(30)
         readers = [client.makefile("rb") for client in clients]
-        seen = collections.Counter()
+        seen, answer = collections.Counter(), None
         for number in range(ROUNDS):
             self.between(number)
+            path, condition = aim(number, answer)
             for index, client in enumerate(clients):
-                body = f"{index:03}"
-                head = f"PUT /races/key-{number} HTTP/1.1\r\nHost: x\r\nIf-None-Match: *\r\nContent-Length: 3\r\n\r\n"
+                body = f"{number} {index}"
+                head = f"PUT {path} HTTP/1.1\r\nHost: x\r\n{condition}\r\nContent-Length: {len(body)}\r\n\r\n"
                 client.sendall((head + body).encode())
             statuses = [self.status(reader) for reader in readers]
             seen.update(statuses)
             winners = [index for index, status in enumerate(statuses) if status == 200]
             self.assertEqual(len(winners), 1, f"round {number}: {collections.Counter(statuses)}")
-            answer = self.get(f"/races/key-{number}", self.ports[number % 2])
-            self.assertEqual((answer.status, answer.body), (200, b"%03d" % winners[0]), f"round {number}")
+            answer = self.get(path, self.ports[number % 2])
+            self.assertEqual((answer.status, answer.body), (200, b"%d %d" % (number, winners[0])), f"round {number}")
         print(f"{ROUNDS} rounds of {len(clients)} clients: {dict(seen)}", flush=True)
 
     @staticmethod

@@ -2,7 +2,9 @@
 
 import concurrent.futures
 import datetime
+import socket
 import time
+import urllib.parse
 
 import botocore.exceptions
 
@@ -22,6 +24,53 @@ class VersionTestCase(S3TestCase):
         )
         self.assertEqual(whole, single)
         return whole
+
+
+class ProtectionTests(VersionTestCase):
+    def test_an_upload_from_before_there_were_versions_destroys_none(self):
+        self.put("o", b"precious")
+        url = urllib.parse.urlsplit(self.s3.generate_presigned_url("put_object", {"Bucket": self.name, "Key": "o"}))
+        with socket.create_connection(("127.0.0.1", self.store.port), 30) as slow, slow.makefile("rb") as answers:
+            head = f"PUT {url.path}?{url.query} HTTP/1.1\r\nHost: {url.netloc}\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"
+            slow.sendall(head.encode())
+            self.assertIn(b" 100 ", answers.readline() + answers.readline())
+            time.sleep(0.5)
+            self.versioning("Enabled")
+            slow.sendall(b"x")
+            self.assertIn(b" 503 ", answers.readline())
+        self.assertEqual(self.get("o"), b"precious")
+
+    def test_an_empty_condition_is_not_none(self):
+        self.put("o", b"precious")
+        for operation in (self.bucket.put_object, self.bucket.delete_object):
+            self.assertRefused("InvalidArgument", operation, Key="o", IfMatch="")
+        self.assertEqual(self.get("o"), b"precious")
+
+    def test_each_version_has_its_own_list(self):
+        self.versioning("Enabled")
+        public, private, _ = (self.put("o", ACL=acl)["VersionId"] for acl in ("public-read", "private", "public-read"))
+        other = Bucket(self.connect_other(), self.name)
+        other.head_object(Key="o", VersionId=public)
+        for more in ({}, {"IfNoneMatch": "*"}, {"Range": "bytes=5-"}):
+            self.assertRefused("AccessDenied", other.get_object, Key="o", VersionId=private, **more)
+
+    def test_there_is_no_second_factor(self):
+        configuration = {"Status": "Enabled", "MFADelete": "Enabled"}
+        self.assertRefused("NotImplemented", self.bucket.put_bucket_versioning, VersioningConfiguration=configuration)
+
+    def test_an_upload_in_parts_ends_under_conditions(self):
+        etag = self.put("o")["ETag"]
+        upload = {"Key": "o", "UploadId": self.bucket.create_multipart_upload(Key="o")["UploadId"]}
+        part = self.bucket.upload_part(**upload, PartNumber=1, Body=b"new")["ETag"]
+        upload["MultipartUpload"] = {"Parts": [{"PartNumber": 1, "ETag": part}]}
+        for condition in ({"IfNoneMatch": "*"}, {"IfMatch": part}):
+            self.assertRefused("PreconditionFailed", self.bucket.complete_multipart_upload, **upload, **condition)
+        self.bucket.complete_multipart_upload(**upload, IfMatch=etag)
+        self.assertEqual(self.get("o"), b"new")
+
+    def test_quotas_count(self):
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "10"})
+        self.assertRefused("EntityTooLarge", self.put, key="o", body=bytes(11))
 
 
 class NullTests(VersionTestCase):

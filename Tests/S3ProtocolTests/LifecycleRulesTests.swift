@@ -71,6 +71,15 @@ import Testing
         #expect(throws: S3Error.self) { try rules(rule("b")) }
     }
 
+    @Test func smallObjectsStayUnlessARuleNamesSizes() throws {
+        let move = "<Status>Enabled</Status><Transition><Days>1</Days><StorageClass>C</StorageClass></Transition>"
+        var rules = try rules(
+            "<Prefix>a</Prefix>" + move, "<Filter><ObjectSizeLessThan>5</ObjectSizeLessThan></Filter>" + move)
+        rules.smallestMoved = 100
+        let moved = [4, 99, 100].map { rules.storageClass(of: item("a", size: $0), tags: nil, now: .max) != nil }
+        #expect(moved == [true, false, true])
+    }
+
     @Test func filtersHaveToMatchInEverything() throws {
         let rules = try rules(
             """

@@ -40,7 +40,7 @@ struct UserPolicyCommand: ParsableCommand {
 
         func run() throws {
             let document = try RingFileAccess.read(file == "-" ? "/dev/stdin" : file)
-            do { _ = try UserPolicy(document) } catch { throw CommandError("\(file): \(error.message)") }
+            do { try UserPolicy.check(document) } catch { throw CommandError("\(file): \(error.message)") }
             try UserCommand.edit(options) { users throws(UserFile.Failure) in
                 try users.setPolicy(
                     NamedPolicy(name: Array(name.utf8), document: document), account: user.account, name: user.user,

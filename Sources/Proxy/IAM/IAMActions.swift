@@ -74,7 +74,8 @@ extension ServiceRequest {
         try allow(on: kind.arn(place.account, path: found?.path ?? UserFile.User.root, name: found?.shortName ?? name))
         guard let found, !found.isRoot || isCaller else { throw kind.missing }
         let own = try signer.roles
-        guard !changes || found.roles.isSubset(of: own) else { throw .accessDenied }
+        let concerned = kind == .group ? members(of: found) : [found]
+        guard !changes || concerned.allSatisfy({ $0.roles.isSubset(of: own) }) else { throw .accessDenied }
         return found
     }
 

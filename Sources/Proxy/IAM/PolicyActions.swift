@@ -21,7 +21,7 @@ extension ServiceRequest {
     func putPolicy(_ kind: PrincipalKind) throws(ServiceError) {
         let (owner, now) = (try subject(kind, changes: true), api.timestamps.wallTicks())
         let policy = NamedPolicy(name: try required("PolicyName"), document: try required("PolicyDocument"))
-        do throws(S3Error) { _ = try UserPolicy(policy.document) } catch { throw ServiceError(error) }
+        do throws(S3Error) { try UserPolicy.check(policy.document) } catch { throw ServiceError(error) }
         edit { users throws(UserFile.Failure) in
             try users.setPolicy(policy, account: owner.account, name: owner.name, now: now)
         }

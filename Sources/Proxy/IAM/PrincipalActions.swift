@@ -77,7 +77,7 @@ extension ServiceRequest {
 
     // MARK: Groups
 
-    private func members(of group: UserFile.User) -> [UserFile.User] {
+    func members(of group: UserFile.User) -> [UserFile.User] {
         let id = group.id
         return users.principals(.user, of: group.account).filter { $0.groups.contains(id) }
     }
@@ -117,7 +117,9 @@ extension ServiceRequest {
 
     private func trust(_ field: StaticString) throws(ServiceError) -> [UInt8] {
         let document = try required(field)
-        do throws(S3Error) { _ = try TrustPolicy(document) } catch { throw ServiceError(error) }
+        do throws(S3Error) { try check(newPolicy: document, naming: TrustPolicy(document).named) } catch {
+            throw ServiceError(error)
+        }
         return document
     }
 

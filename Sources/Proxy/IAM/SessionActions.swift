@@ -58,7 +58,7 @@ extension ServiceRequest {
             throw ServiceError("PackedPolicyTooLarge", 400, "Policy has \(Self.longestPolicy) bytes at most.")
         }
         if !policy.isEmpty {
-            do throws(S3Error) { _ = try UserPolicy(policy) } catch { throw ServiceError(error) }
+            do throws(S3Error) { try UserPolicy.check(policy) } catch { throw ServiceError(error) }
         }
         let user = try assumed(try required("RoleArn"))
         guard lifetime <= user.terms?.longestSession ?? lifetime else {

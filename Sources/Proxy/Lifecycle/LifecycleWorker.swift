@@ -305,12 +305,36 @@ package final class LifecycleWorker: @unchecked Sendable {
                 versions.rows.append((id, LifecycleRules.Item(row).size, row.isDeletionMark, row.movedTo))
             }
             if page.next == nil { whole.append(versions) }
-            forEach(whole.flatMap { old(of: $0, turn) }, { [self] in expire($0, turn, then: $1) }) { [self] in
-                let moving = whole.flatMap { self.moving(of: $0, turn) }
-                forEach(moving, { [self] in move($0, turn, then: $1) }, then: next)
+            addCurrent(to: whole, turn) { [self] whole in
+                forEach(whole.flatMap { old(of: $0, turn) }, { [self] in expire($0, turn, then: $1) }) { [self] in
+                    let moving = whole.flatMap { self.moving(of: $0, turn) }
+                    forEach(moving, { [self] in move($0, turn, then: $1) }, then: next)
+                }
             }
         } then: {
             then()
+        }
+    }
+
+    /// Where versions are not kept any more, the current one may lie under the object's own name: all others are old then.
+    private func addCurrent(to objects: [Versions], _ turn: Turn, then: @escaping ([Versions]) -> Void) {
+        guard Versioning(turn.head) != .kept else { return then(objects) }
+        var objects = objects
+        forEach(Array(objects.indices)) { [self] index, next in
+            guard let newest = objects[index].rows.first,
+                let target = turn.target(objects[index].object, in: loop.cluster)
+            else { return next() }
+            ObjectRemoval.find(loop, target) { [self] found in
+                if case .unavailable(let failure) = found { note(.unavailable(failure), turn) }
+                if case .found(let reply, let object) = found, object.currentVersion == nil,
+                    reply.dataTimestamp > newest.id.timestamp
+                {
+                    objects[index].rows.insert((VersionID(nullAt: reply.dataTimestamp), object.size, false, nil), at: 0)
+                }
+                next()
+            }
+        } then: {
+            then(objects)
         }
     }
 

@@ -38,6 +38,8 @@ package final class ObjectUpload {
     var timestamp: Timestamp?
     /// What a write with a condition is a repetition of; see `ObjectReservation`.
     var repeated: Timestamp?
+    /// When its container was known to keep no versions, if that matters.
+    var unversionedSince: NIODeadline?
     /// Told to stop and go on reading the client.
     package var onPause: ((Bool) -> Void)?
 
@@ -190,13 +192,32 @@ package final class ObjectUpload {
     }
 
     private func begin(_ delivery: Delivery) {
-        if condition == nil {
+        if let since = unversionedSince, loop.eventLoop.now - since > Self.quickBody {
+            unversionedSince = nil
+            expectNoVersions(for: delivery)
+        } else if condition == nil {
             write(delivery)
         } else if target.isEventual {
             // Without a majority of the primaries nobody can tell who was first.
             checkCondition { [unowned self] in write(delivery) }
         } else {
             reserve(for: delivery)
+        }
+    }
+
+    private static let quickBody = TimeAmount.milliseconds(250)
+
+    /// A client may take hours over its body, and what it would replace may have become a version meanwhile, a locked one too.
+    private func expectNoVersions(for delivery: Delivery) {
+        let container = TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
+        TableRead.run(loop, container) { [self] outcome in
+            guard completion != nil else { return }
+            switch outcome {
+            case .unavailable(let failure) where !target.isEventual: end(.unavailable(failure))
+            case .state(let state) where state.head.map({ Versioning($0) }) == .kept:
+                end(.unavailable(StorageFailure(.busy, "the container has begun to keep versions during the upload")))
+            case .state, .unavailable: begin(delivery)
+            }
         }
     }
 

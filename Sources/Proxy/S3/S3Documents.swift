@@ -16,10 +16,14 @@ enum S3Item {
     static let publicAccess = Array("s3-public-access".utf8)
     static let ownership = Array("s3-ownership".utf8)
     static let lifecycle = Array("s3-lifecycle".utf8)
+    /// Of a bucket: that its lifecycle rules move no small objects.
+    static let smallObjectsStay = Array("s3-small-objects-stay".utf8)
     static let lock = Array("s3-lock".utf8)
     static let retention = Array("s3-retention".utf8)
     /// Of an object: its lock. Of a bucket: how new objects are encrypted.
     static let encryption = Array("s3-encryption".utf8)
+    /// Of a bucket: `BucketKeyEnabled`. It saves calls to a key service, and here there are none.
+    static let bucketKey = Array("s3-bucket-key".utf8)
     static let legalHold = Array("s3-legal-hold".utf8)
     static let logging = Array("s3-logging".utf8)
     /// Of a bucket: the region that it was made for, if one was named.

@@ -92,6 +92,16 @@ extension S3Error {
 }
 
 extension ResponseHeaders {
+    /// Tells how a new object is encrypted, with what its client has said for a key service.
+    mutating func add(_ encryption: Encryption?, askedBy head: RequestHead) {
+        add(encryption, nil)
+        guard case .named = encryption else { return }
+        let echoed: [StaticString] = [
+            "x-amz-server-side-encryption-context", "x-amz-server-side-encryption-bucket-key-enabled",
+        ]
+        for name in echoed { if let value = head.value(of: name) { append(name, bytes: value) } }
+    }
+
     /// Tells how an object is encrypted.
     ///
     /// - Parameter customer: the key that the client has sent.
@@ -135,7 +145,7 @@ final class S3EncryptionGet: SwiftRequest {
                     xml.add("SSEAlgorithm", "aws:kms")
                     xml.add("KMSMasterKeyID", name)
                 }
-                xml.add("BucketKeyEnabled", false)
+                xml.add("BucketKeyEnabled", bucket.item(S3Item.bucketKey) != nil)
             }
             respond(xml.finish())
         }
@@ -151,7 +161,9 @@ final class S3EncryptionPut: S3DocumentRequest {
         else { throw S3Error(.malformedXML) }
         let name = rule?.child("KMSMasterKeyID")?.trimmedText
         _ = try Encryption(method: method, name: name)
-        change(S3Item.encryption, method + (name.map { [32] + ByteText.hex($0) } ?? [])) { [self] in
+        let flag = document.child("Rule")?.child("BucketKeyEnabled")?.trimmedText ?? []
+        let item = ObjectHead.Header(name: S3Item.bucketKey, value: flag.isTrueValue ? flag : [])
+        change(S3Item.encryption, method + (name.map { [32] + ByteText.hex($0) } ?? []), beside: [item]) { [self] in
             respond(.ok, headers())
         }
     }

@@ -61,6 +61,10 @@ struct S3Entry {
                 throw S3Error(.accessDenied, "A URL with ?\(part) needs a signature of version 4")
             }
             let head = isPresigned ? try Self.withSignedHeaders(received, call.parameters) : received
+            // Such as from a variable that was not set: the object would go whatever it is.
+            if head.method != .get, head.method != .head, head.first("if-match") != nil, !Preconditions(head).hasTags {
+                throw S3Error(.invalidArgument, "If-Match is empty")
+            }
             let operation = try S3Operation.find(head, call.address, call.parameters)
             let request = make(operation.handler, head, call)
             request.enter(operation)

@@ -6,7 +6,9 @@ import StorageWire
 extension TableHead {
     /// When objects of the bucket go by themselves.
     var lifecycle: LifecycleRules? {
-        item(S3Item.lifecycle).flatMap { try? XMLElement.parse($0) }.flatMap { try? LifecycleRules($0) }
+        var rules = item(S3Item.lifecycle).flatMap { try? XMLElement.parse($0) }.flatMap { try? LifecycleRules($0) }
+        if item(S3Item.smallObjectsStay) != nil { rules?.smallestMoved = 128 << 10 }
+        return rules
     }
 }
 
@@ -18,6 +20,21 @@ extension LifecycleRules {
         let value = Array("expiry-date=\"".utf8) + time + Array("\", rule-id=\"".utf8) + rule + [UInt8(ascii: "\"")]
         headers.append(MetadataItem(name: Array("x-amz-expiration".utf8), value: value))
     }
+
+    /// Tells when an upload in parts is given up, if it is.
+    func announce(uploadOf key: [UInt8], begun: Timestamp, in headers: inout ResponseHeaders) {
+        guard let (date, rule) = abortion(of: key, begun: begun.seconds) else { return }
+        let time = SwiftTimestamp.lastModified(UInt64(clamping: date) * SwiftTimestamp.ticksPerSecond)
+        headers.append("x-amz-abort-date", bytes: time)
+        headers.append(MetadataItem(name: Array("x-amz-abort-rule-id".utf8), value: rule))
+    }
+}
+
+/// Whether rules move small objects too.
+private enum SmallObjects {
+    static let header: StaticString = "x-amz-transition-default-minimum-object-size"
+    static let stay = Array("all_storage_classes_128K".utf8)
+    static let move = Array("varies_by_storage_class".utf8)
 }
 
 /// GetBucketLifecycleConfiguration.
@@ -28,7 +45,10 @@ final class S3LifecycleGet: SwiftRequest {
             guard let stored = bucket.item(S3Item.lifecycle) else {
                 return fail(S3Error(.noSuchLifecycleConfiguration))
             }
-            respond(ByteBuffer(bytes: stored))
+            var headers = headers()
+            headers.append("Content-Type", "application/xml")
+            headers.append(SmallObjects.header, bytes: bucket.item(S3Item.smallObjectsStay) ?? SmallObjects.move)
+            respond(.ok, headers, body: ByteBuffer(bytes: stored))
         }
     }
 }
@@ -48,8 +68,15 @@ final class S3LifecyclePut: S3DocumentRequest {
                 "\(String(decoding: name, as: UTF8.self)) is no storage policy that objects could move to. There are: "
                     + known.joined(separator: ", "))
         }
-        change(S3Item.lifecycle, Array(rules.document.written().readableBytesView)) { [self] in
-            respond(.ok, headers())
+        let small = head.value(of: SmallObjects.header) ?? SmallObjects.move
+        guard small == SmallObjects.stay || small == SmallObjects.move else {
+            throw S3Error(.invalidArgument, details: [S3Error.Detail("ArgumentName", "\(SmallObjects.header)".utf8)])
+        }
+        let item = ObjectHead.Header(name: S3Item.smallObjectsStay, value: small == SmallObjects.stay ? small : [])
+        change(S3Item.lifecycle, Array(rules.document.written().readableBytesView), beside: [item]) { [self] in
+            var headers = headers()
+            headers.append(SmallObjects.header, bytes: small)
+            respond(.ok, headers)
         }
     }
 }

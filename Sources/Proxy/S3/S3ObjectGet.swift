@@ -41,7 +41,8 @@ class S3ObjectGet: ObjectGet {
             choice = try s3.version
             switch choice {
             case .version(let id):
-                guard isOwner else { throw S3Error(.accessDenied) }
+                // The container's lists of the Swift API open no old versions.
+                if !isOwner { isGrantNeeded = true }
                 versionID = id.text
                 begin(target.version(id))
             case .unversioned, nil: begin(target)

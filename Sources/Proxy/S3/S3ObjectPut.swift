@@ -115,7 +115,7 @@ class S3ObjectPut: ObjectPut {
         objectSize = UInt64(clamping: size)
         var headers = headers()
         headers.append("Etag", bytes: ByteText.hex(etag))
-        headers.add(encryption, nil)
+        if let encryption { headers.add(encryption, askedBy: head) }
         shown?.add(to: &headers)
         if let rules = facts?.lifecycle, let key = s3?.address.key,
             let tags = try? TagSet(query: head.value(of: "x-amz-tagging") ?? [])

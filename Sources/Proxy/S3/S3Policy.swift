@@ -220,7 +220,19 @@ extension SwiftRequest {
         return Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true)
     }
 
-    /// What conditions of policies look at.
+    /// Who is not there can't be named: whoever got that name later would have the rights, and a denial with a slip in it would deny nothing.
+    func check(newPolicy text: [UInt8], naming principals: [NamedPrincipal]) throws(S3Error) {
+        try ConditionKeys.check(text)
+        let users = api.users.users(now: api.now()) { $0 }
+        for (account, name) in principals {
+            let short = Array(account.dropFirst(StorageAccount.resellerPrefix.count))
+            guard api.users.knows(storageAccount: account, now: api.now()),
+                name.map({ (try? users.user(short, $0)) != nil }) ?? true
+            else { throw S3Error(.malformedPolicy, "Invalid principal in policy") }
+        }
+    }
+
+    /// What conditions of policies look at; each key is one of `ConditionKeys`.
     ///
     /// Source: Service Authorization Reference, "Condition keys for Amazon S3"; AWS global condition context keys.
     func conditionValues(_ key: String, _ caller: PolicyCaller?, _ tags: TagSet?) -> [[UInt8]]? {
@@ -235,6 +247,7 @@ extension SwiftRequest {
         case "aws:epochtime": return one("\(api.now())".utf8)
         // With its path and without, as among principals.
         case "aws:principalarn": return caller.map { [s3?.signer?.user?.arn ?? $0.arn, $0.arn] }
+        case "aws:principalaccount": return caller.map { [s3?.home ?? $0.home] }
         case "aws:username": return caller.flatMap { $0.isRole ? nil : [$0.name] }
         case "aws:principaltype": return one((caller.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous").utf8)
         case "s3:prefix": return s3?.lookedFor.map { [$0] } ?? parameters.value(of: "prefix").map { one($0) }
@@ -314,9 +327,7 @@ final class S3PolicyPut: S3DocumentRequest {
     override func received(text: [UInt8]) throws(S3Error) {
         guard let container else { throw S3Error(.noSuchBucket) }
         let policy = try BucketPolicy(text, bucket: container)
-        guard policy.accounts.allSatisfy({ api.users.knows(storageAccount: $0, now: api.now()) }) else {
-            throw S3Error(.malformedPolicy, "Invalid principal in policy")
-        }
+        try check(newPolicy: text, naming: policy.named)
         readBucket { [self] bucket in
             guard isOwner else { return fail(SwiftError(403)) }
             guard !policy.isPublic || bucket.publicAccess?.blocksPolicy != true else {

@@ -79,14 +79,15 @@ final class S3UploadCreate: ObjectRequest {
                 switch outcome {
                 case .unavailable(let failure): fail(failure)
                 case .conditionFailed, .refused: fail(S3Error(.operationAborted))
-                case .stored:
+                case .stored(let begun, _, _):
                     var xml = XMLWriter("InitiateMultipartUploadResult")
                     xml.add("Bucket", s3.address.bucket ?? [])
                     xml.add("Key", target.object)
                     xml.add("UploadId", id)
                     var headers = headers()
                     headers.append("Content-Type", "application/xml")
-                    headers.add(place.encryption, nil)
+                    headers.add(place.encryption, askedBy: head)
+                    facts?.lifecycle?.announce(uploadOf: target.object, begun: begun, in: &headers)
                     if let kind {
                         headers.append("x-amz-checksum-algorithm", bytes: Array(kind.algorithm.rawValue.utf8))
                         headers.append("x-amz-checksum-type", kind.isFullObject ? "FULL_OBJECT" : "COMPOSITE")

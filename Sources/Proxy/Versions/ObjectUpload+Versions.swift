@@ -103,12 +103,15 @@ extension ObjectUpload {
     ) -> ObjectUpload {
         guard target.versioning == .kept else {
             let completion = target.isSuspended ? replacingNull(loop, target, completion) : completion
-            return ObjectUpload(
+            let upload = ObjectUpload(
                 loop, target: target, condition: condition, expectedLength: expectedLength,
                 seal: { etag, size in
                     accepts(etag, size) ? ObjectHead(target, etag: etag, size: size, metadata: amend(metadata)) : nil
                 },
                 completion: { completion($0, nil) })
+            // Parts and the like, whose names begin so, never have versions.
+            if target.object.first != 0 { upload.unversionedSince = loop.eventLoop.now }
+            return upload
         }
         let id = VersionID(loop.timestamps.next())
         let place = target.version(id)

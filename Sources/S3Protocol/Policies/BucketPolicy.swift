@@ -62,6 +62,6 @@ package struct BucketPolicy: Sendable {
         statements.contains { $0.rest.looks(at: key) }
     }
 
-    /// Accounts that it names.
-    package var accounts: [[UInt8]] { statements.flatMap(\.principals.accounts) }
+    /// Whom it names.
+    package var named: [NamedPrincipal] { statements.flatMap(\.principals.named) }
 }

@@ -35,6 +35,9 @@ package struct PolicyCaller: Sendable {
     package var name: [UInt8] { Array(user.drop { $0 != UInt8(ascii: ":") }.dropFirst()) }
 }
 
+/// A storage account, or a user or role of it.
+package typealias NamedPrincipal = (account: [UInt8], name: [UInt8]?)
+
 /// Whom a statement is about.
 ///
 /// An account is named by its id (`AUTH_photos`) or as `arn:aws:iam::AUTH_photos:root`, and means all of its users; one of them is `arn:aws:iam::AUTH_photos:user/alice`, a role ends in `:role/readers`.
@@ -115,11 +118,12 @@ struct PolicyPrincipals: Sendable {
 
     var isEverybody: Bool { !isInverse && principals.contains(.everybody) }
 
-    var accounts: [[UInt8]] {
+    var named: [NamedPrincipal] {
         principals.compactMap { principal in
             switch principal {
             case .everybody, .service: nil
-            case .account(let account), .user(let account, _): account
+            case .account(let account): (account, nil)
+            case .user(let account, let name): (account, name)
             }
         }
     }

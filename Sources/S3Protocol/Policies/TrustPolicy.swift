@@ -20,6 +20,9 @@ package struct TrustPolicy: Sendable {
         }
     }
 
+    /// Whom it names.
+    package var named: [NamedPrincipal] { statements.flatMap(\.principals.named) }
+
     /// A denial counts, whatever else is allowed.
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
         question.judge(statements.lazy.filter { $0.principals.match(question.caller) }.map(\.rest))

@@ -24,6 +24,14 @@ package struct UserPolicy: Sendable {
         }
     }
 
+    /// Refuses a document that is not to be stored.
+    ///
+    /// - Throws: `MalformedPolicy`
+    package static func check(_ text: [UInt8]) throws(S3Error) {
+        _ = try UserPolicy(text)
+        try ConditionKeys.check(text)
+    }
+
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict { question.judge(statements) }
 
     fileprivate func looks(at key: String) -> Bool { statements.contains { $0.looks(at: key) } }

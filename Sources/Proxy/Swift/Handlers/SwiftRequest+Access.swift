@@ -31,7 +31,8 @@ extension SwiftRequest {
             switch result {
             case .failure(let failure): fail(failure)
             case .success(let judgement):
-                facts = judgement.facts
+                // The S3 API has found the bucket of an object already.
+                if judgement.facts != nil || s3 == nil || target != .object { facts = judgement.facts }
                 decided(judgement.decision, needsFacts: target == .object)
             }
         }
