@@ -177,15 +177,8 @@ package final class SignedLine {
             nothing.count == text.count && memcmp(nothing.baseAddress!, text.baseAddress!, text.count) == 0
         }
         if isOfNothing { return .sha256(nothing) }
-        if text.count == 64, isHexadecimal(text) { return .sha256(Array(text)) }
+        if text.count == 64, text.allSatisfy({ $0 &- 48 < 10 || ($0 | 32) &- 97 < 6 }) { return .sha256(Array(text)) }
         return text.elementsEqual(PayloadPromise.unsignedText) ? .unsigned : nil
-    }
-
-    /// Of 64 bytes, all at once: whether the next one of a hash is a digit or a letter no processor can foresee.
-    private static func isHexadecimal(_ text: UnsafeRawBufferPointer) -> Bool {
-        let bytes = text.loadUnaligned(as: SIMD64<UInt8>.self)
-        let (digits, letters) = (bytes &- 48, (bytes | 32) &- 97)
-        return all(digits .< 10 .| letters .< 6)
     }
 
     /// Whether a path is signed as it comes, and has no query.
