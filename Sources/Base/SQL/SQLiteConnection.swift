@@ -27,6 +27,26 @@ final class SQLiteConnection: SQLEngineConnection {
         var names: [String] = []
     }
 
+    /// The last long answer: clients that look up names, and dashboards, ask for the same list again and again.
+    private struct Answer {
+        let sql: String
+        let values: [SQLValue]
+        /// `PRAGMA data_version`: another one once any other connection has written, of any process.
+        let version: Int64?
+        let rows: [SQLRow]
+
+        static let fewestRows = 16
+        static let mostBytes = 1 << 20
+
+        /// Texts that are equal to Swift may have other bytes.
+        func isFor(_ sql: String, _ values: [SQLValue]) -> Bool {
+            self.sql == sql && self.values == values
+                && zip(self.values, values).allSatisfy { ($0.text ?? "").utf8.elementsEqual(($1.text ?? "").utf8) }
+        }
+    }
+
+    private var last: Answer?
+    private var isReading = false
     private let handle: OpaquePointer
     private var statements: [String: Prepared] = [:]
 
@@ -59,7 +79,11 @@ final class SQLiteConnection: SQLEngineConnection {
 
     let isOpen = true
 
-    func begin(_ purpose: SQLPurpose) throws(SQLFailure) { try run(purpose == .write ? "BEGIN IMMEDIATE" : "BEGIN") }
+    func begin(_ purpose: SQLPurpose) throws(SQLFailure) {
+        isReading = purpose != .write
+        if !isReading { last = nil }
+        try run(isReading ? "BEGIN" : "BEGIN IMMEDIATE")
+    }
 
     func commit() throws(SQLFailure) { try run("COMMIT") }
 
@@ -80,6 +104,32 @@ final class SQLiteConnection: SQLEngineConnection {
 
     @discardableResult
     func run(_ sql: String, _ values: [SQLValue] = []) throws(SQLFailure) -> (rows: [SQLRow], changed: Int) {
+        if let last, last.isFor(sql, values), last.version == (try version()) { return (last.rows, 0) }
+        let result = try execute(sql, values)
+        if isReading, result.rows.count >= Answer.fewestRows, Self.bytes(of: result.rows) <= Answer.mostBytes {
+            last = Answer(sql: sql, values: values, version: try version(), rows: result.rows)
+        }
+        return result
+    }
+
+    /// Of what this transaction sees.
+    private func version() throws(SQLFailure) -> Int64? {
+        try execute("PRAGMA data_version", []).rows.first?.integer("data_version")
+    }
+
+    private static func bytes(of rows: [SQLRow]) -> Int {
+        rows.lazy.flatMap(\.values).reduce(0) { sum, value in
+            let own =
+                switch value {
+                case .null, .integer: 0
+                case .text(let text): text.utf8.count
+                case .blob(let bytes): bytes.count
+                }
+            return sum + MemoryLayout<SQLValue>.stride + own
+        }
+    }
+
+    private func execute(_ sql: String, _ values: [SQLValue]) throws(SQLFailure) -> (rows: [SQLRow], changed: Int) {
         let (statement, names) = try prepared(sql)
         defer {
             sqlite3_reset(statement)
