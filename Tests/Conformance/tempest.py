@@ -115,7 +115,7 @@ def main():
             command = ["tempest", "run", "--concurrency", "2", *arguments]
             done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True)
             for line in done.stdout.splitlines():
-                if re.search(r"\.\.\. FAILED|^ - (Passed|Skipped|Failed)", line):
+                if re.search(r"\.\.\. (FAILED|SKIPPED)|^ - (Passed|Skipped|Failed)", line):
                     print(line, flush=True)
             if "Passed" not in done.stdout:
                 sys.exit(done.stdout[-4000:] + done.stderr[-4000:])
