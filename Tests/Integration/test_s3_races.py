@@ -79,7 +79,9 @@ class ConditionTests(unittest.TestCase):
             winners = [index for index, status in enumerate(statuses) if status == 200]
             self.assertEqual(len(winners), 1, f"round {number}: {collections.Counter(statuses)}")
             answer = self.get(path, self.ports[number % 2])
-            self.assertEqual((answer.status, answer.body), (200, b"%d %d" % (number, winners[0])), f"round {number}")
+            if answer.status != 200:
+                self.fail(f"round {number}: {answer.status} after {collections.Counter(statuses)}\n{self.cluster.proxies[number % 2].tail()}")
+            self.assertEqual(answer.body, b"%d %d" % (number, winners[0]), f"round {number}")
         print(f"{ROUNDS} rounds of {len(clients)} clients: {dict(seen)}", flush=True)
 
     @staticmethod
