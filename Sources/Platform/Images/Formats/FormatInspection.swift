@@ -17,7 +17,10 @@ struct FormatInspection {
     mutating func add(_ bytes: some RandomAccessCollection<UInt8>) {
         if start.count < Self.length { start += bytes.prefix(Self.length - start.count) }
         if has("vhdxfile") { vhdx.add(bytes, at: size) }
-        tail = Array((tail + bytes.suffix(2 * Self.sector)).suffix(2 * Self.sector))
+        // By index: the `suffix` that gives an array goes through all bytes.
+        let last = bytes.index(bytes.endIndex, offsetBy: -min(bytes.count, 2 * Self.sector))
+        tail.append(contentsOf: bytes[last...])
+        tail.removeFirst(max(0, tail.count - 2 * Self.sector))
         size += Int64(bytes.count)
     }
 
