@@ -74,7 +74,7 @@ class AccessListTests(S3TestCase):
         owner = self.bucket.get_bucket_acl()["Owner"]
         grants.append({"Grantee": {"Type": "Group", "URI": ALL_USERS}, "Permission": "READ"})
         self.bucket.put_object_acl(Key="o", AccessControlPolicy={"Owner": owner, "Grants": grants})
-        self.assertCountEqual(self.bucket.get_object_acl(Key="o")["Grants"], grants)
+        self.assertEqual(self.bucket.get_object_acl(Key="o")["Grants"], grants[::-1], "groups come first")
         self.assertEqual(self.nobody.get_object(Key="o")["Body"].read(), b"x")
         self.assertRefused("InvalidArgument", self.put, key="o", GrantRead='id="AUTH_nobody"')
         self.bucket.put_bucket_acl(AccessControlPolicy={"Owner": owner, "Grants": []})
