@@ -78,7 +78,10 @@ class Process:
         return self
 
     def signal(self, number):
+        """After SIGSTOP it returns when all threads stand still: on a busy machine some go on for a while."""
         self.process.send_signal(number)
+        if number == signal.SIGSTOP and self.process.returncode is None:
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def wait(self, seconds=STOP_SECONDS + 5):
         return self.process.wait(seconds)

@@ -22,6 +22,16 @@ SIZE = 1_000_000
 SETTLE_SECONDS = 10
 
 
+def files_of(node):
+    """What a process has open."""
+    files = []
+    for path in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir():
+        # One that was closed meanwhile has no name any more.
+        with contextlib.suppress(FileNotFoundError):
+            files.append(os.readlink(path))
+    return files
+
+
 class GoneClientTests(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster().start()
@@ -40,23 +50,35 @@ class GoneClientTests(unittest.TestCase):
         connection = raw.Connection(self.cluster.proxy.port)
         connection.sendall(raw.request(method, self.client.account + path, lines, body))
         time.sleep(0.3)
-        connection.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-        connection.close()
-        time.sleep(0.2)
+        self.reset(connection)
         for node in self.cluster.storage:
             node.signal(signal.SIGCONT)
         time.sleep(0.5)
         self.assertEqual(self.client("GET", "/c/o").body, bytes(SIZE))
 
+    def reset(self, connection):
+        """Returns when the proxy has noticed: until then it is right to go on with the request."""
+        ends = tuple(f":{port:04X}" for port in (self.cluster.proxy.port, connection.socket.getsockname()[1]))
+
+        def accepted():
+            rows = (line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines())
+            return [f"socket:[{row[9]}]" for row in rows if (row[1][-5:], row[2][-5:]) == ends and row[9] != "0"]
+
+        name = self.wait_for(accepted, "the proxy takes the connection")[0]
+        connection.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        connection.close()
+        self.wait_for(lambda: name not in files_of(self.cluster.proxy), "the proxy closes the connection")
+
+    def wait_for(self, condition, what):
+        deadline = time.monotonic() + SETTLE_SECONDS
+        while not (found := condition()):
+            self.assertLess(time.monotonic(), deadline, what)
+            time.sleep(0.01)
+        return found
+
     def open_files(self):
         """Of all nodes; not those of the index, which grow in number now and then."""
-        files = []
-        for node in self.cluster.storage:
-            for path in pathlib.Path(f"/proc/{node.process.pid}/fd").iterdir():
-                # One that was closed meanwhile has no name any more.
-                with contextlib.suppress(FileNotFoundError):
-                    files.append(os.readlink(path))
-        return sorted(name for name in files if "/index/" not in name)
+        return sorted(name for node in self.cluster.storage for name in files_of(node) if "/index/" not in name)
 
     def test_reads(self):
         for method in ("GET", "HEAD", "COPY"):
