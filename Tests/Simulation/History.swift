@@ -45,6 +45,8 @@ struct Step {
     /// There was an object, and there should have been none.
     var isRefused = false
 
+    /// When it has taken effect at the latest; `.max`: it may never.
+    var deadline: UInt64 { ended ?? latest ?? .max }
     var isUnknown: Bool { ended == nil }
     var isPost: Bool { if case .post = action { true } else { false } }
     var isCreate: Bool { if case .create = action { true } else { false } }

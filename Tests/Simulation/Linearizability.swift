@@ -1,12 +1,5 @@
-/// Whether there is an order of steps, each between its beginning and its end, that explains all answers: Wing and Gong's search with the
-/// memory of Lowe ("Testing for linearizability", 2017).
+/// Whether the answers for one object can all be true: what the store may do with each request, and the search for an order of that (`OrderSearch`).
 struct Linearizability {
-    private struct Moment {
-        var step: Int
-        var isEnd: Bool
-        var time: UInt64
-    }
-
     private let steps: [Step]
 
     init(_ steps: [Step]) {
@@ -76,108 +69,9 @@ struct Linearizability {
         case undecided
     }
 
-    /// States after which the search is given up: with many writes of unknown outcome there are too many orders.
-    private static let patience = 300_000
-
     func verdict() -> Verdict {
-        var moments: [Moment] = []
-        for (index, step) in steps.enumerated() {
-            moments.append(Moment(step: index, isEnd: false, time: step.began))
-            moments.append(Moment(step: index, isEnd: true, time: step.ended ?? step.latest ?? .max))
-        }
-        // Of the same time: beginnings first, since nobody knows better.
-        moments.sort { ($0.time, $0.isEnd ? 1 : 0, $0.step) < ($1.time, $1.isEnd ? 1 : 0, $1.step) }
-        return search(moments)
-    }
-
-    /// Moments are a list, from which those of steps that are done are taken out.
-    private func search(_ moments: [Moment]) -> Verdict {
-        let count = moments.count
-        var next = Array(1...count + 1)
-        var previous = Array(-1...count)
-        // Place 0 is the head, so moment i is at i + 1.
-        var ends = [Int](repeating: 0, count: steps.count)
-        for (index, moment) in moments.enumerated() where moment.isEnd { ends[moment.step] = index + 1 }
-        func unlink(_ place: Int) {
-            next[previous[place]] = next[place]
-            if next[place] <= count { previous[next[place]] = previous[place] }
-        }
-        func link(_ place: Int) {
-            next[previous[place]] = place
-            if next[place] <= count { previous[next[place]] = place }
-        }
-        var register = Register.absent
-        var random = SeededGenerator(seed: 0)
-        // Those of all steps that are done are put together by XOR: for one of 300,000 states to pass for another is a chance in 10^8.
-        let marks = steps.map { _ in random.next() }
-        var done: UInt64 = 0
-        var seen = SeenStates()
-        var taken: [(place: Int, register: Register)] = []
-        var longest = 0
-        var place = next[0]
-        while next[0] <= count {
-            guard seen.count < Self.patience else { return .undecided }
-            let moment = moments[place - 1]
-            if moment.isEnd {
-                // Its step should have come before: something that was taken was wrong.
-                guard let (last, before) = taken.popLast() else { return .contradiction(longest) }
-                let step = moments[last - 1].step
-                register = before
-                done ^= marks[step]
-                link(ends[step])
-                link(last)
-                place = next[last]
-                continue
-            }
-            let after = done ^ marks[moment.step]
-            if let changed = register.applying(steps[moment.step]),
-                seen.insert(after, changed)
-            {
-                taken.append((place, register))
-                longest = max(longest, taken.count)
-                register = changed
-                done = after
-                unlink(place)
-                unlink(ends[moment.step])
-                place = next[0]
-            } else {
-                place = next[place]
-            }
-        }
-        return .explained
-    }
-}
-
-/// A set of states by 64 bits of each: the search is little else than looking into it.
-private struct SeenStates {
-    /// 0: free.
-    private var slots = [UInt64](repeating: 0, count: 1_024)
-    private(set) var count = 0
-
-    /// Whether it is new.
-    mutating func insert(_ done: UInt64, _ register: Register) -> Bool {
-        let object = UInt64(truncatingIfNeeded: register.body << 32 ^ register.type)
-        var generator = SeededGenerator(seed: done ^ object)
-        guard put(max(1, generator.next())) else { return false }
-        count += 1
-        if count * 2 > slots.count { grow() }
-        return true
-    }
-
-    private mutating func put(_ state: UInt64) -> Bool {
-        var place = Int(truncatingIfNeeded: state) & (slots.count - 1)
-        while slots[place] != 0 {
-            if slots[place] == state { return false }
-            place = (place + 1) & (slots.count - 1)
-        }
-        slots[place] = state
-        return true
-    }
-
-    private mutating func grow() {
-        let old = slots
-        slots = Array(repeating: 0, count: old.count * 4)
-        for state in old where state != 0 { _ = put(state) }
+        var search = OrderSearch(steps)
+        return search.run()
     }
 }
 
