@@ -1,3 +1,4 @@
+import DeviceLog
 import NIOCore
 import StorageWire
 import Synchronization
@@ -284,18 +285,11 @@ import Testing
                 contentType: Array("a/b".utf8)
             ).encoded()
             let later = Timestamp(ticks: Clock.ticks(skew: 0) + 1_000_000)
-            if isPost, case .stored(let base) = await cluster.put(name, [1]) {
-                cluster.nodes[0].fault = .overtaken { request in
-                    guard case .readObject(let read) = request else { return nil }
-                    return .updateObject(
-                        UpdateObject(address: read.address, timestamp: base.next, base: base, row: nil, head: head))
-                }
+            let base = Timestamp(ticks: Clock.ticks(skew: 0))
+            for device in 0..<(isPost ? 3 : 1) {
+                try cluster.store([1], as: cluster.target(name), at: base, on: device)
             }
-            for node in 1..<3 { cluster.nodes[node].fault = .refuses(.unreachable) }
-            _ = await cluster.commits {
-                if isPost { _ = await cluster.get(name) } else { _ = await cluster.put(name, [1]) }
-            }
-            cluster.heal()
+            if isPost { cluster.update(cluster.target(name), to: head, above: base, on: 0) }
             for node in 1..<3 {
                 cluster.nodes[node].fault = .overtaken { request in
                     switch request {
