@@ -36,6 +36,30 @@ struct CrashTests {
             }
         }
     }
+
+    /// The process is killed before its sync, and the power fails at each point of the next start, which writes an index.
+    @Test func theIndexReliesOnNothingThatIsInMemoryOnly() throws {
+        var configuration = Configuration.test
+        configuration.memoryEntries = 1
+        for (seed, operation) in (0..<8 as Range<UInt64>).flatMap({ seed in (1...20).map { (seed, $0) } }) {
+            let fileSystem = FaultyFileSystem(seed: seed)
+            func open() throws -> DeviceLog {
+                try DeviceLog.open(
+                    directory: "/device", identity: testIdentity, fileSystem: fileSystem, configuration: configuration,
+                    logger: quietLogger, index: nil)
+            }
+            let log = try open()
+            #expect(log.put(1, at: 10, "acknowledged").isStored)
+            fileSystem.plan.operationsUntilCrash = 1
+            #expect(!log.put(1, at: 20, "cut off").isStored)
+            fileSystem.killProcess()
+            fileSystem.plan.operationsUntilCrash = operation
+            _ = try? open()
+            fileSystem.losePower()
+            let text = try open().text(1)
+            #expect(text == "acknowledged" || text == "cut off", "seed \(seed), operation \(operation)")
+        }
+    }
 }
 
 /// A few lives of one device, each ended by a power loss, a kill or a close.

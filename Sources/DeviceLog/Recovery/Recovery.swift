@@ -36,6 +36,7 @@ struct Recovery {
         let state = try usableState(segments)
         var replay = Replay(catalog: catalog, state: state, configuration: configuration)
         let seals = try seals(of: segments)
+        try sync(segments.filter { seals[$0] == nil } + seals.keys.sorted().suffix(1))
         try replay.walk(segments, seals: seals, files: files) { done, all in
             // An ordinary start reads a few.
             guard all > Self.ordinarySegments else { return }
@@ -82,14 +83,17 @@ struct Recovery {
         return seals
     }
 
+    /// After a kill the last batch or the last seal may be in memory only, and the replay writes an index that relies on them.
+    private func sync(_ segments: [UInt32]) throws(DeviceLogError) {
+        do { for segment in segments { try files.file(segment).sync() } } catch { throw DeviceLogError(error) }
+    }
+
     /// Ends a segment where a crash left it: nothing is ever written behind a torn batch.
     private func seal(_ seal: SegmentSeal) throws(DeviceLogError) {
         do {
             let file = try files.file(seal.segment)
             // A full disk had no room for the header, and may have none for this. There is nothing in it.
             guard try file.length() > Int64(SegmentHeader.reserved) else { return }
-            // After a kill without a power loss, what was read may be in memory only.
-            try file.sync()
             try seal.write(to: file)
         } catch {
             throw DeviceLogError(error)
