@@ -272,7 +272,7 @@ final class S3ObjectsDelete: S3DocumentRequest {
             let promise = eventLoop.makePromise(of: Void.self)
             func next(_ rest: ArraySlice<Int>) {
                 guard let index = rest.first else { return promise.succeed() }
-                delete(items[index]) { result in
+                deleteIfUnchanged(items[index]) { result in
                     results[index] = result
                     next(rest.dropFirst())
                 }
@@ -280,6 +280,13 @@ final class S3ObjectsDelete: S3DocumentRequest {
             next(groups[group][...])
             return promise.futureResult
         }.assumeIsolated().whenComplete { [self] _ in answer(items, results, isQuiet) }
+    }
+
+    /// A thousand take long enough for the last one to be locked meanwhile.
+    private func deleteIfUnchanged(_ item: Item, then: @escaping (Result<S3Deletion.Done, S3Error>) -> Void) {
+        compareFacts { [self] failure in
+            if failure == nil { delete(item, then: then) } else { then(.failure(S3Error(.serviceUnavailable))) }
+        }
     }
 
     private func delete(_ item: Item, then: @escaping (Result<S3Deletion.Done, S3Error>) -> Void) {

@@ -184,7 +184,7 @@ final class S3FormPost: ObjectRequest {
         isWaiting = true
         let name = ObjectName(account: account, container: container, object: key)
         // Who asks has changed with the signature of the form.
-        reach(name, .write, length: 0) { [self] result in
+        reachAfterFields(name) { [self] result in
             guard !isGone else { return }
             switch result {
             case .failure(let error): fail(error)
@@ -199,6 +199,11 @@ final class S3FormPost: ObjectRequest {
                 }
             }
         }
+    }
+
+    /// The fields were judged by what was known of the bucket before they came.
+    private func reachAfterFields(_ name: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+        confirmFacts { [self] in reach(name, .write, length: 0, then: then) }
     }
 
     /// - Parameter then: is given the locks that the object is to have.

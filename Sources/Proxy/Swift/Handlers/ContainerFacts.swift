@@ -93,6 +93,17 @@ extension TableHead {
             MetadataItem(name: $0.name, value: $0.value)
         }
     }
+
+    /// Whether it is the same container, and clients have set the same for it. What workers note there doesn't count.
+    func hasSettings(of other: TableHead) -> Bool {
+        func settings(_ head: TableHead) -> Set<[[UInt8]]> {
+            let given = head.metadata.filter {
+                !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
+            }
+            return Set(given.map { [$0.name, $0.value] })
+        }
+        return created == other.created && (metadata == other.metadata || settings(self) == settings(other))
+    }
 }
 
 /// Containers, and accounts that are not deleted, which were looked up a moment ago. Writes through this proxy take them out at once; those through others are seen when

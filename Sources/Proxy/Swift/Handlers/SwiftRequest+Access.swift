@@ -220,6 +220,31 @@ extension SwiftRequest {
         if let limits = loop.settings?.rateLimits { runInTurn(limits) } else { run() }
     }
 
+    /// What was found out at the beginning of a request counts for so long without another look.
+    private static let quickBody = TimeAmount.milliseconds(250)
+
+    /// Goes on if the container is as it was when the request was let in; answers 503 if not, which clients try again.
+    ///
+    /// A client may take hours over its body. Its rights may have ended meanwhile, and what it would destroy may be locked.
+    func confirmFacts(then: @escaping () -> Void) {
+        compareFacts { [self] failure in
+            guard !isGone else { return }
+            if let failure { fail(failure) } else { then() }
+        }
+    }
+
+    /// The same for who answers himself.
+    func compareFacts(then: @escaping (StorageFailure?) -> Void) {
+        guard let known = facts?.head, NIODeadline.now() - began > Self.quickBody else { return then(nil) }
+        find(account: known.account, container: known.container) { result in
+            switch result {
+            case .failure(let failure): then(failure)
+            case .success(let found?) where found.head.hasSettings(of: known): then(nil)
+            case .success: then(StorageFailure(.busy, "the container has changed during the request"))
+            }
+        }
+    }
+
     // MARK: Accounts and containers
 
     /// What is known of an account.

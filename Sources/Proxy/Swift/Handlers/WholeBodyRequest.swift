@@ -14,7 +14,7 @@ class WholeBodyRequest: ObjectRequest {
     func readBody() {
         guard head.contentLength.map({ $0 <= Int64(longestBody) }) ?? true else { return fail(tooLong) }
         isWanted = true
-        if hasEnded { received(gathered) } else { exchange.resumeBody() }
+        if hasEnded { handOver() } else { exchange.resumeBody() }
     }
 
     func received(_ body: ByteBuffer) {}
@@ -31,8 +31,10 @@ class WholeBodyRequest: ObjectRequest {
 
     override func bodyEnded() {
         hasEnded = true
-        if isWanted, !isAnswered { received(gathered) }
+        if isWanted, !isAnswered { handOver() }
     }
+
+    private func handOver() { confirmFacts { [self] in received(gathered) } }
 }
 
 /// An answer that is worked on for longer than some clients would wait for its first byte: it begins with white space.
