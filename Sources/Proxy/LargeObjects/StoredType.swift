@@ -112,9 +112,10 @@ package struct StoredType: Equatable, Sendable {
         var end = stored.count
         var values: [(name: ArraySlice<UInt8>, value: ArraySlice<UInt8>)] = []
         for parameter in stored[mark...].split(separator: UInt8(ascii: ";")) {
-            let pair = parameter.split(separator: UInt8(ascii: "="), maxSplits: 1)
+            // Clients may say `=swift_…`, which has no name.
+            let pair = parameter.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
             // That one is shown: it says that an object stands for a deletion.
-            guard pair.count == 2, pair[0].hasPrefixIgnoringCase(Self.reserved),
+            guard pair.count == 2, !pair[1].isEmpty, pair[0].hasPrefixIgnoringCase(Self.reserved),
                 !pair[0].equals("swift_versions_deleted")
             else { continue }
             end = min(end, parameter.startIndex - 1)

@@ -37,6 +37,8 @@ struct ObjectView {
     /// Several ranges at once are not for dynamic large objects, as in OpenStack Swift.
     var takesRanges = true
     var part: Part?
+    /// The upload whose parts it is made of.
+    var upload: [UInt8]?
 
     /// The object's own bytes.
     init(_ object: ObjectHead) {
@@ -148,6 +150,7 @@ extension ObjectRequest {
         view.etag = whole.etag
         view.size = UInt64(clamping: whole.size)
         view.isLarge = true
+        view.upload = whole.upload
         guard head.method != .head || part != nil else { return then(.success(view)) }
         read.gather(reply) { [self] bytes in
             guard let bytes else {
@@ -219,7 +222,20 @@ extension ObjectRequest {
             return read.pull(range, of: reply, onChunk: onChunk, onEnd: onEnd)
         }
         return SegmentStream(
-            loop, source(), range: range, of: view.account, find: { [self] in reach($0, .read, then: $1) },
+            loop, source(), range: range, of: view.account, find: finder(of: view, at: read.target),
             key: customerKey, onChunk: onChunk, onEnd: onEnd)
+    }
+
+    /// Who may read an object may read the parts of its upload. Other segments are objects with rights of their own.
+    private func finder(of view: ObjectView, at object: ObjectTarget) -> LinkedRead.Finder {
+        let parts = view.upload.map { UploadName.parts(of: $0) }
+        return { [self] name, then in
+            guard let parts, name.object.starts(with: parts), name.container == object.container,
+                name.account == object.account
+            else { return reach(name, .read, then: then) }
+            let part = object.beside(name.object)
+            // It may have moved to a storage policy that is not known here yet.
+            then(part.primaries.isEmpty ? .failure(SwiftError(503)) : .success(part))
+        }
     }
 }
