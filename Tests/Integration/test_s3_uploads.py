@@ -2,6 +2,7 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import hashlib
 import http.client
 import io
@@ -32,10 +33,10 @@ class Upload:
         answer = self.bucket.upload_part(PartNumber=number, Body=body, **self.named)
         self.parts[number] = answer["ETag"]
 
-    def complete(self, parts=None):
+    def complete(self, parts=None, **options):
         parts = sorted(self.parts.items()) if parts is None else parts
         listed = [{"PartNumber": number, "ETag": etag} for number, etag in parts]
-        return self.bucket.complete_multipart_upload(MultipartUpload={"Parts": listed}, **self.named)
+        return self.bucket.complete_multipart_upload(MultipartUpload={"Parts": listed}, **self.named, **options)
 
 
 class UploadTests(S3TestCase):
@@ -220,6 +221,42 @@ class UploadTests(S3TestCase):
                 else:
                     self.assertEqual((completed.result(), aborted.result()), ("NoSuchUpload", None))
                     self.assertNotIn(f"o{number}", self.keys())
+
+    def test_an_abort_after_a_condition_has_failed(self):
+        self.put("o", b"first")
+        for status in ("Suspended", "Enabled"):
+            self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": status})
+            upload = Upload(self.bucket, "o")
+            upload.send(1, b"x")
+            self.assertRefused("PreconditionFailed", upload.complete, IfNoneMatch="*")
+            self.bucket.abort_multipart_upload(**upload.named)
+            self.assertNotIn("Uploads", self.bucket.list_multipart_uploads())
+            self.assertEqual(self.get("o"), b"first")
+
+    def test_an_abort_takes_nothing_from_a_completion_beside_one_that_fails(self):
+        def give_up(upload):
+            with contextlib.suppress(ClientError):
+                upload.complete(IfNoneMatch="*")
+            self.bucket.abort_multipart_upload(**upload.named)
+
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            for _ in range(30):
+                self.put("o", b"first")
+                upload = Upload(self.bucket, "o")
+                upload.send(1, b"second")
+                given_up, completed = pool.submit(give_up, upload), pool.submit(upload.complete)
+                self.assertNotEqual(given_up.exception() is None, completed.exception() is None)
+                self.assertEqual(self.get("o"), b"first" if completed.exception() else b"second")
+
+    def test_one_upload_is_one_version(self):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            for number in range(10):
+                upload = Upload(self.bucket, f"o{number}")
+                upload.send(1, b"x")
+                answers = [*pool.map(lambda _: upload.complete(), range(4)), upload.complete()]
+                versions = [row["VersionId"] for row in self.bucket.list_object_versions(Prefix=f"o{number}")["Versions"]]
+                self.assertEqual([[answer.get("VersionId")] for answer in answers], [versions] * 5)
 
     def test_parts_that_are_copies(self):
         body = os.urandom(PART + 100)

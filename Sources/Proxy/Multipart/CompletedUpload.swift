@@ -2,7 +2,17 @@ import StorageWire
 
 /// What is noted of an upload that has become an object: a client that did not hear of it may ask again, and the parts are found when the object is gone (`UploadSweeper`).
 enum CompletedUpload {
+    /// The object that it has become.
+    struct Object {
+        /// Without quotes.
+        var etag: [UInt8]
+        var checksum: ObjectChecksum?
+        /// `VersionID` as text, where versions are kept.
+        var version: [UInt8]?
+    }
+
     private static let etag = Array("Etag".utf8)
+    private static let version = Array("Version".utf8)
 
     /// Of one whose object has other parts by now, which may still be read for a while.
     private static let left = Array("application/x-upload-left".utf8)
@@ -11,15 +21,17 @@ enum CompletedUpload {
 
     /// - Parameters:
     ///   - whole: ETag of the object, without quotes.
+    ///   - version: of the object, as text.
     ///   - isLeft: whether the object is about to have other parts.
     static func write(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], etag whole: [UInt8], _ checksum: ObjectChecksum?,
-        isLeft: Bool = false, then: @escaping (StorageFailure?) -> Void
+        version: [UInt8]? = nil, isLeft: Bool = false, then: @escaping (StorageFailure?) -> Void
     ) {
         var metadata = ObjectMetadata(
             contentType: isLeft ? left : Array("application/x-upload".utf8),
             items: [MetadataItem(name: Self.etag, value: whole)])
         if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
+        if let version { metadata.items.append(MetadataItem(name: Self.version, value: version)) }
         EmptyObject.write(loop, target.beside(UploadName.completed(target.object, id)), metadata, then: then)
     }
 
@@ -28,10 +40,10 @@ enum CompletedUpload {
         mark.timestamp.seconds + leftFor > now && (try? ObjectRowValue(decoding: mark.value))?.contentType == left
     }
 
-    /// ETag and checksum of the object that an upload has become; `nil` when it has not, or when the object is gone.
+    /// The object that an upload has become; `nil` when it has not, or when the object is gone.
     static func find(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8],
-        then: @escaping (Result<(etag: [UInt8], checksum: ObjectChecksum?)?, StorageFailure>) -> Void
+        then: @escaping (Result<Object?, StorageFailure>) -> Void
     ) {
         ObjectRemoval.find(loop, target.beside(UploadName.completed(target.object, id))) { found in
             switch found {
@@ -39,7 +51,9 @@ enum CompletedUpload {
             case .missing: then(.success(nil))
             case .found(_, let object):
                 let checksum = object.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }
-                then(.success(object.item(etag).map { (etag: $0, checksum: checksum) }))
+                then(
+                    .success(
+                        object.item(etag).map { Object(etag: $0, checksum: checksum, version: object.item(version)) }))
             }
         }
     }

@@ -7,6 +7,7 @@ import StorageWire
 /// CompleteMultipartUpload: the parts become one object, whose body is a manifest that names them. Nothing is copied.
 final class S3UploadComplete: S3DocumentRequest {
     private var upload: ObjectUpload?
+    private var attempt: UploadCompletion.Attempt?
     private var isMissing = false
     /// Those that the client wants, by their numbers.
     private var wanted: [Int: Part] = [:]
@@ -71,15 +72,28 @@ final class S3UploadComplete: S3DocumentRequest {
         _ id: [UInt8], _ upload: ObjectHead, _ parts: [Part], _ target: ObjectTarget, then: @escaping () -> Void
     ) {
         let choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
-        UploadCompletion.begin(loop, target, id, upload, choice: choice) { [self] outcome in
-            guard !isGone else { return }
+        let attempt = UploadCompletion.Attempt(
+            loop: loop, target: target, id: id, head: upload, choice: choice, name: transactionID)
+        self.attempt = attempt
+        attempt.begin { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
             case .missing: answerAgain(id, target)
             case .isCompleting: fail(S3Error(.operationAborted, "The upload is being completed of other parts."))
-            case .begun: then()
+            case .begun:
+                // It may have waited for its turn.
+                compareFacts { [self] failure in
+                    if let failure { log(failure) }
+                    if failure == nil, !isGone { then() } else { refuse(S3Error(.serviceUnavailable)) }
+                }
             }
         }
+    }
+
+    /// No object comes of this request, and its client may want to abort the upload as soon as it hears that.
+    private func refuse(_ error: S3Error) {
+        guard let attempt else { return fail(error) }
+        attempt.withdraw { [self] in fail(error) }
     }
 
     /// Finds the checksum of the object, and compares that and its size with what the client says.
@@ -145,13 +159,14 @@ final class S3UploadComplete: S3DocumentRequest {
         _ segments: [SegmentObject], _ rows: [TableRow], _ id: [UInt8], _ given: ObjectHead, _ target: ObjectTarget
     ) {
         guard let (text, sum) = StaticManifest.encode(Self.entries(segments, rows)) else {
-            return fail(S3Error(.entityTooLarge))
+            return refuse(S3Error(.entityTooLarge))
         }
         let digests = segments.flatMap { ByteText.bytes(hex: $0.etag ?? []) ?? [] }
         let etag = ByteText.hex(BodyDigest.md5(digests)) + Array("-\(segments.count)".utf8)
         encryption = given.bodyLock?.method
         var metadata = given.metadata
-        metadata.items.removeAll { [S3Item.checksum, S3Item.initiator, UploadCompletion.item].contains($0.name) }
+        let ofUpload = [S3Item.checksum, S3Item.initiator] + UploadCompletion.items
+        metadata.items.removeAll { ofUpload.contains($0.name) }
         if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
         let whole = StoredType.Whole(size: sum.size, etag: etag, upload: id)
         metadata.contentType = StoredType(visible: StoredType(given.contentType).visible, whole: whole).bytes
@@ -166,7 +181,7 @@ final class S3UploadComplete: S3DocumentRequest {
             self.upload = nil
             versionID = version?.text
             switch outcome {
-            case .conditionFailed, .refused: fail(isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed))
+            case .conditionFailed, .refused: refuse(isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed))
             case .unavailable(let failure): fail(failure)
             case .stored: complete(id, etag, target)
             }
@@ -205,7 +220,7 @@ final class S3UploadComplete: S3DocumentRequest {
 
     /// The object is there: what the upload leaves behind goes.
     private func complete(_ id: [UInt8], _ etag: [UInt8], _ target: ObjectTarget) {
-        CompletedUpload.write(loop, target, id, etag: etag, checksum) { [self] failure in
+        CompletedUpload.write(loop, target, id, etag: etag, checksum, version: versionID) { [self] failure in
             if let failure {
                 // It stays as an upload, which can be completed again and not be aborted.
                 log(failure)
@@ -231,6 +246,7 @@ final class S3UploadComplete: S3DocumentRequest {
             case .success(nil): failWithoutUpload(id)
             case .success(let object?):
                 checksum = object.checksum
+                versionID = object.version
                 answer(object.etag, target)
             }
         }
