@@ -11,6 +11,7 @@ from botocore.exceptions import ClientError
 
 from ringfort import Store, ringfort
 from s3 import Bucket, S3TestCase, connect
+from test_s3_uploads import Upload
 
 SECONDS = 30
 # The store's clock may be off by that at most.
@@ -219,6 +220,21 @@ class LifecycleTests(unittest.TestCase):
         self.assertEqual(bucket.get_object(Key="o")["StorageClass"], "FROZEN")
         bucket.delete_object(Key="o", VersionId=versions[2])
         self.assertEqual(bucket.get_object(Key="o")["Body"].read(), b"1" * 300_000)
+
+
+class AnswerTests(S3TestCase):
+    def test_copies_and_completions_tell_what_they_have_made(self):
+        large = {**rule("", Expiration={"Days": 5}), "Filter": {"ObjectSizeGreaterThan": 3}}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [large]})
+        for body in (b"x", b"large"):
+            self.put("source", body)
+            copy = self.bucket.copy_object(Key="copy", CopySource=f"{self.name}/source")
+            self.assertEqual(copy["CopyObjectResult"].get("ChecksumType"), "FULL_OBJECT")
+            upload = Upload(self.bucket, "whole")
+            upload.send(1, body)
+            for key, answer in (("copy", copy), ("whole", upload.complete())):
+                self.assertEqual("Expiration" in answer, body == b"large")
+                self.assertEqual(answer.get("Expiration"), self.bucket.head_object(Key=key).get("Expiration"))
 
 
 class LockTests(S3TestCase):

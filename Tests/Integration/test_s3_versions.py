@@ -54,6 +54,26 @@ class ProtectionTests(VersionTestCase):
         for more in ({}, {"IfNoneMatch": "*"}, {"Range": "bytes=5-"}):
             self.assertRefused("AccessDenied", other.get_object, Key="o", VersionId=private, **more)
 
+    def test_versions_are_copied_by_whom_their_lists_let_read_them(self):
+        self.versioning("Enabled")
+        public, private = (self.put("o", acl.encode(), ACL=acl)["VersionId"] for acl in ("public-read", "private"))
+        self.versioning("Suspended")
+        self.put("o", ACL="public-read")
+        other = Bucket(self.connect_other(), "copies-of-versions")
+        other.create_bucket()
+        source = {"Bucket": self.name, "Key": "o"}
+        for readers in ("", ".r:*"):
+            self.client("POST", self.container, headers={"X-Container-Read": readers})
+            other.copy_object(Key="copy", CopySource={**source, "VersionId": public})
+            self.assertRefused("AccessDenied", other.copy_object, Key="copy", CopySource={**source, "VersionId": private})
+            self.assertEqual(other.get_object(Key="copy")["Body"].read(), b"public-read")
+
+    def test_a_mark_takes_no_tags(self):
+        self.versioning("Enabled")
+        mark = {"Key": "o", "VersionId": self.bucket.delete_object(Key="o")["VersionId"]}
+        tags = {"TagSet": [{"Key": "a", "Value": "b"}]}
+        self.assertRefused("MethodNotAllowed", self.bucket.put_object_tagging, Tagging=tags, **mark)
+
     def test_there_is_no_second_factor(self):
         configuration = {"Status": "Enabled", "MFADelete": "Enabled"}
         self.assertRefused("NotImplemented", self.bucket.put_bucket_versioning, VersioningConfiguration=configuration)

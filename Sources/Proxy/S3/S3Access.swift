@@ -76,15 +76,25 @@ extension SwiftRequest {
     /// The places of an object that the caller may read: what the bucket keeps closed the object's own list may open, unless the policy forbids that.
     func reachReadable(_ place: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
         reach(place, .read) { [self] result in
-            guard case .failure(let error) = result, error.status == 401 || error.status == 403 else {
-                return then(result)
+            var version: VersionID?
+            if case .version(let id)? = s3?.sourceVersion { version = id }
+            switch result {
+            case .failure(let error) where error.status == 401 || error.status == 403: break
+            // The container's lists of the Swift API open no versions.
+            case .success where version != nil && !owns(place.account): break
+            case .success, .failure: return then(result)
             }
-            askPolicy(of: place, .read) { [self] verdict in
+            askPolicy(of: place, .read) { [self, version] verdict in
                 guard verdict == nil else { return then(result) }
                 find(account: place.account, container: place.container) { [self] found in
                     guard case .success(let facts?) = found, let target = facts.target(place.object, in: loop.cluster)
                     else { return then(result) }
-                    reachByOwnList(target, facts) { then($0.map { .success($0) } ?? result) }
+                    reachByOwnList(version.map(target.version) ?? target, facts) { [self] open in
+                        guard let open else { return then(result) }
+                        guard version != nil else { return then(.success(open)) }
+                        s3?.alsoAllowed.insert("GetObjectVersion")
+                        then(.success(target))
+                    }
                 }
             }
         }

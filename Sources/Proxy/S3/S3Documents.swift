@@ -174,12 +174,15 @@ extension ObjectRequest {
     ///   - then: whether it was there and has been changed.
     func changeObject(_ change: @escaping (ObjectHead) -> ObjectHead?, then: @escaping (Bool) -> Void) {
         place { [self] target in
-            let changed = { [self] (reply: ObjectReply) in
-                live(reply).flatMap(change)?.unmodified(since: reply.timestamp)
+            var isMark = false
+            let changed = { [self] (reply: ObjectReply) -> ObjectHead? in
+                let object = live(reply)
+                isMark = object?.contentType == DeletionMark.contentType
+                return isMark ? nil : object.flatMap(change)?.unmodified(since: reply.timestamp)
             }
             ObjectChanges.update(loop, target, change: changed) { [self] outcome in
                 switch outcome {
-                case .missing: then(false)
+                case .missing: if isMark { fail(S3Error(.methodNotAllowed)) } else { then(false) }
                 case .unavailable(let failure): fail(failure)
                 case .stored: then(true)
                 }

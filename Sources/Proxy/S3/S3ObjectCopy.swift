@@ -18,6 +18,9 @@ class S3ObjectCopy: ObjectCopy {
     /// Of the checksum that is asked for.
     final var algorithm: ChecksumAlgorithm?
     private var running: RunningChecksum?
+    /// Bytes of the copy, and its tags as they are stored.
+    private var size: Int64 = 0
+    private var storedTags: [UInt8] = []
     /// Of the copy; not to be asked for before its end.
     private(set) final lazy var checksum: ObjectChecksum? = algorithm.flatMap { algorithm in
         (running?.finish()).map { ObjectChecksum(Checksum(algorithm, $0)) }
@@ -143,9 +146,8 @@ class S3ObjectCopy: ObjectCopy {
         let redirect = try? ObjectMetadata(s3: head).items.first { $0.name == S3Item.redirect }
         metadata.items.removeAll { S3Item.isOne($0.name) }
         if let redirect { metadata.items.append(redirect) }
-        if let tags = newTags?.query ?? object.item(S3Item.tags), !tags.isEmpty {
-            metadata.items.append(MetadataItem(name: S3Item.tags, value: tags))
-        }
+        storedTags = newTags?.query ?? object.item(S3Item.tags) ?? []
+        if !storedTags.isEmpty { metadata.items.append(MetadataItem(name: S3Item.tags, value: storedTags)) }
         if owner != destinationName.account { metadata.items.append(MetadataItem(name: S3Item.owner, value: owner)) }
         if let grants { metadata.items.append(MetadataItem(name: S3Item.accessControlList, value: grants.stored)) }
         metadata.items += locks
@@ -159,7 +161,10 @@ class S3ObjectCopy: ObjectCopy {
         algorithm ?? source.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }?.algorithm ?? .crc64nvme
     }
 
-    override func note(_ bytes: ByteBuffer) { bytes.withUnsafeReadableBytes { running?.update($0) } }
+    override func note(_ bytes: ByteBuffer) {
+        size += Int64(bytes.readableBytes)
+        bytes.withUnsafeReadableBytes { running?.update($0) }
+    }
 
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
         var metadata = metadata
@@ -192,18 +197,26 @@ class S3ObjectCopy: ObjectCopy {
 
     override func range(of view: ObjectView) throws(SwiftError) -> Range<UInt64>? { nil }
 
-    var resultName: StaticString { "CopyObjectResult" }
+    /// Whether the copy is a part of an upload, and no object.
+    var isPart: Bool { false }
 
     override func created(_ timestamp: Timestamp, _ etag: [UInt8]) {
-        var xml = XMLWriter(resultName)
+        var xml = XMLWriter(isPart ? "CopyPartResult" : "CopyObjectResult")
         xml.add("LastModified", SwiftTimestamp.s3(timestamp.ticks))
         xml.add("ETag", ManifestStore.quoted(etag))
-        if let checksum { xml.add(checksum) }
+        if let checksum {
+            xml.add(checksum)
+            if !isPart { xml.add("ChecksumType", "FULL_OBJECT") }
+        }
         var headers = headers()
         headers.append("Content-Type", "application/xml")
         headers.add(encryption, nil)
         if case .version(let id)? = s3?.sourceVersion {
             headers.append("x-amz-copy-source-version-id", bytes: id.s3Text)
+        }
+        if !isPart, let rules = facts?.lifecycle, let tags = try? TagSet(query: storedTags) {
+            let item = LifecycleRules.Item(key: destinationName.object, size: size, modified: timestamp.seconds)
+            rules.announce(item, tags: tags, in: &headers)
         }
         respond(.ok, headers, body: xml.finish())
     }

@@ -154,6 +154,8 @@ final class S3UploadComplete: S3DocumentRequest {
     /// Of the parts.
     private var encryption: Encryption?
     private var customerKeyShown: CustomerKey?
+    /// What lifecycle rules look at, once the object is made.
+    private var made: (item: LifecycleRules.Item, tags: TagSet)?
 
     private func store(
         _ segments: [SegmentObject], _ rows: [TableRow], _ id: [UInt8], _ given: ObjectHead, _ target: ObjectTarget
@@ -183,7 +185,9 @@ final class S3UploadComplete: S3DocumentRequest {
             switch outcome {
             case .conditionFailed, .refused: refuse(isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed))
             case .unavailable(let failure): fail(failure)
-            case .stored: complete(id, etag, target)
+            case .stored(let time, _, _):
+                made = given.tagSet.map { (.init(key: target.object, size: sum.size, modified: time.seconds), $0) }
+                complete(id, etag, target)
             }
         }
         self.upload = upload
@@ -265,6 +269,7 @@ final class S3UploadComplete: S3DocumentRequest {
         var headers = headers()
         headers.append("Content-Type", "application/xml")
         headers.add(encryption, customerKeyShown)
+        if let made { facts?.lifecycle?.announce(made.item, tags: made.tags, in: &headers) }
         respond(.ok, headers, body: xml.finish())
     }
 }

@@ -232,7 +232,7 @@ final class S3PartCopy: S3ObjectCopy {
         checksum.map { ObjectMetadata(contentType: $0.stored) } ?? metadata
     }
 
-    override var resultName: StaticString { "CopyPartResult" }
+    override var isPart: Bool { true }
 
     /// The object is not there yet.
     override var condition: ObjectUpload.Condition? { nil }
