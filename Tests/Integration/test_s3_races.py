@@ -5,6 +5,7 @@ import concurrent.futures
 import http.client
 import json
 import os
+import signal
 import socket
 import threading
 import time
@@ -25,19 +26,23 @@ VERSION_ROUNDS = 80
 OTHER_PROXY_SECONDS = 2.5
 
 
+def administrator(cluster):
+    return boto3.client(
+        "s3",
+        endpoint_url=f"http://127.0.0.1:{cluster.proxy.port}",
+        aws_access_key_id="admin:admin",
+        aws_secret_access_key=cluster.key,
+        region_name="us-east-1",
+    )
+
+
 class ConditionTests(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(proxies=2, replicate_every=2)
         self.addCleanup(self.cluster.remove)
         self.cluster.start()
         self.ports = [proxy.port for proxy in self.cluster.proxies]
-        s3 = boto3.client(
-            "s3",
-            endpoint_url=f"http://127.0.0.1:{self.ports[0]}",
-            aws_access_key_id="admin:admin",
-            aws_secret_access_key=self.cluster.key,
-            region_name="us-east-1",
-        )
+        s3 = administrator(self.cluster)
         self.addCleanup(s3.close)
         s3.create_bucket(Bucket="races")
         # Nobody has to sign: that would be most of the work of this test.
@@ -173,6 +178,25 @@ class VersionTests(S3TestCase):
         super().setUp()
         self.pool = concurrent.futures.ThreadPoolExecutor(8)
         self.addCleanup(self.pool.shutdown)
+
+
+class LeftOutTests(unittest.TestCase):
+    """A replica that is late for a reservation, or has given it to a rival, hears of the write afterwards."""
+
+    def test_a_deletion_takes_the_row_from_a_replica_that_was_left_out(self):
+        # No replicator makes up for it.
+        cluster = Cluster(replicate_every=3600)
+        self.addCleanup(cluster.remove)
+        bucket = Bucket(administrator(cluster.start()), "left-out")
+        self.addCleanup(bucket.client.close)
+        bucket.create_bucket()
+        bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        versions = {key: bucket.put_object(Key=key, Body=b"x")["VersionId"] for key in "abc"}
+        for storage, (key, version) in zip(cluster.storage, versions.items()):
+            storage.signal(signal.SIGSTOP)
+            bucket.delete_object(Key=key, VersionId=version)
+            storage.signal(signal.SIGCONT)
+        bucket.delete_bucket()
 
 
 if __name__ == "__main__":

@@ -47,9 +47,11 @@ package final class ReplicatedRequest {
             },
             sendToHandoff: { index, number, timestamp in
                 guard let device = handoff(number) else { return false }
+                let message = make(index, device, timestamp)
+                // A primary that was left out of a reservation is its own handoff, and nobody else writes its row.
                 fanOut.ask(
-                    make(index, device, timestamp).withoutRow, device: device, index: places.handoff(index),
-                    timeout: timeout)
+                    device == devices[index] ? message : message.withoutRow, device: device,
+                    index: places.handoff(index), timeout: timeout)
                 return true
             },
             sendRow: row.map { row in
