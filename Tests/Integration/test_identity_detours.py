@@ -62,6 +62,17 @@ class DetourTests(unittest.TestCase):
         self.assertEqual(self.status("PUT", f"OS-INHERIT/domains/default/{grant}/inherited_to_projects", manager), 403)
         self.assertEqual(self.status("PATCH", "projects/admin", manager, project={"enabled": False}), 403)
 
+    def test_managers_inherit_nothing_in_the_project_of_administrators(self):
+        for domain, join, reset in (("default", 403, 403), (self.make("domain")["id"], 204, 200)):
+            user, manager = self.user("manager", "domain", domain, domain)
+            group, heir = (self.make(kind, domain_id=domain)["id"] for kind in ("group", "user"))
+            for actor in (f"groups/{group}", f"users/{heir}"):
+                grant = f"OS-INHERIT/domains/{domain}/{actor}/roles/{self.roles['member']}/inherited_to_projects"
+                self.assertEqual(self.status("PUT", grant), 204)
+            self.make("project", domain_id=domain)
+            self.assertEqual(self.status("PUT", f"groups/{group}/users/{user['id']}", manager), join)
+            self.assertEqual(self.status("PATCH", f"users/{heir}", manager, user={"password": "mine"}), reset)
+
     def test_readers_revoke_nothing(self):
         reader, subject = self.user("reader", "system")[1], {"X-Subject-Token": self.store.token()}
         for method, status in (("DELETE", 403), ("GET", 200)):

@@ -142,15 +142,18 @@ struct DomainRights: Sendable {
     }
 
     /// Whether a user or a group has rights that are not for one domain alone: its own, lent ones, or those from an identity provider, which gives them again.
+    /// What is inherited is held in all projects below.
     private func reaches(_ actor: String, beyond domain: String) throws -> Bool {
         try database.read {
             try $0.row(
                 """
-                \(Self.powerful), held(target_id, role_id) AS (
-                    SELECT target_id, role_id FROM assignment WHERE actor_id IN (
+                \(Self.powerful), held(target_id, role_id, is_inherited) AS (
+                    SELECT target_id, role_id, is_inherited FROM assignment WHERE actor_id IN (
                         SELECT ?1 UNION SELECT group_id FROM membership WHERE user_id = ?1
                         UNION SELECT group_id FROM expiring_membership WHERE user_id = ?1)
-                    UNION SELECT project_id, role_id FROM trust JOIN trust_role ON trust_id = trust.id WHERE trustee_user_id = ?1)
+                    UNION SELECT project_id, role_id, 0 FROM trust JOIN trust_role ON trust_id = trust.id WHERE trustee_user_id = ?1
+                    UNION SELECT project.id, role_id, is_inherited FROM project JOIN held ON parent_id = target_id
+                        WHERE is_inherited = 1)
                 SELECT 1 FROM held WHERE role_id IN (SELECT id FROM powerful)
                     OR target_id NOT IN (SELECT id FROM project WHERE id = ?2 OR domain_id = ?2)
                     OR target_id IN (SELECT target_id FROM assignment WHERE \(Self.isPowerfulInProject))
