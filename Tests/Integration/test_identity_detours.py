@@ -1,6 +1,9 @@
 """Who has one right of the identity service tries to make another one of it; and what an administrator changes counts."""
 
+import base64
+import hmac
 import json
+import time
 import unittest
 import uuid
 
@@ -30,6 +33,12 @@ class DetourTests(unittest.TestCase):
         place = f"{kind}s/{target}" if target else kind
         self.assertEqual(self.status("PUT", f"{place}/users/{user['id']}/roles/{self.roles[role]}"), 204)
         return user, self.store.token(user["name"], "secret", {kind: {"id": target} if target else {"all": True}}, domain)
+
+    def sign_in(self, method, proof, **more):
+        """The status, and the token if there is one."""
+        auth = {"identity": {"methods": [method], method: proof}, **more}
+        status, headers, _ = self.store.ask("POST", "/v3/auth/tokens", body={"auth": auth})
+        return status, headers.get("X-Subject-Token")
 
     def test_roles_in_access_lists_are_those_of_the_project(self):
         def ask(method, token, **headers):
@@ -72,6 +81,16 @@ class DetourTests(unittest.TestCase):
             self.make("project", domain_id=domain)
             self.assertEqual(self.status("PUT", f"groups/{group}/users/{user['id']}", manager), join)
             self.assertEqual(self.status("PATCH", f"users/{heir}", manager, user={"password": "mine"}), reset)
+
+    def test_a_code_alone_lets_nobody_in(self):
+        user, key = self.make("user", password="secret")["id"], b"12345678901234567890"
+        self.make("credential", type="totp", user_id=user, blob=base64.b32encode(key).decode())
+        for rules, status in (([], 401), ([["password", "totp"]], 401), ([["password"], ["totp"]], 201)):
+            options = {"multi_factor_auth_enabled": bool(rules), "multi_factor_auth_rules": rules}
+            self.assertEqual(self.status("PATCH", f"users/{user}", user={"options": options}), 200)
+            digest = hmac.digest(key, int(time.time() // 30).to_bytes(8), "sha1")
+            code = (int.from_bytes(digest[digest[19] & 15:][:4]) & 0x7FFFFFFF) % 1_000_000
+            self.assertEqual(self.sign_in("totp", {"user": {"id": user, "passcode": f"{code:06}"}})[0], status, rules)
 
     def test_readers_revoke_nothing(self):
         reader, subject = self.user("reader", "system")[1], {"X-Subject-Token": self.store.token()}

@@ -209,6 +209,8 @@ struct Authentication: Sendable {
         let row = try database.read { try $0.row("SELECT options FROM user WHERE id = ?", [.text(proof.user)]) }
         let factors = row.map { UserOptions($0).factors } ?? []
         let shown = Set(proof.methods.map(\.rawValue))
+        // Any token can add the secret of a device: its codes would let a thief in after the password was changed.
+        guard !factors.isEmpty || proof.methods != [.totp] else { throw Fault.unauthorized }
         guard !factors.isEmpty, !factors.contains(where: { shown.isSuperset(of: $0) }) else { return nil }
         let receipt = Receipt(user: proof.user, methods: proof.methods, expires: now() + Receipt.lifetime)
         return Reply(
