@@ -1,0 +1,62 @@
+"""The image service as single requests see it: who shares what with whom, and the small print of its API."""
+
+import json
+import socket
+import time
+import unittest
+import uuid
+
+from ringfort import call
+from test_identity import Cloud
+
+
+class ImageDetailTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.store = Cloud().start()
+        cls.addClassCleanup(cls.store.remove)
+        cls.admin = cls.store.token()
+        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
+
+    def ask(self, method, path, token=None, body=None, **headers):
+        """The status and the document of the answer."""
+        headers = {"X-Auth-Token": token or self.admin, "Content-Type": "application/json", **headers}
+        data = b"" if body is None else json.dumps(body).encode()
+        answer = call(self.store.cloud_port, method, f"/image/v2/{path}", headers=headers, body=data)
+        return answer.status, json.loads(answer.body) if answer.body.startswith((b"{", b"[")) else None
+
+    def make(self, kind, place="", token=None, **fields):
+        """Something of the identity service."""
+        body = {kind: {"name": uuid.uuid4().hex, **fields}}
+        status, _, answer = self.store.ask("POST", f"/v3/{place}{kind}s", token or self.admin, body)
+        self.assertEqual(status, 201, answer)
+        return answer[kind]
+
+    def user(self, role=None):
+        """A new one with a role in a project of his own: his token, his id and that of the project."""
+        user, project = self.make("user", password="secret"), self.make("project")["id"]
+        if role:
+            self.store.ask("PUT", f"/v3/projects/{project}/users/{user['id']}/roles/{self.roles[role]}", self.admin)
+        return self.store.token(user["name"], "secret", role and {"project": {"id": project}}), user["id"], project
+
+    def image(self, token=None, **fields):
+        status, image = self.ask("POST", "images", token, {"disk_format": "raw", "container_format": "bare", **fields})
+        self.assertEqual(status, 201, image)
+        return image["id"]
+
+    def send(self, image, data, end="file"):
+        headers = {"X-Auth-Token": self.admin, "Content-Type": "application/octet-stream"}
+        return call(self.store.cloud_port, "PUT", f"/image/v2/images/{image}/{end}", headers=headers, body=data).status
+
+    def test_slow_downloads_keep_nobody_else_out(self):
+        image, slow = self.image(visibility="public"), self.user()[0]
+        self.assertEqual(self.send(image, bytes(24 << 20)), 204)
+        for _ in range(16):
+            client = self.enterContext(socket.socket())
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            client.connect(("127.0.0.1", self.store.cloud_port))
+            client.sendall(f"GET /image/v2/images/{image}/file HTTP/1.1\r\nHost: x\r\nX-Auth-Token: {slow}\r\n\r\n".encode())
+            self.assertEqual(client.recv(12), b"HTTP/1.1 200")
+        for token, status in ((slow, 503), (self.user()[0], 206)):
+            self.assertEqual(self.ask("GET", f"images/{image}/file", token, Range="bytes=0-1")[0], status)
+        self.assertEqual(self.store.ask("POST", "/v3/OS-FEDERATION/identity_providers/none/protocols/openid/auth")[0], 404)
