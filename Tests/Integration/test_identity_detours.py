@@ -105,6 +105,15 @@ class DetourTests(unittest.TestCase):
         self.assertEqual(self.status("POST", "users", user={"name": "a" + "\u0301" * 300}), 400)
         self.assertEqual(self.status("GET", "users?" + "name=x&" * 1100), 400)
 
+    def test_trusts_that_are_used_up_make_room(self):
+        (trustor, own), (trustee, other) = (self.user("member", "project", "admin") for _ in range(2))
+        trust = {"trustor_user_id": trustor["id"], "trustee_user_id": trustee["id"], "impersonation": False, "remaining_uses": 1}
+        made = [self.store.ask("POST", "/v3/OS-TRUST/trusts", own, {"trust": trust})[2]["trust"]["id"] for _ in range(1000)]
+        self.assertEqual(self.status("POST", "OS-TRUST/trusts", own, trust=trust), 403)
+        last = self.sign_in("token", {"id": other}, scope={"OS-TRUST:trust": {"id": made[0]}})[1]
+        self.assertEqual([self.status("POST", "OS-TRUST/trusts", own, trust=trust) for _ in range(2)], [201, 403])
+        self.assertEqual(self.store.ask("GET", "/v3/auth/tokens", self.admin, **{"X-Subject-Token": last})[0], 200)
+
     def test_what_is_a_domain_s_stays_there(self):
         domain = self.make("domain")["id"]
         self.assertEqual(self.status("DELETE", f"projects/{domain}"), 403)

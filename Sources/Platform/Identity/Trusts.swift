@@ -131,11 +131,14 @@ struct Trusts: Sendable {
     private static let listing = Page.Listing("trust", isNewestFirst: false, limits: (10_000, 10_000))
     /// That one user has given.
     private static let most: Int64 = 1000
+    /// With those that are used up.
+    private static let mostKept = 10 * most
+    private static let isUsable = "remaining_uses IS NULL OR remaining_uses > 0"
 
     private func list(_ call: Call) throws -> Reply {
         let page = try Page(call, Self.listing)
         var filter = Page.Filter()
-        filter.add("remaining_uses IS NULL OR remaining_uses > 0")
+        filter.add(Self.isUsable)
         for side in ["trustor_user_id", "trustee_user_id"] {
             if let user = call.query(side) { filter.add("\(side) = ?", [.text(user)]) }
         }
@@ -146,13 +149,26 @@ struct Trusts: Sendable {
         }
     }
 
-    /// Those that have expired make room when it is needed.
+    /// Those that have expired make room when it is needed. Those that are used up don't count, and end with their last token.
     private func expectRoom(for trustor: String, _ rows: SQLConnection) throws {
-        let known = try rows.row("SELECT count(*) AS count FROM trust WHERE trustor_user_id = ?", [.text(trustor)])
-        guard known?.integer("count") ?? 0 >= Self.most else { return }
-        let gone = try rows.run(
-            "DELETE FROM trust WHERE trustor_user_id = ? AND expires <= ?", [.text(trustor), .integer(now())])
-        guard gone > 0 else { throw Fault(403, "A user gives \(Self.most) trusts at most: delete some.") }
+        func count(_ condition: String = "1 = 1") throws -> Int64 {
+            try rows.row(
+                "SELECT count(*) AS count FROM trust WHERE trustor_user_id = ? AND (\(condition))", [.text(trustor)]
+            )?.integer("count") ?? 0
+        }
+        guard try count() >= Self.most else { return }
+        try rows.run(
+            """
+            UPDATE trust SET expires = ?2
+            WHERE trustor_user_id = ?1 AND remaining_uses = 0 AND (expires IS NULL OR expires > ?2)
+            """, [.text(trustor), .integer(now() + Authentication.lifetime)])
+        try rows.run("DELETE FROM trust WHERE trustor_user_id = ? AND expires <= ?", [.text(trustor), .integer(now())])
+        guard try count(Self.isUsable) < Self.most else {
+            throw Fault(403, "A user gives \(Self.most) trusts at most: delete some.")
+        }
+        guard try count() < Self.mostKept else {
+            throw Fault(403, "Too many trusts were used up in the last hour. Try again later.")
+        }
     }
 
     private func create(_ call: Call) throws -> Reply {
