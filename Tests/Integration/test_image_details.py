@@ -60,3 +60,30 @@ class ImageDetailTests(unittest.TestCase):
         for token, status in ((slow, 503), (self.user()[0], 206)):
             self.assertEqual(self.ask("GET", f"images/{image}/file", token, Range="bytes=0-1")[0], status)
         self.assertEqual(self.store.ask("POST", "/v3/OS-FEDERATION/identity_providers/none/protocols/openid/auth")[0], 404)
+
+    def test_services_go_on_for_users_whose_tokens_have_expired(self):
+        (own, user, project), service = self.user("member"), self.user("service")[0]
+        image, end = self.image(own), int(time.time()) + 5
+        place, expires = f"users/{user}/", time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(end))
+        program = self.make("application_credential", place, own, expires_at=expires)
+        proof = {"methods": ["application_credential"], "application_credential": program}
+        expired = self.store.ask("POST", "/v3/auth/tokens", body={"auth": {"identity": proof}})[1]["X-Subject-Token"]
+        time.sleep(max(0, end + 1 - time.time()))
+
+        def statuses(second):
+            headers = {"X-Service-Token": second} if second else {}
+            store = call(self.store.port, "HEAD", f"/v1/AUTH_{project}", headers={"X-Auth-Token": expired, **headers})
+            identity = self.store.ask("GET", "/v3/auth/projects", expired, **headers)
+            return self.ask("GET", f"images/{image}", expired, **headers)[0], store.status, identity[0]
+
+        self.assertEqual(statuses(service), (200, 204, 401))
+        for second in (None, own, expired, service[:-8]):
+            self.assertEqual(statuses(second), (401, 401, 401))
+        self.store.ask("DELETE", f"/v3/{place}application_credentials/{program['id']}", own)
+        self.assertEqual(statuses(service), (401, 401, 401))
+
+    def test_services_are_told_where_images_are(self):
+        own, stranger, service = (self.user(role)[0] for role in ("member", "member", "service"))
+        path = f"images/{self.image(own)}/locations"
+        for first, second, status in ((service, "", 200), (own, service, 200), (own, stranger, 403), (stranger, service, 404)):
+            self.assertEqual(self.ask("GET", path, first, **{"X-Service-Token": second})[0], status)

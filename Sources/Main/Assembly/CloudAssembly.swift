@@ -101,8 +101,10 @@ final class CloudAssembly: Sendable {
         }
         var configuration = HTTPConfiguration()
         if let certificates { configuration.encryption = { certificates.handler() } }
+        var imagesService = images.service
+        imagesService.formerCaller = identity.formerCaller
         let application = ServiceApplication(
-            [service, images.service], isEncrypted: certificates != nil, workers: workers, movers: movers,
+            [service, imagesService], isEncrypted: certificates != nil, workers: workers, movers: movers,
             logger: logger, tell: events.tell)
         do {
             listener = try HTTPListener.bind(

@@ -28,7 +28,7 @@ struct Authentication: Sendable {
     /// Seconds for which a token is good.
     static let lifetime: Int64 = 3600
     /// Seconds for which services can still ask about it behind that.
-    private static let window: Int64 = 172_800
+    static let window: Int64 = 172_800
     /// Somebody unknown costs as much time as a wrong password.
     private static let nobody = try? Password.hash("")
 
@@ -63,6 +63,15 @@ struct Authentication: Sendable {
         return try known.facts(of: text, revision: database.revision, now: now) {
             try isUrgent ? database.lookUp(facts) : database.read(facts)
         }
+    }
+
+    /// Of a token that has nothing wrong but its age: a service may go on with what somebody has asked for while it was good.
+    func expired(_ text: String, isUrgent: Bool = false) throws -> TokenFacts? {
+        guard let token = Token(text.utf8, keys, now: now()), token.expires <= now(),
+            now() < token.expires + Self.window
+        else { return nil }
+        func facts(_ rows: SQLConnection) throws -> TokenFacts? { try TokenFacts(token, rows, now: token.expires - 1) }
+        return try isUrgent ? database.lookUp(facts) : database.read(facts)
     }
 
     // MARK: Signing in
@@ -369,20 +378,17 @@ struct Authentication: Sendable {
         }
         // Those of others are for administrators and services.
         guard let caller = call.caller,
-            caller.isAdmin || caller.roles.contains("service") || caller.mayRead
+            caller.isAdmin || caller.isService || caller.mayRead
                 || caller.user.id == facts.caller.user.id
         else { throw Fault.forbidden("identity:validate_token") }
         return (facts, text)
     }
 
-    /// A service may go on with what somebody has asked for while his token was good.
     private func expired(_ text: String, _ call: Call) throws -> TokenFacts? {
-        guard call.isWanted("allow_expired"), let caller = call.caller,
-            caller.isAdmin || caller.roles.contains("service"),
-            let token = Token(text.utf8, keys, now: now()), token.expires <= now(),
-            now() < token.expires + Self.window
-        else { return nil }
-        return try database.read { try TokenFacts(token, $0, now: token.expires - 1) }
+        guard call.isWanted("allow_expired"), let caller = call.caller, caller.isAdmin || caller.isService else {
+            return nil
+        }
+        return try expired(text)
     }
 
     private func validate(_ call: Call) throws -> Reply {

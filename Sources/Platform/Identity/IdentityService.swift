@@ -54,6 +54,9 @@ package final class IdentityService: Sendable {
         return service
     }
 
+    /// Who had a token that has expired, for other services' `Service.formerCaller`. This one takes none: they would make credentials that last.
+    package func formerCaller(_ token: String) throws -> Caller? { try authentication.expired(token)?.caller }
+
     /// What the store asks about tokens.
     package var tokens: StoreTokens { StoreTokens(authentication, credentials) }
 

@@ -9,7 +9,7 @@ struct SignedRequests: Sendable {
     let credentials: Credentials
 
     var routes: [Route] {
-        let isService: @Sendable (Caller, Call) -> Bool = { caller, _ in caller.roles.contains("service") }
+        let isService: @Sendable (Caller, Call) -> Bool = { caller, _ in caller.isService }
         return [
             Route("POST", "/v3/s3tokens", Rule("identity:s3tokens_validate", or: isService)) { call in
                 let signed = try call.object("credentials")

@@ -48,7 +48,7 @@ package final class StoreTokens: IdentityProvider {
             return found.identity
         }
         // A database that can't be read opens nothing.
-        let facts = try? authentication.facts(String(decoding: text, as: UTF8.self), isUrgent: true)
+        let facts = try? owner(of: text)
         let found = Known(
             identity: facts.map { Self.identity($0.caller) }, expires: facts?.end ?? .max, revision: revision)
         // Whoever makes up tokens fills no memory.
@@ -64,7 +64,7 @@ package final class StoreTokens: IdentityProvider {
     func answer(to question: IdentityQuestion) throws -> IdentityAnswer {
         switch question {
         case .token(let token):
-            let facts = try authentication.facts(String(decoding: token, as: UTF8.self), isUrgent: true)
+            let facts = try owner(of: token)
             return IdentityAnswer(
                 identity: facts.map { Self.identity($0.caller) }, expiry: UInt64(clamping: facts?.end ?? 0))
         case .accessKey(let key):
@@ -75,11 +75,25 @@ package final class StoreTokens: IdentityProvider {
         }
     }
 
+    /// Who has a token, or is the user of a `TokenPair`, and until when.
+    private func owner(of token: [UInt8]) throws -> (caller: Caller, end: Int64)? {
+        func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+        guard let pair = TokenPair(token) else {
+            return try authentication.facts(text(token), isUrgent: true).map { ($0.caller, $0.end) }
+        }
+        // The answer is for any request, and access rules are for some.
+        guard let service = try authentication.facts(text(pair.service), isUrgent: true), service.caller.isService,
+            service.caller.allowedRequests == nil,
+            let user = try authentication.expired(text(pair.user), isUrgent: true)
+        else { return nil }
+        return (user.caller, min(service.end, user.token.expires + Authentication.window))
+    }
+
     static func identity(_ caller: Caller) -> Identity {
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         var identity = Identity(
             user: bytes(caller.user.id), ownedAccounts: [], groups: [], memberships: [],
-            isResellerAdmin: caller.roles.contains("ResellerAdmin"), isService: caller.roles.contains("service"),
+            isResellerAdmin: caller.roles.contains("ResellerAdmin"), isService: caller.isService,
             allowedRequests: caller.allowedRequests)
         guard case .project(let project, let domain) = caller.scope else { return identity }
         identity.groups = caller.roles.sorted().map(bytes)

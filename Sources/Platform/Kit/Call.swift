@@ -21,6 +21,8 @@ package struct Call: Sendable {
     package let id: String
     /// What the answer is to be turned into; handlers know the newest version alone.
     let version: Microversion?
+    /// Whether a service makes the request for the caller (`X-Service-Token`).
+    package internal(set) var isByService = false
     /// Of the client.
     package internal(set) var address: String?
     /// Has others hear of something that is no successful change; for those there is `Service.events`.
@@ -49,7 +51,7 @@ package struct Call: Sendable {
         var call = Call(
             head: head, parameters: parameters ?? self.parameters, query: query ?? self.query, body: body ?? self.body,
             pipe: pipe, caller: caller, base: base, id: id, version: version)
-        (call.address, call.tell) = (address, tell)
+        (call.isByService, call.address, call.tell) = (isByService, address, tell)
         return call
     }
 

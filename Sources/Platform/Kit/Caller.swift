@@ -56,6 +56,9 @@ package struct Caller: Hashable, Sendable {
     /// Whether he may do everything.
     package var isAdmin: Bool { roles.contains("admin") }
 
+    /// Whether he is a service, which works for others.
+    package var isService: Bool { roles.contains("service") }
+
     /// Whether he may look at everything, except for secrets.
     package var mayRead: Bool { isAdmin || scope == .system && roles.contains("reader") }
 

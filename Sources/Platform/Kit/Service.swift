@@ -13,6 +13,8 @@ package struct Service: Sendable {
     package let routes: [Route]
     /// Who has a token; `nil`: nobody, or not any more. Called by worker threads.
     package let caller: @Sendable (_ token: String) throws -> Caller?
+    /// Who had a token that has expired, for whom another service goes on (`X-Service-Token`); `nil`: nobody.
+    package var formerCaller: @Sendable (_ token: String) throws -> Caller? = { _ in nil }
     /// What a client is told that has no token (RFC 9110 11.6.1); `base`: of the service.
     package let challenge: @Sendable (_ base: String) -> String
     /// Whether `/v2/images/` is something else than `/v2/images`: the image with no id, which there is none of.
@@ -225,21 +227,7 @@ package final class ServiceApplication: HTTPApplication {
         guard target.query.count <= Self.mostParameters else {
             throw Fault.invalid("A query has \(Self.mostParameters) parameters at most.")
         }
-        var caller: Caller?
-        if !route.rule.isOpen {
-            guard let token = head.string("x-auth-token"), let known = try service.caller(token) else {
-                throw Fault.unauthorized
-            }
-            if let rules = known.allowedRequests {
-                // With the part that is the service's own, and without.
-                let paths = [target.path, Array(target.path.dropFirst())].map { "/" + $0.joined(separator: "/") }
-                let isAllowed = rules.contains { rule in
-                    paths.contains { rule.allows(service.name, method: head.methodBytes, path: Array($0.utf8)) }
-                }
-                guard isAllowed else { throw Fault.unauthorized }
-            }
-            caller = known
-        }
+        let (caller, isByService) = try route.rule.isOpen ? (nil, false) : identify(head, target, service)
         let json: JSONValue
         do throws(JSONError) { json = body.isEmpty ? .null : try JSONValue(parsing: body) } catch {
             throw Fault.invalid("The body is no JSON: \(error)")
@@ -252,10 +240,32 @@ package final class ServiceApplication: HTTPApplication {
         var call = Call(
             head: head, parameters: parameters, query: target.query, body: newest, pipe: pipe, caller: caller,
             base: base(head, target, service), version: version)
+        call.isByService = isByService
         call.address = address?.ipAddress
         call.tell = { [tell, name = service.name] in tell($0, name) }
         if let caller, !caller.isAdmin, !route.rule.allows(caller, call) { throw Fault.forbidden(route.rule.action) }
         return (route, call)
+    }
+
+    /// Who is calling, and whether a service does it for him. Throws where it is nobody.
+    private func identify(
+        _ head: RequestHead, _ target: RequestTarget, _ service: Service
+    ) throws -> (caller: Caller?, isByService: Bool) {
+        func isAllowed(_ caller: Caller) -> Bool {
+            guard let rules = caller.allowedRequests else { return true }
+            // With the part that is the service's own, and without.
+            let paths = [target.path, Array(target.path.dropFirst())].map { "/" + $0.joined(separator: "/") }
+            return rules.contains { rule in
+                paths.contains { rule.allows(service.name, method: head.methodBytes, path: Array($0.utf8)) }
+            }
+        }
+        let second = try head.string("x-service-token").flatMap(service.caller)
+        let isByService = second.map { $0.isService && isAllowed($0) } ?? false
+        guard let token = head.string("x-auth-token"),
+            let caller = try service.caller(token) ?? (isByService ? service.formerCaller(token) : nil),
+            isAllowed(caller)
+        else { throw Fault.unauthorized }
+        return (caller, isByService)
     }
 }
 

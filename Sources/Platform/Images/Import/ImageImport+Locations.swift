@@ -8,8 +8,12 @@ extension ImageImport {
         let path = "/v2/images/{id}/locations"
         return [
             Route("POST", path, .member("add_image_location"), addLocation),
-            Route("GET", path, Rule("fetch_image_location") { caller, _ in caller.roles.contains("service") }) { call in
-                let image = try data.images.database.read { try data.images.find(call, .see, $0) }
+            Route("GET", path, Rule("fetch_image_location") { $0.isService || $1.isByService }) { call in
+                // A service finds all images, and for a user those that he sees.
+                let image = try data.images.database.read { rows in
+                    let any = try call.caller?.isService == true ? data.images.image(call["id"], rows) : nil
+                    return try any ?? data.images.find(call, .see, rows)
+                }
                 let file = "\(call.base)/v2/images/\(image.id)/file"
                 let places = data.images.backends.places
                 let copies = try data.images.backends.sorted(image.locations, preferred: nil)

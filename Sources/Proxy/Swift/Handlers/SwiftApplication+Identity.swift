@@ -12,13 +12,27 @@ extension SwiftAPI {
         guard let provider = users.distantIdentity else { return nil }
         let now = now()
         for header in [KnownHeader.authToken, .storageToken, .serviceToken] where head.contains(header) {
-            let token = head.withFirst(header) { value -> [UInt8]? in
-                value.flatMap { UserDirectory.isOfIdentityService($0) ? Array($0) : nil }
+            if let token = Self.token(header, of: head), !provider.knows(.token(token), now: now) {
+                return .token(token)
             }
-            if let token, !provider.knows(.token(token), now: now) { return .token(token) }
+        }
+        if let pair = Self.tokenPair(of: head), provider.verify(pair.user, now: now) == nil,
+            !provider.knows(.token(pair.text), now: now)
+        {
+            return .token(pair.text)
         }
         guard let key = Self.accessKey(of: head), !provider.knows(.accessKey(key), now: now) else { return nil }
         return .accessKey(key)
+    }
+
+    /// Those of a service and of the user whom it works for, if both are of the identity service.
+    static func tokenPair(of head: RequestHead) -> TokenPair? {
+        guard head.contains(.serviceToken), let service = token(.serviceToken, of: head) else { return nil }
+        return token(.authToken, of: head).map { TokenPair(user: $0, service: service) }
+    }
+
+    private static func token(_ header: KnownHeader, of head: RequestHead) -> [UInt8]? {
+        head.withFirst(header) { value in value.flatMap { UserDirectory.isOfIdentityService($0) ? Array($0) : nil } }
     }
 
     /// The one that a request says to be signed with, if it is of the identity service.

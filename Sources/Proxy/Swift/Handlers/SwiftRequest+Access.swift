@@ -100,7 +100,8 @@ extension SwiftRequest {
         func verify(_ header: KnownHeader) -> Identity?? {
             head.withFirst(header) { bytes in bytes.map { api.users.verify($0, now: now) } }
         }
-        let identity = (verify(.authToken) ?? verify(.storageToken)) ?? nil
+        let own = (verify(.authToken) ?? verify(.storageToken)) ?? nil
+        let identity = own ?? SwiftAPI.tokenPair(of: head).flatMap { api.users.verify($0.text, now: now) }
         return identity.flatMap { isAllowed($0) ? $0 : nil }
     }
 
