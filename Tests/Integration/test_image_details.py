@@ -87,3 +87,11 @@ class ImageDetailTests(unittest.TestCase):
         path = f"images/{self.image(own)}/locations"
         for first, second, status in ((service, "", 200), (own, service, 200), (own, stranger, 403), (stranger, service, 404)):
             self.assertEqual(self.ask("GET", path, first, **{"X-Service-Token": second})[0], status)
+
+    def test_limits_of_other_regions_do_not_count(self):
+        service = self.store.ask("GET", "/v3/services?type=image", self.admin)[2]["services"][0]["id"]
+        for region, amount, shown in ((self.make("region")["id"], 0, -1), (None, 900, 900), ("RegionOne", 800, 800)):
+            limit = {"service_id": service, "region_id": region, "resource_name": "image_count_total", "default_limit": amount}
+            made = self.store.ask("POST", "/v3/registered_limits", self.admin, {"registered_limits": [limit]})[2]
+            self.addCleanup(self.store.ask, "DELETE", f"/v3/registered_limits/{made['registered_limits'][0]['id']}", self.admin)
+            self.assertEqual(self.ask("GET", "info/usage")[1]["usage"]["image_count_total"]["limit"], shown)

@@ -4,6 +4,9 @@ import SQL
 
 /// Which services there are, and where.
 enum Catalog {
+    /// Where the services of this installation are.
+    static let ownRegion = "RegionOne"
+
     /// The part of a token that tells its owner. What is for projects is left out where the token is for none.
     static func document(for caller: Caller, _ rows: SQLConnection) throws -> JSONValue {
         let shown = try caller.project.flatMap { try EndpointFilter.shown(to: $0.id, rows) }

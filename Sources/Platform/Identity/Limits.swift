@@ -56,7 +56,7 @@ struct Limits: Sendable {
         ]
     }
 
-    /// How much of a resource a project may have; `nil`: any.
+    /// How much of a resource a project may have in this region; `nil`: any.
     ///
     /// - Parameter service: its type, such as `image`.
     func limit(_ resource: String, of service: String, for project: String) throws -> Int64? {
@@ -66,8 +66,9 @@ struct Limits: Sendable {
                 SELECT ifnull(resource_limit, default_limit) AS amount FROM registered_limit
                 JOIN service ON service.id = service_id
                 LEFT JOIN project_limit ON registered_id = registered_limit.id AND project_id = ?
-                WHERE service.type = ? AND resource_name = ? ORDER BY region_id IS NULL LIMIT 1
-                """, [.text(project), .text(service), .text(resource)])
+                WHERE service.type = ? AND resource_name = ? AND (region_id IS NULL OR region_id = ?)
+                ORDER BY region_id IS NULL LIMIT 1
+                """, [.text(project), .text(service), .text(resource), .text(Catalog.ownRegion)])
         }
         return row?.integer("amount").flatMap { $0 < 0 ? nil : $0 }
     }
