@@ -131,6 +131,26 @@ class DetourTests(unittest.TestCase):
         answer = self.store.ask("POST", "/v3/auth/tokens", body={"auth": {"identity": proof}})[2]
         self.assertEqual([role["name"] for role in answer["token"]["roles"]], ["member", "reader"])
 
+    def test_programs_do_not_come_back_with_their_roles(self):
+        for lost in ("grant", "group", "domain"):
+            project, domain = self.make("project")["id"], self.make("domain")["id"]
+            user, token = self.user("reader", "project", project)
+            group = self.make("group", domain_id=domain)["id"]
+            self.assertEqual(self.status("PUT", f"groups/{group}/users/{user['id']}"), 204)
+            own, shared = (f"projects/{project}/{actor}/roles/{self.roles['member']}" for actor in (f"users/{user['id']}", f"groups/{group}"))
+            self.assertEqual(self.status("PUT", own if lost == "grant" else shared), 204)
+            programs = [
+                self.store.ask(
+                    "POST", f"/v3/users/{user['id']}/application_credentials", token,
+                    {"application_credential": {"name": role, "roles": [{"name": role}]}},
+                )[2]["application_credential"]
+                for role in ("member", "reader")
+            ]
+            self.assertEqual(self.status("PATCH", f"domains/{domain}", domain={"enabled": lost != "domain"}), 200)
+            self.assertEqual(self.status("DELETE", {"grant": own, "group": f"groups/{group}", "domain": f"domains/{domain}"}[lost]), 204)
+            self.assertEqual(self.status("PUT", own), 204)
+            self.assertEqual([self.sign_in("application_credential", program)[0] for program in programs], [401, 201], lost)
+
     def test_users_are_let_in_again_and_shut_out(self):
         ringfort("identity", "passwords", "--data", self.store.data, "--lock-after", 1, "--lock-for", 900)
         user = self.make("user", password="secret")

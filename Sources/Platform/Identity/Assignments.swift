@@ -133,11 +133,11 @@ struct Assignments: Sendable {
                 "DELETE FROM assignment WHERE \(Self.isGrant) AND role_id = ?",
                 grant.values(call) + [.text(call["role"])])
             guard removed > 0 else { throw Fault.missing("role assignment", call["role"]) }
-            let members = "SELECT user_id FROM membership WHERE group_id = ?"
-            let users =
-                try grant.actor == "user"
-                ? [call["actor"]] : rows.rows(members, [.text(call["actor"])]).compactMap { $0.text("user_id") }
-            for user in users { try ApplicationCredentials.removeUseless(of: user, rows, now: now()) }
+            if grant.actor == "user" {
+                try ApplicationCredentials.removeUseless(of: call["actor"], rows, now: now())
+            } else {
+                try ApplicationCredentials.removeUseless(ofMembersOf: call["actor"], rows, now: now())
+            }
             return .done
         }
     }

@@ -159,7 +159,7 @@ package final class IdentityService: Sendable {
         domains.filters = ProjectTags.filter
         domains.amend = tree.expectConsistent
         domains.follow = ProjectTags.store
-        domains.release = { id, row, rows in
+        domains.release = { [now = authentication.now] id, row, rows in
             guard id != "default" else { throw Fault(403, "The default domain can't be deleted.") }
             guard !row.bool("enabled") else {
                 throw Fault(403, "Cannot delete a domain that is enabled, please disable it first.")
@@ -170,7 +170,13 @@ package final class IdentityService: Sendable {
                 try rows.run(
                     "DELETE FROM assignment WHERE actor_id IN (SELECT id FROM \(table) WHERE domain_id = ?1)",
                     [.text(id)])
-                try rows.run("DELETE FROM \(table) WHERE domain_id = ?1", [.text(id)])
+            }
+            // Users of other domains may be in its groups.
+            for group in try rows.rows("SELECT id FROM user_group WHERE domain_id = ?", [.text(id)]) {
+                try ApplicationCredentials.removeUseless(ofMembersOf: group.text("id") ?? "", rows, now: now())
+            }
+            for table in ["user", "user_group"] {
+                try rows.run("DELETE FROM \(table) WHERE domain_id = ?", [.text(id)])
             }
             try rows.run("DELETE FROM assignment WHERE target_id = ?1 OR target_id IN (\(inside))", [.text(id)])
             try rows.run("UPDATE project SET parent_id = NULL WHERE domain_id = ?1", [.text(id)])

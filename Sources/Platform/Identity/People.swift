@@ -62,6 +62,7 @@ struct People: Sendable {
         var groups = Resources(kind: .group, database: database)
         groups.release = { id, _, rows in
             try rows.run("DELETE FROM assignment WHERE actor_kind = 'group' AND actor_id = ?", [.text(id)])
+            try ApplicationCredentials.removeUseless(ofMembersOf: id, rows, now: now())
         }
         self.groups = groups
     }
