@@ -151,6 +151,21 @@ class DetourTests(unittest.TestCase):
             self.assertEqual(self.status("PUT", own), 204)
             self.assertEqual([self.sign_in("application_credential", program)[0] for program in programs], [401, 201], lost)
 
+    def test_tokens_do_not_come_back_with_their_project(self):
+        for kind, home in (("project", "default"), ("domain", "default"), ("domain", None)):
+            domain = self.make("domain")["id"]
+            project = self.make("project", domain_id=domain if home else "default")["id"]
+            user, token = self.user("member", "project", project, home or domain)
+            scope = {"project": {"id": project}}
+            # All of this in one second.
+            time.sleep(1 - time.time() % 1)
+            token = self.sign_in("token", {"id": token}, scope=scope)[1]
+            for enabled in (False, True):
+                path = f"{kind}s/{project if kind == 'project' else domain}"
+                self.assertEqual(self.status("PATCH", path, **{kind: {"enabled": enabled}}), 200)
+            new = self.store.token(user["name"], "secret", scope, home or domain)
+            self.assertEqual([self.status("GET", "auth/projects", one) for one in (token, new)], [401, 200], (kind, home))
+
     def test_users_are_let_in_again_and_shut_out(self):
         ringfort("identity", "passwords", "--data", self.store.data, "--lock-after", 1, "--lock-for", 900)
         user = self.make("user", password="secret")

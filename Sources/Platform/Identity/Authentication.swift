@@ -160,15 +160,15 @@ struct Authentication: Sendable {
         let lent = try trust.flatMap { trust in
             try database.read { try Trusts.Facts(trust["id"]?.string ?? "", $0, now: now()) }
         }
-        for user in (lent?.people ?? []).union([proof.user]) { try waitForTokens(of: user) }
+        let place: Token.Scope =
+            try (lent?.project ?? credential?.project ?? access?.project).map { .project($0) }
+            ?? (trust == nil ? database.read { try scope(auth["scope"], of: proof.user, $0) } : .nothing)
+        for user in (lent?.people ?? []).union([proof.user]) { try waitForTokens(of: user, in: place) }
         let issued = now()
         func make(_ rows: SQLConnection, with trust: Trusts.Facts? = nil) throws -> (TokenFacts, String) {
             guard try isStillTrue(proof, rows, now: issued) else { throw Fault.unauthorized }
             let token = Token(
-                user: trust?.user ?? proof.user, methods: proof.methods,
-                scope: try (trust?.project ?? credential?.project ?? access?.project).map { .project($0) }
-                    ?? (trust == nil ? scope(auth["scope"], of: proof.user, rows) : .nothing),
-                issued: issued,
+                user: trust?.user ?? proof.user, methods: proof.methods, scope: place, issued: issued,
                 expires: min(
                     issued + Self.lifetime, proof.source?.expires ?? .max, credential?.expires ?? .max,
                     trust?.expires ?? .max, access?.expires ?? .max),
@@ -200,7 +200,7 @@ struct Authentication: Sendable {
         to user: String, by methods: Set<Token.Method> = [], in scope: Token.Scope,
         from federation: Token.Federation? = nil, _ call: Call
     ) throws -> (token: String, JSONValue) {
-        try waitForTokens(of: user)
+        try waitForTokens(of: user, in: scope)
         let issued = now()
         let token = Token(
             user: user, methods: methods, scope: scope, issued: issued, expires: issued + Self.lifetime,
@@ -326,9 +326,22 @@ struct Authentication: Sendable {
         return Proof(user: token.user, methods: token.methods.union([.token]), source: token, sourceText: text)
     }
 
-    /// Tokens of this second may have just been made void with all before.
-    private func waitForTokens(of user: String) throws {
-        let since = try database.read { try $0.row("SELECT tokens_since FROM user WHERE id = ?", [.text(user)]) }
+    /// Tokens of this second may have just been made void with all before: those of the user, of his domain, or of what they are for.
+    private func waitForTokens(of user: String, in scope: Token.Scope) throws {
+        let place =
+            switch scope {
+            case .project(let id), .domain(let id): id
+            case .nothing, .system: ""
+            }
+        let since = try database.read {
+            try $0.row(
+                """
+                SELECT tokens_since FROM user WHERE id = ?1
+                UNION ALL SELECT tokens_from FROM project WHERE enabled = 1 AND id IN (
+                    ?2, (SELECT domain_id FROM user WHERE id = ?1), (SELECT domain_id FROM project WHERE id = ?2))
+                ORDER BY 1 DESC LIMIT 1
+                """, [.text(user), .text(place)])
+        }
         guard let since = since?.integer("tokens_since"), since == now() + 1 else { return }
         while now() < since { usleep(20_000) }
     }

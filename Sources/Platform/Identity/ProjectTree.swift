@@ -107,8 +107,8 @@ struct ProjectTree: Sendable {
         guard id != "default" else {
             throw Fault(403, "The default domain can't be disabled: nobody could sign in to enable it again.")
         }
-        // Tokens for it don't come back with it.
-        columns["tokens_from"] = .integer(now())
+        // Tokens for it don't come back with it, nor do those of this second.
+        columns["tokens_from"] = .integer(now() + 1)
         guard !present.bool("is_domain") else { return }
         let isUsed = "SELECT 1 FROM project WHERE enabled = 1 AND id IN (SELECT id FROM (\(Self.below)) AS tree)"
         guard try rows.row(isUsed, [.text(id)]) == nil else {
