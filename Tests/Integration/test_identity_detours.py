@@ -7,7 +7,7 @@ import time
 import unittest
 import uuid
 
-from ringfort import call, ringfort
+from ringfort import call, free_port, ringfort
 from test_identity import Cloud
 
 
@@ -187,3 +187,26 @@ class DetourTests(unittest.TestCase):
         self.store.stop()
         self.store.start()
         self.assertEqual(self.store.ask("GET", f"/v3/{path}", self.admin)[2]["endpoint"]["url"], "https://cloud.example.org")
+
+    def test_the_catalog_stays_as_it_was_changed(self):
+        store = Cloud().start()
+        self.addCleanup(store.remove)
+        admin = store.token()
+
+        def catalog():
+            return {service["name"]: service for service in store.ask("GET", "/v3/auth/catalog", admin)[2]["catalog"]}
+
+        before = catalog()
+        store.ask("PATCH", f"/v3/services/{before['glance']['id']}", admin, {"service": {"name": "images"}})
+        store.ask("DELETE", f"/v3/endpoints/{before['glance']['endpoints'][0]['id']}", admin)
+        store.ask("DELETE", f"/v3/services/{before['swift']['id']}", admin)
+        store.stop()
+        store.cloud_port = free_port()
+        store.arguments[store.arguments.index("--cloud-port") + 1] = str(store.cloud_port)
+        store.start()
+        after = catalog()
+        self.assertEqual(sorted(after), ["images", "keystone"])
+        self.assertEqual(
+            [(endpoint["interface"], endpoint["url"].rpartition(":")[2]) for endpoint in after["images"]["endpoints"]],
+            [(interface, f"{store.cloud_port}/image") for interface in ("internal", "public")],
+        )

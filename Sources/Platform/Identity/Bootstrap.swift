@@ -80,29 +80,43 @@ extension IdentityService {
         }
     }
 
+    /// Enters a service the first time. From then on its endpoints follow its address, and all else is the administrators'.
     private func register(_ place: Place, _ rows: SQLConnection) throws {
-        try rows.run("INSERT OR IGNORE INTO region (id, description, extra) VALUES ('RegionOne', '', '{}')")
-        let known = try rows.row(
-            "SELECT id FROM service WHERE type = ? AND name = ?", [.text(place.type), .text(place.name)])
-        let service = SQLValue.text(try known?.text("id") ?? Resources.makeID())
-        if known == nil {
-            try rows.run(
-                "INSERT INTO service (id, type, name, enabled, extra) VALUES (?, ?, ?, 1, '{}')",
-                [service, .text(place.type), .text(place.name)])
-        }
+        let known = try rows.row("SELECT service_id FROM own_service WHERE type = ?", [.text(place.type)])
+        let service = SQLValue.text(
+            try known?.text("service_id") ?? earlierEntry(of: place, rows) ?? enter(place, rows))
+        if known == nil { try rows.run("INSERT INTO own_service VALUES (?, ?)", [.text(place.type), service]) }
+        try rows.run(
+            """
+            UPDATE endpoint SET url = CASE WHEN url = usual_url THEN ?1 ELSE url END, usual_url = ?1
+            WHERE service_id = ?2 AND region_id = ?3
+            """, [.text(place.url), service, .text(Catalog.ownRegion)])
+    }
+
+    /// The id of the service that a version without `own_service` has entered, under whatever name it has now.
+    private func earlierEntry(of place: Place, _ rows: SQLConnection) throws -> String? {
+        try rows.row(
+            """
+            SELECT id FROM service WHERE type = ?1 AND (name = ?2
+                OR id IN (SELECT service_id FROM endpoint WHERE usual_url IS NOT NULL AND region_id = ?3))
+            ORDER BY CASE WHEN name = ?2 THEN 0 ELSE 1 END, id
+            """, [.text(place.type), .text(place.name), .text(Catalog.ownRegion)])?.text("id")
+    }
+
+    /// - Returns: the id of the new service.
+    private func enter(_ place: Place, _ rows: SQLConnection) throws -> String {
+        let (service, region) = (try Resources.makeID(), SQLValue.text(Catalog.ownRegion))
+        try rows.run("INSERT OR IGNORE INTO region (id, description, extra) VALUES (?, '', '{}')", [region])
+        try rows.run(
+            "INSERT INTO service (id, type, name, enabled, extra) VALUES (?, ?, ?, 1, '{}')",
+            [.text(service), .text(place.type), .text(place.name)])
         for interface in ["public", "internal", "admin"] {
-            let changed = try rows.run(
-                """
-                UPDATE endpoint SET url = CASE WHEN url = usual_url THEN ?1 ELSE url END, usual_url = ?1
-                WHERE service_id = ?2 AND interface = ?3 AND region_id = 'RegionOne'
-                """,
-                [.text(place.url), service, .text(interface)])
-            guard changed == 0 else { continue }
             try rows.run(
                 """
                 INSERT INTO endpoint (id, service_id, region_id, interface, url, usual_url, enabled, extra)
-                VALUES (?1, ?2, 'RegionOne', ?3, ?4, ?4, 1, '{}')
-                """, [.text(try Resources.makeID()), service, .text(interface), .text(place.url)])
+                VALUES (?1, ?2, ?3, ?4, ?5, ?5, 1, '{}')
+                """, [.text(try Resources.makeID()), .text(service), region, .text(interface), .text(place.url)])
         }
+        return service
     }
 }

@@ -230,5 +230,9 @@ enum Schema {
         ALTER TABLE trust DROP COLUMN project_id;
         ALTER TABLE trust RENAME COLUMN place TO project_id;
         """,
+        """
+        -- What a start has put into the catalog. It does so once: an administrator may have deleted the service since.
+        CREATE TABLE own_service (type TEXT PRIMARY KEY, service_id TEXT NOT NULL);
+        """,
     ]
 }
