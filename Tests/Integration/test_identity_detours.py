@@ -175,6 +175,23 @@ class DetourTests(unittest.TestCase):
         self.assertEqual(self.status("PATCH", f"users/{user['id']}", user={"password": None}), 200)
         self.assertEqual(self.store.token(user["name"], "secret"), 401)
 
+    def test_requests_are_signed_in_older_ways(self):
+        user = self.user("member", "project", "admin")[0]["id"]
+        self.make("credential", type="ec2", user_id=user, project_id="admin", blob=json.dumps({"access": "old", "secret": "s"}))
+        stamp = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        query = f"Action=List&SignatureVersion=2&Timestamp={stamp.replace(':', '%3A')}"
+        for version, action, text, status in (
+            ("2", "List", f"GET\nhost:8000\n/\n{query}", 200), ("2", "List", f"GET\nhost\n/\n{query}", 200),
+            ("2", "List", f"GET\nother\n/\n{query}", 401), ("1", "List", f"ActionListSignatureVersion1Timestamp{stamp}", 200),
+            ("0", "List", f"List{stamp}", 200), ("0", "Delete", f"List{stamp}", 401),
+            # What was signed for an object of S3 whose name is a time.
+            ("0", "GET\n\n\n1\n/logs/", f"GET\n\n\n1\n/logs/{stamp}", 401),
+        ):
+            signature = base64.b64encode(hmac.digest(b"s", text.encode(), "sha256" if version == "2" else "sha1")).decode()
+            parameters = {"Action": action, "SignatureVersion": version, "Timestamp": stamp}
+            said = {"access": "old", "signature": signature, "host": "host:8000", "verb": "GET", "path": "/", "params": parameters}
+            self.assertEqual(self.status("POST", "ec2tokens", credentials=said), status, text)
+
     def test_credentials_are_changed(self):
         blob, project = json.dumps({"access": "a", "secret": "s"}), self.make("project")["id"]
         path = f"/v3/credentials/{self.make('credential', type='ec2', project_id='admin', blob=blob)['id']}"

@@ -17,7 +17,7 @@ struct SignedRequests: Sendable {
                 let token = signed["token"]?.string?.replacing("+", with: "-").replacing("/", with: "_")
                 guard let token, let text = ByteText.bytes(base64URL: token.utf8.prefix { $0 != UInt8(ascii: "=") })
                 else { throw Fault.invalid("Invalid input: 'token' is the text that was signed, in base64url") }
-                let (_, document) = try issue(signed, call) { Self.signature(of: text, secret: $0) }
+                let (_, document) = try issue(signed, call) { Self.signature(of: text, secret: $0).map { [$0] } ?? [] }
                 return Reply(200, document)
             },
             Route("POST", "/v3/ec2tokens", Rule("identity:ec2tokens_validate", or: isService)) { call in
@@ -27,24 +27,26 @@ struct SignedRequests: Sendable {
                 }
                 // The answer opens more than the request did: it is for whoever has just sent that.
                 guard request.isFresh(now: authentication.now()) else { throw Fault.unauthorized }
-                let (token, document) = try issue(signed, call, signature: request.signature)
+                let (token, document) = try issue(signed, call, signatures: request.signatures)
                 return Reply(200, document, headers: [("X-Subject-Token", token)])
             },
         ]
     }
 
-    /// - Parameter signature: with a secret; `nil` where it can't be one of this kind.
+    /// - Parameter signatures: those that are right with a secret.
     private func issue(
-        _ signed: JSONValue, _ call: Call, signature: (_ secret: [UInt8]) -> String?
+        _ signed: JSONValue, _ call: Call, signatures: (_ secret: [UInt8]) -> [String]
     ) throws -> (token: String, JSONValue) {
         guard let access = signed["access"]?.string, let provided = signed["signature"]?.string else {
             throw Fault.invalid("Invalid input: 'access' and 'signature' are required")
         }
-        guard let signer = try credentials.signer(access), let project = signer.caller.project,
-            let expected = signature(Array(signer.secret.utf8)),
-            Array(expected.utf8).withUnsafeBytes({ expected in
+        func isProvided(_ expected: String) -> Bool {
+            Array(expected.utf8).withUnsafeBytes { expected in
                 Array(provided.utf8).withUnsafeBytes { equalInConstantTime(expected, $0) }
-            })
+            }
+        }
+        guard let signer = try credentials.signer(access), let project = signer.caller.project,
+            signatures(Array(signer.secret.utf8)).contains(where: isProvided)
         else { throw Fault.unauthorized }
         return try authentication.issue(to: signer.caller.user.id, in: .project(project.id), call)
     }
@@ -80,12 +82,12 @@ struct AWSKey {
 
 /// A request of an API in the manner of EC2, as whoever received it describes it.
 struct SignedQuery {
-    private let host: String
+    private var host: String
     private let verb: String
     private let path: String
     private let parameters: [String: String]
     /// By their names in lower case.
-    private let headers: [String: String]
+    private var headers: [String: String]
     private let bodyHash: String
 
     init?(_ json: JSONValue) {
@@ -105,7 +107,7 @@ struct SignedQuery {
 
     /// When it was signed.
     private var time: Int64? {
-        // Version 2 signs no header.
+        // The older versions sign no header.
         guard isVersion4 else { return parameters["Timestamp"].flatMap { Moment.seconds($0) } }
         guard let text = headers["x-amz-date"] ?? parameters["X-Amz-Date"] else { return nil }
         // 20130524T000000Z
@@ -122,12 +124,41 @@ struct SignedQuery {
         headers["authorization"]?.hasPrefix("AWS4-HMAC-SHA256") ?? false || parameters["X-Amz-Algorithm"] != nil
     }
 
-    func signature(secret: [UInt8]) -> String? {
+    /// Some clients sign the host without its port.
+    func signatures(secret: [UInt8]) -> [String] {
+        func withoutPort(_ host: String) -> String {
+            guard let colon = host.lastIndex(of: ":"), host[colon...].dropFirst().allSatisfy(\.isNumber) else {
+                return host
+            }
+            return String(host[..<colon])
+        }
+        var other = self
+        other.host = withoutPort(host)
+        other.headers["host"] = headers["host"].map(withoutPort)
+        return [self, other].compactMap { $0.signature(secret) }
+    }
+
+    private func signature(_ secret: [UInt8]) -> String? {
         if isVersion4 { return signature4(secret) }
-        guard parameters["SignatureVersion"] == "2" else { return nil }
-        let text = [verb, host, path, query(without: "Signature")].joined(separator: "\n")
-        let digest: KeyedDigest = parameters["SignatureMethod"] == "HmacSHA1" ? .sha1 : .sha256
-        return String(decoding: ByteText.base64(digest.code(of: Array(text.utf8), key: secret)), as: UTF8.self)
+        let isVersion2 = parameters["SignatureVersion"] == "2"
+        let text = isVersion2 ? [verb, host, path, query(without: "Signature")].joined(separator: "\n") : oldText
+        let digest: KeyedDigest = isVersion2 && parameters["SignatureMethod"] != "HmacSHA1" ? .sha256 : .sha1
+        return text.map {
+            String(decoding: ByteText.base64(digest.code(of: Array($0.utf8), key: secret)), as: UTF8.self)
+        }
+    }
+
+    /// What versions 0 and 1 sign. It has no form of its own, so it must not have lines: what was signed for S3 could pass for it.
+    private var oldText: String? {
+        let text: String? =
+            switch parameters["SignatureVersion"] {
+            case "0": parameters["Action"].map { $0 + (parameters["Timestamp"] ?? "") }
+            case "1":
+                parameters.filter { $0.key != "Signature" }.sorted { $0.key.lowercased() < $1.key.lowercased() }
+                    .map { $0.key + $0.value }.joined()
+            default: nil
+            }
+        return text.flatMap { $0.utf8.contains(UInt8(ascii: "\n")) ? nil : $0 }
     }
 
     private func signature4(_ secret: [UInt8]) -> String? {
