@@ -198,6 +198,20 @@ class DetourTests(unittest.TestCase):
         changed = self.store.ask("PATCH", path, self.admin, {"credential": {"project_id": project}})[2]["credential"]
         self.assertEqual((changed["project_id"], changed["blob"]), (project, blob))
 
+    def test_immutable_projects_keep_their_tags_and_their_domain(self):
+        domain = self.make("domain")["id"]
+        path = f"projects/{self.make('project', domain_id=domain, tags=['a'], options={'immutable': True})['id']}"
+        for method, end in (("PUT", "tags"), ("PUT", "tags/b"), ("DELETE", "tags/a"), ("DELETE", "tags")):
+            self.assertEqual(self.status(method, f"{path}/{end}", tags=["b"]), 403, (method, end))
+        self.assertEqual(self.status("PATCH", f"domains/{domain}", domain={"enabled": False}), 200)
+        self.assertEqual(self.status("DELETE", f"domains/{domain}"), 403)
+        self.assertEqual(self.status("PATCH", path, project={"options": {"immutable": False}}), 200)
+        self.assertEqual(self.status("DELETE", f"domains/{domain}"), 204)
+
+    def test_endpoints_have_an_address(self):
+        endpoint = {"service_id": self.make("service", type="other")["id"], "interface": "public", "url": ""}
+        self.assertEqual(self.status("POST", "endpoints", endpoint=endpoint), 400)
+
     def test_endpoints_stay_as_they_were_set(self):
         path = f"endpoints/{self.store.ask('GET', '/v3/endpoints', self.admin)[2]['endpoints'][0]['id']}"
         self.assertEqual(self.status("PATCH", path, endpoint={"url": "https://cloud.example.org"}), 200)

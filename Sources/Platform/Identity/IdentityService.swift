@@ -164,6 +164,10 @@ package final class IdentityService: Sendable {
             guard !row.bool("enabled") else {
                 throw Fault(403, "Cannot delete a domain that is enabled, please disable it first.")
             }
+            for table in ["project", "role"] {
+                let kept = "SELECT name, immutable FROM \(table) WHERE domain_id = ? AND immutable = 1"
+                if let row = try rows.row(kept, [.text(id)]) { try ImmutableOption.expectNone(row, nil) }
+            }
             // With all that is in it.
             let inside = "SELECT id FROM project WHERE domain_id = ?1"
             for table in ["user", "user_group"] {

@@ -30,7 +30,7 @@ struct Kind: Sendable {
             case .text(let most):
                 if json == .null, let fallback { return fallback }
                 guard let text = json.string, text.unicodeScalars.count <= most else { break }
-                guard name != "name" || text.contains(where: { !$0.isWhitespace }) else { break }
+                guard !["name", "url"].contains(name) || text.contains(where: { !$0.isWhitespace }) else { break }
                 return .text(text)
             case .flag: if let value = json.bool { return SQLValue(value) }
             case .count: if let value = json.integer, value >= 0 { return .integer(Int64(value)) }

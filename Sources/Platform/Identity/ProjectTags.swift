@@ -15,14 +15,14 @@ struct ProjectTags: Sendable {
             Route("GET", all, Rule("identity:list_project_tags") { $0.project?.id == $1["id"] || $0.mayRead }, list),
             Route("PUT", all, Rule("identity:update_project_tags")) { call in
                 try database.write { rows in
-                    try expect(call, rows)
+                    try expectChangeable(call, rows)
                     try Self.store(call["id"], call.body, rows)
                 }
                 return try list(call)
             },
             Route("DELETE", all, Rule("identity:delete_project_tags")) { call in
                 try database.write { rows in
-                    try expect(call, rows)
+                    try expectChangeable(call, rows)
                     return try rows.run("DELETE FROM project_tag WHERE project_id = ?", [.text(call["id"])])
                 }
                 return .done
@@ -36,7 +36,7 @@ struct ProjectTags: Sendable {
             },
             Route("PUT", "\(all)/{tag}", Rule("identity:create_project_tag")) { call in
                 try database.write { rows in
-                    try expect(call, rows)
+                    try expectChangeable(call, rows)
                     let tags = try Self.tags(of: call["id"], rows) + [call["tag"]]
                     try Self.store(call["id"], ["tags": .array(tags.map { .string($0) })], rows)
                 }
@@ -44,7 +44,8 @@ struct ProjectTags: Sendable {
             },
             Route("DELETE", "\(all)/{tag}", Rule("identity:delete_project_tag")) { call in
                 let removed = try database.write { rows in
-                    try rows.run(
+                    try expectChangeable(call, rows)
+                    return try rows.run(
                         "DELETE FROM project_tag WHERE project_id = ? AND tag = ?",
                         [.text(call["id"]), .text(call["tag"])])
                 }
@@ -54,14 +55,19 @@ struct ProjectTags: Sendable {
         ]
     }
 
-    private func expect(_ call: Call, _ rows: SQLConnection) throws {
-        let row = try rows.row("SELECT 1 FROM project WHERE id = ?", [.text(call["id"])])
-        guard row != nil else { throw Fault.missing("project", call["id"]) }
+    private func project(_ call: Call, _ rows: SQLConnection) throws -> SQLRow {
+        let row = try rows.row("SELECT name, immutable FROM project WHERE id = ?", [.text(call["id"])])
+        guard let row else { throw Fault.missing("project", call["id"]) }
+        return row
+    }
+
+    private func expectChangeable(_ call: Call, _ rows: SQLConnection) throws {
+        try ImmutableOption.expectNone(try project(call, rows), [:])
     }
 
     private func list(_ call: Call) throws -> Reply {
         let tags = try database.read { rows in
-            try expect(call, rows)
+            _ = try project(call, rows)
             return try Self.tags(of: call["id"], rows)
         }
         return Reply(
