@@ -42,8 +42,8 @@ final class ImageRulesTests {
             guard !route.rule.isOpen else { continue }
             #expect(route.rule.allows(caller(["reader"]), call) == !isChange, "\(name)")
             #expect(route.rule.allows(caller([], isInProject: false), call) == !isChange, "\(name)")
-            // Definitions are for everybody, and administrators make them.
-            let isForMembers = !isChange || !route.path.hasPrefix("/v2/metadefs")
+            // Definitions are for everybody, and administrators make them. So they do tasks.
+            let isForMembers = !isChange || !route.path.hasPrefix("/v2/metadefs") && route.path != "/v2/tasks"
             #expect(route.rule.allows(caller(["member"]), call) == isForMembers, "\(name)")
             #expect(route.rule.allows(caller(["manager", "member"]), call) == isForMembers, "\(name)")
         }

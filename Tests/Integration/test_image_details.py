@@ -95,3 +95,35 @@ class ImageDetailTests(unittest.TestCase):
             made = self.store.ask("POST", "/v3/registered_limits", self.admin, {"registered_limits": [limit]})[2]
             self.addCleanup(self.store.ask, "DELETE", f"/v3/registered_limits/{made['registered_limits'][0]['id']}", self.admin)
             self.assertEqual(self.ask("GET", "info/usage")[1]["usage"]["image_count_total"]["limit"], shown)
+
+    def test_lists_go_on_behind_an_image_that_is_gone(self):
+        own = self.user("member")[0]
+        for _ in range(3):
+            self.image(own)
+        order = "images?visibility=shared&sort_key=created_at&sort_dir=desc"
+        _, gone, last = (image["id"] for image in self.ask("GET", order, own)[1]["images"])
+        self.assertEqual(self.ask("DELETE", f"images/{gone}", own)[0], 204)
+        status, page = self.ask("GET", f"{order}&marker={gone}", own)
+        self.assertEqual(status, 200)
+        self.assertEqual([image["id"] for image in page["images"]], [last])
+        self.assertEqual(self.ask("GET", f"images?sort=name&marker={gone}", own)[0], 400)
+
+    def test_administrators_make_tasks(self):
+        image = self.image()
+        self.assertEqual(self.send(image, b"disk", "stage"), 204)
+        task = {"type": "api_image_import", "input": {"image_id": image, "import_req": {"method": {"name": "glance-direct"}}}}
+        self.assertEqual(self.ask("POST", "tasks", self.user("member")[0], task)[0], 403)
+        status, made = self.ask("POST", "tasks", body=task)
+        self.assertEqual((status, made["type"], made["image_id"]), (201, "api_image_import", image))
+        self.assertEqual(self.ask("GET", f"images/{image}")[1]["status"], "active")
+
+    def test_only_shared_images_have_members(self):
+        for visibility, status in (("shared", 200), ("private", 403), ("public", 403)):
+            self.assertEqual(self.ask("GET", f"images/{self.image(visibility=visibility)}/members")[0], status)
+
+    def test_disks_with_partitions(self):
+        for data, status in ((bytes(510) + b"\x55\xaa" + bytes(1 << 16), 204), (bytes(1 << 16), 415)):
+            self.assertEqual(self.send(self.image(disk_format="gpt"), data), status)
+
+    def test_a_property_may_be_null(self):
+        self.assertIsNone(self.ask("GET", f"images/{self.image(colour=None)}")[1].get("colour", "missing"))

@@ -50,7 +50,7 @@ struct Image: Sendable {
         ("name", .text), ("visibility", .choice(["public", "private", "shared", "community"])), ("owner", .text),
         (
             "disk_format",
-            .choiceOrNull(["ami", "ari", "aki", "vhd", "vhdx", "vmdk", "raw", "qcow2", "vdi", "iso", "ploop"])
+            .choiceOrNull(["ami", "ari", "aki", "vhd", "vhdx", "vmdk", "raw", "qcow2", "vdi", "iso", "ploop", "gpt"])
         ),
         ("container_format", .choiceOrNull(["ami", "ari", "aki", "bare", "ovf", "ova", "docker", "compressed"])),
         ("min_disk", .number), ("min_ram", .number), ("protected", .flag), ("os_hidden", .flag),

@@ -26,8 +26,9 @@ struct ImageList {
         try list.limitToVisible(call)
         let withDeleted = list.wanted
         list.add("is_deleted = 0")
-        // Who deletes what he lists goes on behind an image that is gone. That keeps its place in the usual order, but not its name.
-        let visible = call.query.contains { $0.name.hasPrefix("sort") } ? list.wanted : withDeleted
+        // Who deletes what he lists goes on behind an image that is gone. That keeps its place in every order but that of names.
+        let isByName = call.query.contains { $0.name.hasPrefix("sort") && $0.value.contains("name") }
+        let visible = isByName ? list.wanted : withDeleted
         try list.filter(call, store)
         guard list.wanted.values.count <= mostValues else {
             throw Fault.invalid("There are more than \(mostValues) filters.")

@@ -30,6 +30,10 @@ struct ImageMembers: Sendable {
         ]
     }
 
+    private static func expectShared(_ image: Image) throws(Fault) {
+        guard image.visibility == "shared" else { throw Fault(403, "Only shared images have members.") }
+    }
+
     /// A member sees himself, and whoever the image belongs to sees all.
     private func find(_ call: Call, _ rows: SQLConnection) throws -> (image: Image, member: SQLRow) {
         let image = try images.find(call, .see, rows)
@@ -44,6 +48,7 @@ struct ImageMembers: Sendable {
     private func list(_ call: Call) throws -> Reply {
         let members = try images.database.read { rows in
             let image = try images.find(call, .see, rows)
+            try Self.expectShared(image)
             let all = try rows.rows("SELECT * FROM member WHERE image_id = ? ORDER BY member_id", [.text(image.id)])
             return image.isOwned(by: call.caller)
                 ? all : all.filter { $0.text("member_id") == call.caller?.project?.id }
@@ -57,7 +62,7 @@ struct ImageMembers: Sendable {
         }
         return try images.database.write { rows in
             let image = try images.find(call, .change, rows)
-            guard image.visibility == "shared" else { throw Fault(403, "Only shared images have members.") }
+            try Self.expectShared(image)
             let count = try rows.row("SELECT count(*) AS n FROM member WHERE image_id = ?", [.text(image.id)])
             guard count?.integer("n") ?? 0 < Self.most else {
                 throw Fault(413, "An image has \(Self.most) members at most.")
@@ -81,7 +86,7 @@ struct ImageMembers: Sendable {
             throw Fault.invalid("status is pending, accepted or rejected.")
         }
         return try images.database.write { rows in
-            _ = try find(call, rows)
+            try Self.expectShared(try find(call, rows).image)
             guard let caller = call.caller, caller.isAdmin || caller.project?.id == call["member"] else {
                 throw Fault(403, "Only the member itself can say whether it wants the image.")
             }
@@ -95,6 +100,7 @@ struct ImageMembers: Sendable {
     private func remove(_ call: Call) throws -> Reply {
         try images.database.write { rows in
             let image = try images.find(call, .change, rows)
+            try Self.expectShared(image)
             let removed = try rows.run(
                 "DELETE FROM member WHERE image_id = ? AND member_id = ?", [.text(image.id), .text(call["member"])])
             guard removed == 1 else { throw Fault(404, "\(call["member"]) is no member of the image \(image.id).") }

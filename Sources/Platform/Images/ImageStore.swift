@@ -48,7 +48,7 @@ struct ImageStore: Sendable {
 
     // MARK: Changing
 
-    /// Stores what a client says of an image: columns, tags, and properties of any other name. `null` removes a property.
+    /// Stores what a client says of an image: columns, tags, and properties of any other name. The value of one may be `null`.
     ///
     /// - Parameter id: of a row that is there.
     func set(_ members: [JSONMember], of id: String, _ call: Call, isNew: Bool, _ rows: SQLConnection) throws {
@@ -109,19 +109,20 @@ struct ImageStore: Sendable {
         if protections != nil {
             let known = try rows.row(
                 "SELECT 1 FROM property WHERE image_id = ? AND name = ?", [.text(id), .text(member.name)])
-            try expect(known == nil ? .create : member.value == .null ? .delete : .update, of: member.name, call)
+            try expect(known == nil ? .create : .update, of: member.name, call)
         }
-        if member.value == .null {
-            try rows.run("DELETE FROM property WHERE image_id = ? AND name = ?", [.text(id), .text(member.name)])
-            return
-        }
-        guard !member.name.isEmpty, member.name.unicodeScalars.count <= 255, let value = member.value.string else {
+        let value = member.value.string
+        guard !member.name.isEmpty, member.name.unicodeScalars.count <= 255, value != nil || member.value == .null
+        else {
             throw Fault.invalid("The property '\(member.name.prefix(100))' is no text, or its name is too long.")
         }
-        try rows.run("INSERT OR REPLACE INTO property VALUES (?, ?, ?)", [.text(id), .text(member.name), .text(value)])
+        try rows.run(
+            "INSERT OR REPLACE INTO property VALUES (?, ?, ?)", [.text(id), .text(member.name), SQLValue(value)])
         let row = try rows.row(
-            "SELECT count(*) AS n, sum(length(CAST(name || value AS BLOB))) AS bytes FROM property WHERE image_id = ?",
-            [.text(id)])
+            """
+            SELECT count(*) AS n, sum(length(CAST(name || ifnull(value, '') AS BLOB))) AS bytes FROM property
+            WHERE image_id = ?
+            """, [.text(id)])
         guard row?.integer("n") ?? 0 <= Self.mostProperties, row?.integer("bytes") ?? 0 <= Self.mostOfProperties else {
             throw Fault(
                 413, "An image has \(Self.mostProperties) properties of \(Self.mostOfProperties) bytes at most.")

@@ -112,7 +112,7 @@ package struct ImagesService: Sendable {
                     try database.read { try ImageList.run(call, images, $0) }
                 },
                 Route("POST", "/v2/images", .member("add_image"), create),
-                Route("POST", "/v2/tasks", .member("add_task"), createByTask),
+                Route("POST", "/v2/tasks", Rule("add_task"), addTask),
                 Route("GET", "/v2/info/usage", .anybody("get_usage")) { call in
                     Reply(200, try database.read { try data.limits.usage(call, $0) })
                 },
@@ -172,12 +172,24 @@ package struct ImagesService: Sendable {
         return image
     }
 
-    /// An image and its import in one: what there was before imports.
-    private func createByTask(_ call: Call) throws -> Reply {
+    private func addTask(_ call: Call) throws -> Reply {
         let input = call.body["input"] ?? .null
-        guard call.body["type"]?.string == "import" else {
-            throw Fault.invalid("A task that can be asked for is an import.")
+        switch call.body["type"]?.string {
+        case "import": try createByTask(input, call)
+        case "api_image_import":
+            guard let image = input["image_id"]?.string, let request = input["import_req"] else {
+                throw Fault.invalid("The input of this task has image_id and import_req.")
+            }
+            _ = try imports.run(call.with(parameters: ["id": image], body: request))
+        default: throw Fault.invalid("A task that can be asked for is an import or an api_image_import.")
         }
+        let row = try database.read { try $0.row("SELECT * FROM task WHERE request_id = ?", [.text(call.id)]) }
+        guard let row, let task = row.text("id") else { throw Fault.conflict("There is nothing to import.") }
+        return Reply(201, ImageTasks.view(row), headers: [("Location", "\(call.base)/v2/tasks/\(task)")])
+    }
+
+    /// An image and its import in one: what there was before imports.
+    private func createByTask(_ input: JSONValue, _ call: Call) throws {
         let address = try imports.address(input["import_from"]?.string)
         let properties = input["image_properties"]?.members ?? []
         let isNamed = properties.contains { $0.name == "disk_format" }
@@ -185,11 +197,9 @@ package struct ImagesService: Sendable {
         let hasContainer = properties.contains { $0.name == "container_format" }
         let container = hasContainer ? [] : [JSONMember("container_format", "bare")]
         let described = call.with(body: .object(properties + format + container))
-        let task = try imports.fetch(.web(address: address, sha512: nil), input, as: "import") { rows in
+        _ = try imports.fetch(.web(address: address, sha512: nil), input, as: "import") { rows in
             call.with(parameters: ["id": try make(described, rows).id])
         }
-        let row = try database.read { try $0.row("SELECT * FROM task WHERE id = ?", [.text(task)]) }
-        return Reply(201, row.map(ImageTasks.view), headers: [("Location", "\(call.base)/v2/tasks/\(task)")])
     }
 
     private func change(_ call: Call) throws -> Reply {

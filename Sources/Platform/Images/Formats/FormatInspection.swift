@@ -44,6 +44,8 @@ struct FormatInspection {
         return nil
     }
 
+    private var hasBootRecord: Bool { start.bigEndian(at: 510, 2) == 0x55AA }
+
     private var isFixedVHD: Bool { format == nil && end.starts(with: "conectix".utf8) }
 
     /// Of a VMDK that was written as a stream the footer counts instead of the header: capacity, grain and place of the description have to be the same.
@@ -109,6 +111,8 @@ struct FormatInspection {
         case ("aki", _), ("ari", _), ("ami", nil), ("raw", nil): return nil
         // It is one for whoever boots from it.
         case ("raw", "iso"), ("ami", "iso"): return nil
+        // A raw disk with a table of partitions.
+        case ("gpt", nil) where hasBootRecord, ("gpt", "iso") where hasBootRecord: return nil
         case ("vhd", nil) where !isWhole || isFixedVHD: return nil
         case (let declared, let found):
             return declared == found ? nil : "The image is \(found ?? "raw"), and not \(declared)."
