@@ -1,3 +1,4 @@
+import Daemon
 import HTTPServer
 import Logging
 import NIOCore
@@ -46,6 +47,34 @@ final class ImageRulesTests {
             let isForMembers = !isChange || !route.path.hasPrefix("/v2/metadefs") && route.path != "/v2/tasks"
             #expect(route.rule.allows(caller(["member"]), call) == isForMembers, "\(name)")
             #expect(route.rule.allows(caller(["manager", "member"]), call) == isForMembers, "\(name)")
+        }
+    }
+
+    /// No rule names them: the kit lets them pass.
+    @Test func administratorsAreRefusedOnNoRoute() async throws {
+        let ask = try ImageCaller(MemoryStores(["fast", "deep"]))
+        let (own, admin) = (ask.service.service, caller(["admin"]))
+        let service = Service(
+            name: own.name, routes: own.routes, caller: { _ in admin }, challenge: own.challenge, render: own.render)
+        let workers = WorkerPool(threads: 2)
+        try workers.start()
+        defer { workers.close() }
+        let application = ServiceApplication(
+            [service], isEncrypted: false, workers: workers, movers: workers, logger: Logger(label: "test"))
+        for route in service.routes {
+            let image = try #require(try ask("POST", "/v2/images", [:], by: "other").body?["id"]?.string)
+            let path = route.path.replacing("{id}", with: image).replacing("{", with: "").replacing("}", with: "")
+            var parser = HTTPRequestParser()
+            parser.feed(
+                ByteBuffer(string: "\(route.method) /image\(path) HTTP/1.1\r\nHost: here\r\nX-Auth-Token: t\r\n\r\n"))
+            guard case .head(let head)? = parser.next() else { throw Fault(500, "no request") }
+            let response = await withCheckedContinuation { continuation in
+                application.answer(head, []) { continuation.resume(returning: $0) }
+            }
+            let text = String(decoding: response.body ?? [], as: UTF8.self)
+            let isRefused = ["not authorized", "not permitted", "No image found"].contains { text.contains($0) }
+            #expect(
+                !isRefused && ![401, 500].contains(response.status.rawValue), "\(route.method) \(route.path): \(text)")
         }
     }
 
