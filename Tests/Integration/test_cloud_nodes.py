@@ -46,6 +46,20 @@ class CloudNodeTests(JoinTestCase):
         )
         return [bucket["Name"] for bucket in client.list_buckets()["Buckets"]]
 
+    def test_all_nodes_let_a_service_go_on_for_a_user(self):
+        own, end = {"X-Auth-Token": self.token}, int(time.time()) + 5
+        role = json.loads(self.identity("GET", "/v3/roles?name=service", **own).body)["roles"][0]["id"]
+        program = {"name": "p", "expires_at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(end))}
+        made = self.identity("POST", f"/v3/users/{self.user}/application_credentials", {"application_credential": program}, **own)
+        proof = {"methods": ["application_credential"], **json.loads(made.body)}
+        expired = self.identity("POST", "/v3/auth/tokens", {"auth": {"identity": proof}}).headers["X-Subject-Token"]
+        self.identity("PUT", f"/v3/projects/{self.project}/users/{self.user}/roles/{role}", **own)
+        time.sleep(max(0, end + 1 - time.time()))
+        for node in self.nodes:
+            both = {"X-Auth-Token": expired, "X-Service-Token": self.token}
+            self.assertEqual(call(node.port, "HEAD", f"/v1/AUTH_{self.project}", headers=both).status, 204)
+            self.assertEqual(self.ask(node, "HEAD", expired), 401)
+
     def test_all_nodes_know_who_has_signed_in(self):
         for node in self.nodes:
             self.assertEqual(self.ask(node, "PUT", container=f"/{node.name}"), 201)

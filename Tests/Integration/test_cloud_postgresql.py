@@ -14,6 +14,7 @@ import test_federation
 import test_identity
 import test_identity_detours
 import test_image_cache
+import test_image_details
 import test_image_stores
 import test_images
 from postgresql import PASSWORD, PostgreSQL
@@ -57,6 +58,10 @@ class FederationTests(OnPostgreSQL, test_federation.FederationTests):
 
 
 class ImageCacheTests(OnPostgreSQL, test_image_cache.ImageCacheTests):
+    pass
+
+
+class ImageDetailTests(OnPostgreSQL, test_image_details.ImageDetailTests):
     pass
 
 
