@@ -39,8 +39,8 @@ package struct LifecycleRules: Sendable {
         case days(Int64)
         /// Seconds since 1970.
         case date(Int64)
-        /// A mark of deletion that nothing is behind any more.
-        case loneMark
+        /// A mark of deletion that nothing is behind any more; the rule may also say that it stays.
+        case loneMark(goes: Bool)
     }
 
     /// To another storage class.
@@ -151,7 +151,7 @@ package struct LifecycleRules: Sendable {
         let mark = element.child("ExpiredObjectDeleteMarker")?.trimmedText.lowercased.elementsEqual("true")
         guard [days != nil, date != nil, mark != nil].count(where: { $0 }) == 1 else { throw S3Error(.malformedXML) }
         if days != nil { return .days(try self.days(element, "Days")) }
-        guard let date else { return .loneMark }
+        guard let date else { return .loneMark(goes: mark == true) }
         guard let seconds = S3Protocol.Moment.seconds(date.trimmedText) else { throw S3Error(.malformedXML) }
         guard seconds % day == 0 else { throw S3Error(.invalidArgument, "'Date' must be at midnight GMT") }
         return .date(seconds)
@@ -239,7 +239,7 @@ package struct LifecycleRules: Sendable {
         rules.contains { rule in
             guard rule.isEnabled, rule.filter.match(item, nil) else { return false }
             return switch rule.expiration {
-            case .loneMark: true
+            case .loneMark(let goes): goes
             case .days(let days): end(days, after: item.modified) <= now
             case .date(let date): date <= now
             case nil: false

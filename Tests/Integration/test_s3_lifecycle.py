@@ -69,6 +69,22 @@ class LifecycleTests(unittest.TestCase):
         self.until(self.versions, [("o", False)])
         self.assertEqual(bucket.get_object(Key="o")["Body"].read(), b"Suspended")
 
+    def test_marks_stay_where_the_rule_says_false(self):
+        self.start(0)
+        bucket = Bucket(self.s3, "versions")
+        bucket.create_bucket()
+        bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        # In the order in which they are looked at.
+        goes = {"kept": False, "removed": True}
+        for key in goes:
+            version = bucket.put_object(Key=key)["VersionId"]
+            bucket.delete_object(Key=key)
+            bucket.delete_object(Key=key, VersionId=version)
+        rules = [rule(key, Expiration={"ExpiredObjectDeleteMarker": flag}) for key, flag in goes.items()]
+        bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": rules})
+        self.until(lambda: ("removed", True) in self.versions(), False)
+        self.assertEqual(self.versions(), [("kept", True)])
+
     def test_what_was_set_is_told(self):
         self.start(0)
         bucket = Bucket(self.s3, "told")
