@@ -94,6 +94,21 @@ class RoleTests(PrincipalTestCase):
         denial = {**statement("Deny", "*"), "Condition": {"DateLessThan": {"aws:TokenIssueTime": "2030-01-01T00:00:00Z"}}}
         self.assertRefused("MalformedPolicyDocument", self.iam.put_role_policy, RoleName="r", PolicyName="p", PolicyDocument=policy(denial))
 
+    def test_the_short_name_of_an_account_will_do_in_arns(self):
+        role = self.role("short", "AUTH_admin").replace("AUTH_", "")
+        self.iam.attach_role_policy(RoleName="short", PolicyArn=READ_ONLY)
+        key = self.user("cy", {"Effect": "Allow", "Action": "sts:AssumeRole", "Resource": role})
+        self.bucket_of(self.assume(key, role)).list_objects_v2()
+
+    def test_a_denial_knows_the_short_name_of_an_account(self):
+        named, other = (self.bucket_of(self.user(name, statement("Allow", "s3:*"))) for name in ("dee", "eve"))
+        for operator, denied, spared in (("ArnEquals", named, other), ("ArnNotEquals", other, named)):
+            condition = {operator: {"aws:PrincipalArn": "arn:aws:iam::admin:user/dee"}}
+            denial = {**statement("Deny", "s3:PutObject"), "Principal": "*", "Condition": condition}
+            self.bucket.put_bucket_policy(Policy=policy(denial))
+            self.assertRefused("AccessDenied", denied.put_object, Key="o")
+            spared.put_object(Key="o")
+
     def test_who_of_a_trusted_account_may(self):
         role = self.role("all", "AUTH_admin")
         self.iam.attach_role_policy(RoleName="all", PolicyArn="arn:aws:iam::aws:policy/AdministratorAccess")

@@ -77,10 +77,10 @@ extension ServiceRequest {
     /// A role that trusts the sender. Or else a user of his account, if he owns that or a policy allows it.
     private func assumed(_ arn: [UInt8]) throws(ServiceError) -> UserFile.User {
         let parts = arn.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-        guard parts.count == 6, parts[4].starts(with: StorageAccount.resellerPrefix),
+        guard parts.count == 6, case let id = ARNAccount.id(parts[4]), id.starts(with: StorageAccount.resellerPrefix),
             let name = parts[5].split(separator: UInt8(ascii: "/")).dropFirst().last.map({ Array($0) })
         else { throw .accessDenied }
-        let account = Array(parts[4].dropFirst(StorageAccount.resellerPrefix.count))
+        let account = Array(id.dropFirst(StorageAccount.resellerPrefix.count))
         if let role = try? users.user(account, PrincipalKind.role.name(name)) {
             guard isTrusted(by: role) else { throw .accessDenied }
             return role

@@ -73,8 +73,8 @@ struct PolicyCondition: Sendable {
         guard let wanted = values.scalars, !wanted.isEmpty else {
             throw BucketPolicy.malformed("Invalid condition value")
         }
-        self.wanted = wanted
         self.key = String(decoding: key, as: UTF8.self).lowercased()
+        self.wanted = self.key == "aws:principalarn" ? wanted.flatMap(ARNAccount.spellings) : wanted
         guard self.key.hasPrefix("aws:") || self.key.hasPrefix("s3:") || self.key.hasPrefix("sts:") else {
             throw BucketPolicy.malformed("Policy has an invalid condition key")
         }

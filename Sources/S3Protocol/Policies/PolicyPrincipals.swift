@@ -90,8 +90,7 @@ struct PolicyPrincipals: Sendable {
         guard parts.count == 6, parts[2].elementsEqual("iam"), !parts[4].isEmpty else {
             throw BucketPolicy.malformed("Invalid principal in policy")
         }
-        // Ids have a prefix that ends so.
-        let account = parts[4].contains(UInt8(ascii: "_")) ? parts[4] : StorageAccount.name(of: parts[4])
+        let account = ARNAccount.id(parts[4])
         if parts[5].elementsEqual("root") { return .account(account) }
         let kind = PrincipalKind(of: parts[5])
         guard kind == .role || parts[5].starts(with: "user/"), parts[5].count > 5 else {

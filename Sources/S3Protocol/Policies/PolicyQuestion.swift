@@ -150,7 +150,9 @@ struct PolicyStatement: Sendable {
         var actions = try patterns("Action")
         actions.patterns = actions.patterns.map(\.lowercased)
         self.actions = actions
-        resources = hasResources ? try patterns("Resource") : Patterns(patterns: [], isInverse: true)
+        var resources = hasResources ? try patterns("Resource") : Patterns(patterns: [], isInverse: true)
+        resources.patterns = resources.patterns.flatMap(ARNAccount.spellings)
+        self.resources = resources
         conditions = try PolicyCondition.all(members["Condition"])
     }
 
