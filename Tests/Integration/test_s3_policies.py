@@ -42,6 +42,11 @@ class PolicyTests(PolicyTestCase):
         self.bucket.delete_bucket_policy()
         self.assertRefused("AccessDenied", self.nobody.get_object, Key="o")
 
+    def test_actions_are_those_of_amazon(self):
+        for action in ("s3:GetObjekt", "s3:Fetch*", ["s3:GetObject", "s3:HeadObject"]):
+            self.assertRefused("MalformedPolicy", lambda: self.allow(self.statement(action, effect="Deny")))
+        self.allow(self.statement(["s3:getobject", "s3:Get*", "s3:RestoreObject", "s3:GetObjectTorrent", "s3:CreateJob"]))
+
     def test_another_account(self):
         other = Bucket(self.connect_other(), self.name)
         self.put("in/o")

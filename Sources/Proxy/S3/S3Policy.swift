@@ -327,6 +327,7 @@ final class S3PolicyPut: S3DocumentRequest {
     override func received(text: [UInt8]) throws(S3Error) {
         guard let container else { throw S3Error(.noSuchBucket) }
         let policy = try BucketPolicy(text, bucket: container)
+        try policy.checkActions()
         try check(newPolicy: text, naming: policy.named)
         readBucket { [self] bucket in
             guard isOwner else { return fail(SwiftError(403)) }

@@ -42,6 +42,15 @@ package struct BucketPolicy: Sendable {
         return text.starts(with: PolicyQuestion.arn) && Wildcards.match(name, bucket)
     }
 
+    /// Refuses a new policy with an action that there is not: a denial with a slip in it would deny nothing. Those that are stored go on counting.
+    ///
+    /// - Throws: `MalformedPolicy`
+    package func checkActions() throws(S3Error) {
+        guard statements.allSatisfy({ $0.rest.actions.patterns.allSatisfy(S3Actions.hasAny) }) else {
+            throw Self.malformed("Policy has invalid action")
+        }
+    }
+
     static func malformed(_ reason: String) -> S3Error { S3Error(.malformedPolicy, reason) }
 
     /// A denial counts, whatever else is allowed.
