@@ -5,6 +5,8 @@ import hashlib
 import os
 import pathlib
 
+import requests
+
 from s3 import S3TestCase
 
 SMALL, LARGE, PART = 1_000, 1_200_000, 5 << 20
@@ -63,6 +65,25 @@ class EncryptionTests(S3TestCase):
         self.assertRefused("InvalidArgument", self.put, key="p", **wrong)
         self.put("plain")
         self.assertRefused("InvalidRequest", self.bucket.get_object, Key="plain", **keys)
+
+    def test_a_bucket_blocks_keys_of_clients(self):
+        keys = customer()
+        self.put("before", **keys)
+        self.put("plain")
+        blocked = {"BlockedEncryptionTypes": {"EncryptionType": ["SSE-C"]}, "BucketKeyEnabled": False}
+        for rule in ({**blocked, "ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}, blocked):
+            self.bucket.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [rule]})
+            self.assertRefused("AccessDenied", self.put, key="o", **keys)
+            self.assertEqual(self.bucket.get_bucket_encryption()["ServerSideEncryptionConfiguration"]["Rules"], [rule])
+        self.assertRefused("AccessDenied", self.bucket.copy_object, Key="o", CopySource=f"{self.name}/plain", **keys)
+        self.assertRefused("AccessDenied", self.bucket.create_multipart_upload, Key="o", **keys)
+        names = (f"x-amz-server-side-encryption-customer-{name}" for name in ("algorithm", "key", "key-MD5"))
+        fields = dict(zip(names, keys.values()))
+        form = self.s3.generate_presigned_post(self.name, "o", fields, [{name: value} for name, value in fields.items()])
+        self.assertIn("blocked", requests.post(form["url"], data=form["fields"], files={"file": b"x"}, timeout=30).text)
+        self.assertEqual(self.get("before", **keys), b"x")
+        self.bucket.delete_bucket_encryption()
+        self.put("o", **keys)
 
     def test_copies(self):
         keys, others = customer(), customer()

@@ -184,6 +184,9 @@ final class ReplicaCopy {
         guard destination.facts.encryption == nil || object.bodyLock != nil || object.size == 0 else {
             return completion(.refused("the other bucket encrypts its objects, and this one does not"))
         }
+        guard !destination.facts.head.blocks(object.bodyLock?.method) else {
+            return completion(.refused("the other bucket takes no objects with keys of clients"))
+        }
         let target = destination.target
         let place = target.version(version)
         var copy = object.with(S3Item.replication, Array("REPLICA".utf8))

@@ -24,6 +24,8 @@ enum S3Item {
     static let encryption = Array("s3-encryption".utf8)
     /// Of a bucket: `BucketKeyEnabled`. It saves calls to a key service, and here there are none.
     static let bucketKey = Array("s3-bucket-key".utf8)
+    /// Of a bucket: `SSE-C` where it takes no objects that are encrypted with keys of clients, or `NONE`.
+    static let blockedEncryption = Array("s3-blocked-encryption".utf8)
     static let legalHold = Array("s3-legal-hold".utf8)
     static let logging = Array("s3-logging".utf8)
     /// Of a bucket: the region that it was made for, if one was named.

@@ -128,6 +128,25 @@ extension TableHead {
         else { return nil }
         return try? Encryption(method: method, name: words.count > 1 ? ByteText.bytes(hex: words[1]) : nil)
     }
+
+    /// Whether the bucket takes no new object that is encrypted so.
+    func blocks(_ encryption: Encryption?) -> Bool {
+        guard case .customer? = encryption else { return false }
+        return item(S3Item.blockedEncryption)?.equals("SSE-C") ?? false
+    }
+}
+
+extension SwiftRequest {
+    /// How the client wants what he writes to be encrypted; `nil` when he says nothing.
+    ///
+    /// - Throws: `InvalidArgument`; `AccessDenied` where the bucket does not take that.
+    func givenEncryption(_ fields: some HeaderFields) throws(S3Error) -> Encryption? {
+        let encryption = try Encryption(fields)
+        guard facts?.head.blocks(encryption) != true else {
+            throw S3Error(.accessDenied, "This bucket has blocked upload requests that specify SSE-C.")
+        }
+        return encryption
+    }
 }
 
 /// GetBucketEncryption.
@@ -135,17 +154,21 @@ final class S3EncryptionGet: SwiftRequest {
     override func run() {
         guard isOwner else { return fail(SwiftError(403)) }
         readBucket { [self] bucket in
-            guard let encryption = bucket.encryption else {
+            let blocked = bucket.item(S3Item.blockedEncryption)
+            guard bucket.encryption != nil || blocked != nil else {
                 return fail(S3Error(.serverSideEncryptionConfigurationNotFoundError))
             }
             var xml = XMLWriter("ServerSideEncryptionConfiguration")
             xml.add("Rule") { xml in
-                xml.add("ApplyServerSideEncryptionByDefault") { xml in
-                    guard case .named(let name) = encryption else { return xml.add("SSEAlgorithm", "AES256") }
-                    xml.add("SSEAlgorithm", "aws:kms")
-                    xml.add("KMSMasterKeyID", name)
+                if let encryption = bucket.encryption {
+                    xml.add("ApplyServerSideEncryptionByDefault") { xml in
+                        guard case .named(let name) = encryption else { return xml.add("SSEAlgorithm", "AES256") }
+                        xml.add("SSEAlgorithm", "aws:kms")
+                        xml.add("KMSMasterKeyID", name)
+                    }
                 }
                 xml.add("BucketKeyEnabled", bucket.item(S3Item.bucketKey) != nil)
+                if let blocked { xml.add("BlockedEncryptionTypes") { $0.add("EncryptionType", blocked) } }
             }
             respond(xml.finish())
         }
@@ -155,21 +178,41 @@ final class S3EncryptionGet: SwiftRequest {
 /// PutBucketEncryption.
 final class S3EncryptionPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
-        let rule = document?.child("Rule")?.child("ApplyServerSideEncryptionByDefault")
         guard let document, document.has("ServerSideEncryptionConfiguration"), document.all("Rule").count == 1,
-            let method = rule?.child("SSEAlgorithm")?.trimmedText
+            let rule = document.child("Rule")
         else { throw S3Error(.malformedXML) }
-        let name = rule?.child("KMSMasterKeyID")?.trimmedText
+        let (method, blocked) = (try Self.method(rule), try Self.blocked(rule))
+        guard !method.isEmpty || !blocked.isEmpty else { throw S3Error(.malformedXML) }
+        let flag = rule.child("BucketKeyEnabled")?.trimmedText ?? []
+        let others = [
+            ObjectHead.Header(name: S3Item.bucketKey, value: flag.isTrueValue ? flag : []),
+            ObjectHead.Header(name: S3Item.blockedEncryption, value: blocked),
+        ]
+        change(S3Item.encryption, method, beside: others) { [self] in respond(.ok, headers()) }
+    }
+
+    /// As it is stored; empty without a default.
+    private static func method(_ rule: XMLElement) throws(S3Error) -> [UInt8] {
+        guard let element = rule.child("ApplyServerSideEncryptionByDefault") else { return [] }
+        guard let method = element.child("SSEAlgorithm")?.trimmedText else { throw S3Error(.malformedXML) }
+        let name = element.child("KMSMasterKeyID")?.trimmedText
         _ = try Encryption(method: method, name: name)
-        let flag = document.child("Rule")?.child("BucketKeyEnabled")?.trimmedText ?? []
-        let item = ObjectHead.Header(name: S3Item.bucketKey, value: flag.isTrueValue ? flag : [])
-        change(S3Item.encryption, method + (name.map { [32] + ByteText.hex($0) } ?? []), beside: [item]) { [self] in
-            respond(.ok, headers())
+        return method + (name.map { [32] + ByteText.hex($0) } ?? [])
+    }
+
+    private static func blocked(_ rule: XMLElement) throws(S3Error) -> [UInt8] {
+        let types = Set(rule.child("BlockedEncryptionTypes")?.all("EncryptionType").map(\.trimmedText) ?? [])
+        guard types.count <= 1, types.allSatisfy({ $0.equals("SSE-C") || $0.equals("NONE") }) else {
+            throw S3Error(.malformedXML)
         }
+        return types.first ?? []
     }
 }
 
 /// DeleteBucketEncryption.
 final class S3EncryptionDelete: SwiftRequest {
-    override func run() { change(S3Item.encryption, []) { [self] in respond(.noContent, headers()) } }
+    override func run() {
+        let blocked = ObjectHead.Header(name: S3Item.blockedEncryption, value: [])
+        change(S3Item.encryption, [], beside: [blocked]) { [self] in respond(.noContent, headers()) }
+    }
 }

@@ -163,7 +163,7 @@ final class S3FormPost: ObjectRequest {
             try facts?.head.check(new: list)
             metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored))
         }
-        let encryption = try Encryption(fields)
+        let encryption = try givenEncryption(fields)
         if let text = form.value(of: "tagging") {
             let tags = try TagSet(try XMLElement.parse(text), most: TagSet.mostOfObject)
             if !tags.tags.isEmpty { metadata.items.set(MetadataItem(name: S3Item.tags, value: tags.query)) }

@@ -30,7 +30,7 @@ class S3ObjectCopy: ObjectCopy {
 
     override func run() {
         do throws(S3Error) {
-            encryption = try Encryption(head)
+            encryption = try givenEncryption(head)
             algorithm = try ChecksumKind(head)?.algorithm
             start()
         } catch {

@@ -22,7 +22,7 @@ class S3ObjectPut: ObjectPut {
         do throws(S3Error) {
             let length = try preparedPayload().length
             let metadata = try metadata(of: target)
-            if head.contains(prefix: "x-amz-server-side-encryption"), let given = try Encryption(head) {
+            if head.contains(prefix: "x-amz-server-side-encryption"), let given = try givenEncryption(head) {
                 target.encryption = given
             }
             encryption = target.encryption

@@ -73,7 +73,7 @@ final class S3UploadCreate: ObjectRequest {
             }
             guard let id = try? ByteText.hex(RandomBytes.make(16)) else { throw S3Error(.internalError) }
             var place = target.beside(UploadName.upload(target.object, id))
-            place.encryption = try Encryption(head) ?? target.encryption
+            place.encryption = try givenEncryption(head) ?? target.encryption
             let upload = ObjectUpload.make(loop, place, metadata, expectedLength: 0) { [self] outcome, _ in
                 self.upload = nil
                 switch outcome {
@@ -128,7 +128,7 @@ final class S3PartPut: S3ObjectPut {
             guard let number = try s3?.partNumber else { return }
             let length = try preparedPayload().length
             exchange.pauseBody()
-            let given = try Encryption(head)
+            let given = try givenEncryption(head)
             findUpload { [self] id, upload, target in
                 do throws(S3Error) {
                     var part = target.beside(UploadName.part(number, of: id, attempt: loop.timestamps.next()))
@@ -180,7 +180,7 @@ final class S3PartCopy: S3ObjectCopy {
         do throws(S3Error) {
             guard let number = try s3?.partNumber else { return }
             if let text = head.value(of: "x-amz-copy-source-range") { wanted = try Self.range(text) }
-            let given = try Encryption(head)
+            let given = try givenEncryption(head)
             findUpload { [self] id, upload, _ in
                 do throws(S3Error) {
                     encryption = try partEncryption(of: upload, given)
