@@ -1,5 +1,7 @@
 """Who gets at what through the S3 API: access lists, and what somebody signs for others in URLs and forms."""
 
+import base64
+import hashlib
 import json
 import socket
 import time
@@ -223,6 +225,21 @@ class FormTests(S3TestCase):
 
     def assertError(self, answer, status, code):
         self.assertEqual((answer.status_code, f"<Code>{code}</Code>" in answer.text), (status, True), answer.text)
+
+    def test_grants_count(self):
+        other = Bucket(self.connect_other(), self.name)
+        other.client.list_buckets()
+        self.assertEqual(self.send(self.form("o", {"x-amz-grant-read": "id=AUTH_other"})).status_code, 204)
+        self.assertEqual(other.get_object(Key="o")["Body"].read(), b"of a browser")
+        self.bucket.put_public_access_block(PublicAccessBlockConfiguration={"BlockPublicAcls": True})
+        self.assertError(self.send(self.form("o", {"x-amz-grant-read": f"uri={ALL_USERS}"})), 403, "AccessDenied")
+
+    def test_the_checksum_is_kept(self):
+        checksum = base64.b64encode(hashlib.sha256(b"of a browser").digest()).decode()
+        for fields in ({"x-amz-checksum-sha256": checksum}, {"x-amz-checksum-algorithm": "SHA256"}):
+            answer = self.send(self.form("o", fields))
+            self.assertEqual(self.bucket.head_object(Key="o", ChecksumMode="ENABLED").get("ChecksumSHA256"), checksum)
+            self.assertEqual(answer.headers["x-amz-checksum-sha256"], checksum)
 
     def test_browser(self):
         fields = {"acl": "public-read", "Content-Type": "text/x-form", "x-amz-meta-color": "red"}

@@ -10,19 +10,26 @@ extension SwiftRequest {
     /// The grants that a request makes: `x-amz-acl`, or `x-amz-grant-…`; `nil` without any.
     func givenGrants(owner: [UInt8], bucketOwner: [UInt8]) throws(S3Error) -> AccessControlList? {
         guard head.contains(prefix: "x-amz-grant-") || head.contains(prefix: "x-amz-acl") else { return nil }
+        return try givenGrants(head, canned: head.value(of: "x-amz-acl"), owner: owner, bucketOwner: bucketOwner)
+    }
+
+    /// The same of headers or of the fields of a form.
+    func givenGrants(
+        _ fields: some HeaderFields, canned: [UInt8]?, owner: [UInt8], bucketOwner: [UInt8]
+    ) throws(S3Error) -> AccessControlList? {
         let permissions: [(header: StaticString, permission: AccessControlList.Permission)] = [
             ("x-amz-grant-read", .read), ("x-amz-grant-write", .write), ("x-amz-grant-read-acp", .readACL),
             ("x-amz-grant-write-acp", .writeACL), ("x-amz-grant-full-control", .fullControl),
         ]
         var grants: [AccessControlList.Grant] = []
         for (header, permission) in permissions {
-            if let value = head.value(of: header) {
+            if let value = fields.value(of: header) {
                 grants += try AccessControlList.grants(value, permission, emails: emails)
             }
         }
         try check(grants)
         var list = grants.isEmpty ? nil : AccessControlList(grants)
-        if let name = head.value(of: "x-amz-acl") {
+        if let name = canned {
             guard grants.isEmpty else {
                 throw S3Error(.invalidRequest, "Specifying both Canned ACLs and Header Grants is not allowed")
             }
@@ -42,8 +49,8 @@ extension SwiftRequest {
     private func check(_ grants: [AccessControlList.Grant]) throws(S3Error) {
         for case .user(let id) in grants.map(\.grantee) {
             // Lists of objects name accounts only.
-            let isUser =
-                s3?.address.key == nil && api.users.users(now: api.now()) { $0.principal(id: id)?.kind == .user }
+            let isOfBucket = s3?.address.key == nil && !(self is S3FormPost)
+            let isUser = isOfBucket && api.users.users(now: api.now()) { $0.principal(id: id)?.kind == .user }
             guard isUser || api.users.knows(storageAccount: id, now: api.now()) else {
                 throw S3Error(
                     .invalidArgument, "Invalid id",

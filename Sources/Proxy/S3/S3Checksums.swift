@@ -84,7 +84,7 @@ struct ChecksumKind: Equatable {
     static func isFullObject(_ algorithm: ChecksumAlgorithm) -> Bool { algorithm == .crc64nvme }
 
     /// - Throws: `InvalidRequest` for what there is not.
-    init?(_ head: RequestHead) throws(S3Error) {
+    init?(_ head: some HeaderFields) throws(S3Error) {
         guard let name = head.value(of: "x-amz-checksum-algorithm"), !name.isEmpty else { return nil }
         guard let algorithm = ChecksumAlgorithm(name: name[...]) else {
             throw S3Error(.invalidRequest, "Checksum algorithm provided is unsupported.")

@@ -22,6 +22,8 @@ final class S3FormPost: ObjectRequest {
     private var upload: ObjectUpload?
     private var check: BodyCheck?
     private var description: BodyDescription?
+    /// Of the file, once it is whole.
+    private var checksum: ObjectChecksum?
     private var key: [UInt8] = []
     /// The rights for the object have to be known before the body goes on.
     private var isWaiting = false
@@ -110,7 +112,7 @@ final class S3FormPost: ObjectRequest {
         case (.partEnd, .file(let size)):
             part = .over
             try lengths?.check(size)
-            _ = try check?.finish(trailer: nil)
+            checksum = try check?.finish(trailer: nil).map(ObjectChecksum.init)
             upload?.finish()
         case (.bytes, .none), (.partEnd, .none): break
         case (.end, _): throw S3Error(.invalidArgument, "POST requires exactly one file upload per request.")
@@ -155,14 +157,6 @@ final class S3FormPost: ObjectRequest {
     private func store(_ fields: [MetadataItem]) throws(S3Error) {
         guard case .container(let account, let container) = endpoint else { throw S3Error(.noSuchBucket) }
         var metadata = try ObjectMetadata(s3: fields)
-        if let name = form.value(of: "acl") {
-            let list = try AccessControlList(canned: name, owner: account, bucketOwner: account)
-            guard facts?.head.ownership != .bucketOwnerEnforced || name.equals("bucket-owner-full-control") else {
-                throw S3Error(.accessControlListNotSupported)
-            }
-            try facts?.head.check(new: list)
-            metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored))
-        }
         let encryption = try givenEncryption(fields)
         if let text = form.value(of: "tagging") {
             let tags = try TagSet(try XMLElement.parse(text), most: TagSet.mostOfObject)
@@ -180,7 +174,7 @@ final class S3FormPost: ObjectRequest {
         }
         let description = try BodyDescription(described, payload: .unsigned, contentLength: 0)
         self.description = description
-        check = BodyCheck(description, defaultAlgorithm: nil)
+        check = BodyCheck(description, defaultAlgorithm: try ChecksumKind(fields)?.algorithm ?? .crc64nvme)
         isWaiting = true
         let name = ObjectName(account: account, container: container, object: key)
         // Who asks has changed with the signature of the form.
@@ -191,8 +185,8 @@ final class S3FormPost: ObjectRequest {
             case .success(var target):
                 if let encryption { target.encryption = encryption }
                 target.creation = .post
-                consultPolicyOnRest(fields) { [self] locks in
-                    for item in locks { metadata.items.set(item) }
+                consultPolicyOnRest(fields) { [self] items in
+                    for item in items { metadata.items.set(item) }
                     begin(target, metadata)
                     isWaiting = false
                     read()
@@ -206,15 +200,22 @@ final class S3FormPost: ObjectRequest {
         confirmFacts { [self] in reach(name, .write, length: 0, then: then) }
     }
 
-    /// - Parameter then: is given the locks that the object is to have.
+    /// - Parameter then: is given the locks and the access list that the object is to have.
     private func consultPolicyOnRest(_ fields: [MetadataItem], then: @escaping ([MetadataItem]) -> Void) {
         guard let facts else { return fail(SwiftError(404)) }
         consultPolicy("s3:PutObject", facts, key: key) { [self] verdict in
             if verdict == .allowed { s3?.isLetIn = true }
             consultPolicyOnRest(of: facts, key: key) { [self] in
-                do throws(S3Error) { then(try locks(fields)) } catch { fail(error) }
+                do throws(S3Error) { then(try grants(fields, in: facts.head.account) + locks(fields)) } catch {
+                    fail(error)
+                }
             }
         }
+    }
+
+    private func grants(_ fields: [MetadataItem], in account: [UInt8]) throws(S3Error) -> [MetadataItem] {
+        let list = try givenGrants(fields, canned: form.value(of: "acl"), owner: account, bucketOwner: account)
+        return list.map { [MetadataItem(name: S3Item.accessControlList, value: $0.stored)] } ?? []
     }
 
     private func begin(_ target: ObjectTarget, _ metadata: ObjectMetadata) {
@@ -223,6 +224,11 @@ final class S3FormPost: ObjectRequest {
             accepts: { [self] etag, size in
                 api.metrics.bytesIn.add(UInt64(clamping: size))
                 return description?.md5.map { $0 == etag } ?? true
+            },
+            amend: { [self] metadata in
+                var metadata = metadata
+                if let checksum { metadata.items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
+                return metadata
             },
             completion: { [self] outcome, version in
                 self.upload = nil
@@ -246,6 +252,7 @@ final class S3FormPost: ObjectRequest {
         var headers = headers()
         headers.append("Etag", bytes: etag)
         headers.append("Location", bytes: location)
+        checksum?.add(to: &headers)
         if let redirect = redirect(bucket, etag) {
             headers = self.headers()
             headers.append("Location", bytes: redirect)
