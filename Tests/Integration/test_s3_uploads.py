@@ -40,6 +40,18 @@ class Upload:
 
 
 class UploadTests(S3TestCase):
+    def test_parts_have_the_checksum_that_the_upload_was_begun_with(self):
+        plain = connect(self.store, request_checksum_calculation="when_required")
+        self.addCleanup(plain.close)
+        upload = Upload(Bucket(plain, self.name), "o", ChecksumAlgorithm="SHA256")
+        # boto3 sends a CRC32 unless it is told otherwise.
+        self.assertRefused("InvalidRequest", self.bucket.upload_part, PartNumber=1, Body=b"x", **upload.named)
+        bodies = (os.urandom(PART), b"end")
+        for number, body in enumerate(bodies, 1):
+            upload.send(number, body)
+        whole = hashlib.sha256(b"".join(hashlib.sha256(body).digest() for body in bodies)).digest()
+        self.assertEqual(upload.complete()["ChecksumSHA256"], base64.b64encode(whole).decode() + "-2")
+
     def test_a_part_that_comes_late_changes_nothing(self):
         upload = Upload(self.bucket, "o")
         upload.send(1, b"first")

@@ -113,6 +113,11 @@ struct ChecksumKind: Equatable {
     }
 }
 
+extension ObjectHead {
+    /// Of an upload in parts: what it was begun with.
+    var checksumKind: ChecksumKind? { item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) } }
+}
+
 /// GetObjectAttributes.
 final class S3ObjectAttributes: ObjectRequest {
     private static let names: [StaticString] = ["ETag", "Checksum", "ObjectParts", "StorageClass", "ObjectSize"]

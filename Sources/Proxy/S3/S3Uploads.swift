@@ -123,10 +123,13 @@ extension S3Call {
 
 /// UploadPart.
 final class S3PartPut: S3ObjectPut {
+    /// What has come of the body before it is known which checksum the upload wants; `nil` from then on.
+    private var waiting: (pieces: [ByteBuffer], hasEnded: Bool)? = ([], false)
+    private var algorithm: ChecksumAlgorithm?
+
     override func run() {
         do throws(S3Error) {
             guard let number = try s3?.partNumber else { return }
-            let length = try preparedPayload().length
             exchange.pauseBody()
             let given = try givenEncryption(head)
             findUpload { [self] id, upload, target in
@@ -134,6 +137,7 @@ final class S3PartPut: S3ObjectPut {
                     var part = target.beside(UploadName.part(number, of: id, attempt: loop.timestamps.next()))
                     encryption = try partEncryption(of: upload, given)
                     part.encryption = encryption
+                    let length = try takeBody(for: upload)
                     let metadata = ObjectMetadata(contentType: Array("binary/octet-stream".utf8))
                     begin(part, length, metadata, condition: nil)
                 } catch {
@@ -145,8 +149,34 @@ final class S3PartPut: S3ObjectPut {
         }
     }
 
-    /// The parts of an object have the same kind, which its client chooses.
-    override var defaultAlgorithm: ChecksumAlgorithm? { nil }
+    /// The parts of an object have the same kind of checksum: the one that its upload was begun with, if any.
+    private func takeBody(for upload: ObjectHead) throws(S3Error) -> BodyLength {
+        algorithm = upload.checksumKind?.algorithm
+        let payload = try preparedPayload()
+        if let algorithm, let sent = payload.description.algorithm, sent != algorithm {
+            throw S3Error(
+                .invalidRequest,
+                "Checksum Type mismatch occurred, expected checksum Type: \(algorithm.rawValue.lowercased()), "
+                    + "actual checksum Type: \(sent.rawValue.lowercased())")
+        }
+        let (pieces, hasEnded) = waiting ?? ([], false)
+        waiting = nil
+        for piece in pieces { body(piece) }
+        if hasEnded { bodyEnded() }
+        return payload.length
+    }
+
+    override var defaultAlgorithm: ChecksumAlgorithm? { algorithm }
+
+    override func body(_ chunk: ByteBuffer) {
+        guard waiting != nil, !isAnswered else { return super.body(chunk) }
+        waiting?.pieces.append(chunk)
+        exchange.pauseBody()
+    }
+
+    override func bodyEnded() {
+        if waiting == nil { super.bodyEnded() } else { waiting?.hasEnded = true }
+    }
 
     /// In place of a type, which no part has: so it is told by the listing.
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
@@ -185,7 +215,7 @@ final class S3PartCopy: S3ObjectCopy {
                 do throws(S3Error) {
                     encryption = try partEncryption(of: upload, given)
                     part = UploadName.part(number, of: id, attempt: loop.timestamps.next())
-                    algorithm = upload.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) }?.algorithm
+                    algorithm = upload.checksumKind?.algorithm
                     start()
                 } catch {
                     fail(error)
