@@ -57,6 +57,23 @@ class BucketTests(S3TestCase):
         )
         self.assertEqual([[bucket["Name"] for bucket in page["Buckets"]] for page in pages], [names[:2], names[2:4], names[4:]])
 
+    def test_buckets_of_a_region(self):
+        far = [f"{self.name}-{number}" for number in range(2)]
+        for name in far:
+            self.s3.create_bucket(Bucket=name, CreateBucketConfiguration={"LocationConstraint": "eu-west-1"})
+        for region, names in (("eu-west-1", far), ("us-east-1", [self.name]), ("mars", [])):
+            pages = self.s3.get_paginator("list_buckets").paginate(
+                Prefix=self.name, BucketRegion=region, PaginationConfig={"PageSize": 2}
+            )
+            found = [(bucket["Name"], bucket.get("BucketRegion")) for page in pages for bucket in page["Buckets"]]
+            self.assertEqual(found, [(name, region) for name in names])
+
+    def test_a_bucket_is_not_made_again_with_another_ownership(self):
+        enforced = {"ObjectOwnership": "BucketOwnerEnforced"}
+        self.assertRefused("BucketAlreadyOwnedByYou", self.bucket.create_bucket, **enforced)
+        self.bucket.put_bucket_ownership_controls(OwnershipControls={"Rules": [enforced]})
+        self.bucket.create_bucket(**enforced)
+
     def test_names_that_no_bucket_has(self):
         for name in ("ab", "Upper", "under_score", "a..b", "-a-", "192.168.0.1", "b" * 64):
             self.assertRefused("InvalidBucketName", self.s3.create_bucket, Bucket=name)

@@ -7,6 +7,7 @@ import StorageWire
 /// ListBuckets: those in the account of whoever asks.
 final class S3BucketList: SwiftRequest {
     private static let mostBuckets = 10_000
+    private static let bucketsAtOnce = 16
 
     override func run() {
         guard let account, let parameters = s3?.parameters else { return fail(SwiftError(404)) }
@@ -31,36 +32,69 @@ final class S3BucketList: SwiftRequest {
         TableListing.run(loop, target, query) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
-            case .page(_, _, let entries): answer(account, entries, prefix, limit)
+            case .page(_, _, let entries): take(entries, of: account, prefix, limit)
             }
         }
     }
 
-    private func answer(_ account: [UInt8], _ entries: ByteBuffer, _ prefix: [UInt8], _ limit: Int) {
-        var count = 0
-        var last: [UInt8] = []
+    private func take(_ entries: ByteBuffer, of account: [UInt8], _ prefix: [UInt8], _ limit: Int) {
+        var rows: [TableRow] = []
+        let isReadable = ListingQuery.forEachEntry(of: entries) { if case .row(let row) = $0 { rows.append(row) } }
+        guard isReadable else { return fail(StorageFailure(.corrupt, "a listing can't be read")) }
+        let last = rows.count > limit ? rows[limit - 1].name : nil
+        // Others can't be asked for by this API's clients.
+        let buckets = rows.prefix(limit).filter { S3Address.isBucketName($0.name) }
+        guard let region = s3?.parameters.value(of: "bucket-region").map({ Array($0) }), !region.isEmpty else {
+            return answer(account, buckets, prefix, region: nil, last: last)
+        }
+        choose(buckets, of: account, in: region) { [self] in answer(account, $0, prefix, region: region, last: last) }
+    }
+
+    /// Only a bucket itself knows its region. So a page may have fewer than were asked for, though it is not the last.
+    private func choose(
+        _ buckets: [TableRow], of account: [UInt8], in region: [UInt8], then: @escaping ([TableRow]) -> Void
+    ) {
+        var chosen: Set<[UInt8]> = []
+        BoundedTasks.run(buckets.count, width: Self.bucketsAtOnce, on: loop.eventLoop) { [self] index in
+            guard !isAnswered, !isGone else { return loop.eventLoop.makeSucceededVoidFuture() }
+            let promise = loop.eventLoop.makePromise(of: Void.self)
+            find(account: account, container: buckets[index].name) { [self] result in
+                switch result {
+                case .failure(let failure): if !isAnswered { fail(failure) }
+                case .success(let facts): if facts?.head.region == region { chosen.insert(buckets[index].name) }
+                }
+                promise.succeed()
+            }
+            return promise.futureResult
+        }.assumeIsolated().whenComplete { [self] _ in
+            if !isAnswered, !isGone { then(buckets.filter { chosen.contains($0.name) }) }
+        }
+    }
+
+    /// - Parameter last: the name that the next page begins behind, if there is one.
+    private func answer(_ account: [UInt8], _ buckets: [TableRow], _ prefix: [UInt8], region: [UInt8]?, last: [UInt8]?)
+    {
         var xml = XMLWriter("ListAllMyBucketsResult")
         xml.addOwner(account)
         xml.add("Buckets") { xml in
-            let isReadable = ListingQuery.forEachEntry(of: entries) { entry in
-                guard case .row(let row) = entry else { return }
-                count += 1
-                guard count <= limit else { return }
-                last = row.name
-                // Others can't be asked for by this API's clients.
-                guard S3Address.isBucketName(row.name) else { return }
+            for row in buckets {
                 let put = (try? ContainerRowValue(decoding: row.value))?.put ?? row.timestamp
                 xml.add("Bucket") { xml in
                     xml.add("Name", row.name)
                     xml.add("CreationDate", SwiftTimestamp.s3(put.ticks))
+                    if let region { xml.add("BucketRegion", region) }
                 }
             }
-            if !isReadable { fail(StorageFailure(.corrupt, "a listing can't be read")) }
         }
         if !prefix.isEmpty { xml.add("Prefix", prefix) }
-        if count > limit { xml.add("ContinuationToken", ByteText.base64URL(last)) }
+        if let last { xml.add("ContinuationToken", ByteText.base64URL(last)) }
         respond(xml.finish())
     }
+}
+
+extension TableHead {
+    /// The one that the bucket was made for.
+    fileprivate var region: [UInt8] { item(S3Item.region) ?? Array("\(S3Region.name)".utf8) }
 }
 
 extension XMLWriter {
@@ -100,8 +134,7 @@ final class S3BucketHead: SwiftRequest {
             case .success(nil): fail(SwiftError(404))
             case .success(let facts?):
                 var headers = headers()
-                headers.append(
-                    "x-amz-bucket-region", bytes: facts.head.item(S3Item.region) ?? Array("\(S3Region.name)".utf8))
+                headers.append("x-amz-bucket-region", bytes: facts.head.region)
                 headers.append("Content-Type", "application/xml")
                 respond(.ok, headers)
             }
@@ -208,10 +241,11 @@ final class S3BucketPut: S3DocumentRequest {
                     return fail(S3Error(.bucketAlreadyExists, "The bucket is there, with other rights."))
                 }
                 guard !isLocking || state.head?.lock != nil,
+                    ownership == nil || ownership == state.head?.ownership ?? .objectWriter,
                     tags == nil || state.head?.item(S3Item.tags) ?? [] == tags?.query
                 else {
                     return fail(
-                        S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, without that lock or those tags."))
+                        S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, without that lock, ownership or tags."))
                 }
                 created(container)
             case .state(let state):
