@@ -7,6 +7,7 @@ from botocore import UNSIGNED
 
 from ringfort import call
 from s3 import Bucket, S3TestCase, connect
+from test_s3_uploads import Upload
 
 
 class PolicyTestCase(S3TestCase):
@@ -46,6 +47,15 @@ class PolicyTests(PolicyTestCase):
         for action in ("s3:GetObjekt", "s3:Fetch*", ["s3:GetObject", "s3:HeadObject"]):
             self.assertRefused("MalformedPolicy", lambda: self.allow(self.statement(action, effect="Deny")))
         self.allow(self.statement(["s3:getobject", "s3:Get*", "s3:RestoreObject", "s3:GetObjectTorrent", "s3:CreateJob"]))
+
+    def test_parts_have_the_key_that_their_upload_named(self):
+        wrong = Upload(self.bucket, "o", ServerSideEncryption="aws:kms", SSEKMSKeyId="wrong")
+        condition = {"s3:x-amz-server-side-encryption-aws-kms-key-id": "right"}
+        self.allow(self.statement("s3:PutObject", effect="Deny", StringNotEquals=condition))
+        self.assertRefused("AccessDenied", wrong.send, number=1, body=b"x")
+        upload = Upload(self.bucket, "o", ServerSideEncryption="aws:kms", SSEKMSKeyId="right")
+        upload.send(1, b"x")
+        self.assertEqual(upload.complete()["SSEKMSKeyId"], "right")
 
     def test_another_account(self):
         other = Bucket(self.connect_other(), self.name)

@@ -28,8 +28,8 @@ final class S3Call {
     /// Those that the body has; `nil`: they are in a header.
     var newTags: TagSet?
 
-    /// Of the upload that the request is about, as its first request has said it; `nil`: nobody has looked yet.
-    var uploadEncryption: [[UInt8]]?
+    /// Of the upload that the request is about, as its first request has said it, by keys of conditions; `nil`: nobody has looked yet.
+    var uploadEncryption: [String: [UInt8]]?
 
     /// The name that is not there: whoever may list it may know that.
     var lookedFor: [UInt8]?

@@ -7,6 +7,8 @@ import StorageWire
 /// The headers that speak of encryption.
 extension Encryption {
     private static let longestName = 2048
+    /// Of the key for clients that name none.
+    static let ownKeyName = Array("aws/s3".utf8)
 
     /// How a new object is to be encrypted; `nil` when the client says nothing.
     ///
@@ -42,7 +44,7 @@ extension Encryption {
         if method.equals("AES256"), name == nil {
             self = .store
         } else if method.equals("aws:kms"), name?.count ?? 0 <= Self.longestName {
-            self = .named(name ?? Array("aws/s3".utf8))
+            self = .named(name ?? Self.ownKeyName)
         } else {
             throw S3Error(
                 .invalidArgument, "The encryption method specified is not supported",

@@ -93,13 +93,15 @@ extension SwiftRequest {
     /// Clients say how an object is encrypted when they begin its upload, and not with each part.
     private func findUploadEncryption(_ target: ObjectTarget, then: @escaping () -> Void) {
         let id = Array(s3?.parameters.value(of: "uploadId") ?? [])
-        s3?.uploadEncryption = []
+        s3?.uploadEncryption = [:]
         guard UploadName.isID(id) else { return then() }
         ObjectRemoval.find(loop, target.beside(UploadName.upload(target.object, id))) { [self] found in
             if case .found(_, let upload) = found {
                 switch upload.bodyLock?.method {
-                case .store: s3?.uploadEncryption = [Array("AES256".utf8)]
-                case .named: s3?.uploadEncryption = [Array("aws:kms".utf8)]
+                case .store: s3?.uploadEncryption = [S3Call.encryption: Array("AES256".utf8)]
+                case .named(let name):
+                    s3?.uploadEncryption = [S3Call.encryption: Array("aws:kms".utf8)]
+                    if name != Encryption.ownKeyName { s3?.uploadEncryption?[S3Call.encryptionKey] = name }
                 case .customer, nil: break
                 }
             }
@@ -272,7 +274,9 @@ extension SwiftRequest {
         }
         if key.hasPrefix(S3Call.existingTag) { return value(in: tags, after: S3Call.existingTag) }
         if key.hasPrefix(S3Call.requestTag) { return value(in: requestedTags, after: S3Call.requestTag) }
-        if key == S3Call.encryption, let known = s3?.uploadEncryption { return known.isEmpty ? nil : known }
+        if key == S3Call.encryption || key == S3Call.encryptionKey, let known = s3?.uploadEncryption {
+            return known[key].map { [$0] }
+        }
         if key.hasPrefix("s3:x-amz-") { return header(Array(key.utf8.dropFirst(3))).map { [$0] } }
         if key.hasPrefix("s3:object-lock-") { return header(Array(("x-amz-" + key.dropFirst(3)).utf8)).map { [$0] } }
         return nil
@@ -301,6 +305,7 @@ extension S3Call {
     static let existingTag = "s3:existingobjecttag/"
     static let requestTag = "s3:requestobjecttag/"
     static let encryption = "s3:x-amz-server-side-encryption"
+    static let encryptionKey = "s3:x-amz-server-side-encryption-aws-kms-key-id"
 
     /// Whoever has signed, as policies know him.
     var caller: PolicyCaller? {
