@@ -52,6 +52,14 @@ class UploadTests(S3TestCase):
         whole = hashlib.sha256(b"".join(hashlib.sha256(body).digest() for body in bodies)).digest()
         self.assertEqual(upload.complete()["ChecksumSHA256"], base64.b64encode(whole).decode() + "-2")
 
+    def test_the_list_of_parts_tells_how_the_upload_was_begun(self):
+        rule = {"ID": "r", "Filter": {}, "Status": "Enabled", "AbortIncompleteMultipartUpload": {"DaysAfterInitiation": 2}}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
+        begun = self.bucket.create_multipart_upload(Key="o", ChecksumAlgorithm="CRC32", ChecksumType="FULL_OBJECT")
+        listed = self.bucket.list_parts(Key="o", UploadId=begun["UploadId"])
+        for name in ("ChecksumAlgorithm", "ChecksumType", "AbortDate", "AbortRuleId"):
+            self.assertEqual(listed.get(name), begun[name], name)
+
     def test_a_part_that_comes_late_changes_nothing(self):
         upload = Upload(self.bucket, "o")
         upload.send(1, b"first")

@@ -12,6 +12,14 @@ extension ObjectRequest {
         otherwise: ((_ id: [UInt8], _ target: ObjectTarget) -> Void)? = nil,
         then: @escaping (_ id: [UInt8], _ upload: ObjectHead, _ target: ObjectTarget) -> Void
     ) {
+        findDatedUpload(otherwise: otherwise) { id, upload, target, _ in then(id, upload, target) }
+    }
+
+    /// The same with the time that lifecycle rules count from.
+    fileprivate func findDatedUpload(
+        otherwise: ((_ id: [UInt8], _ target: ObjectTarget) -> Void)? = nil,
+        then: @escaping (_ id: [UInt8], _ upload: ObjectHead, _ target: ObjectTarget, _ begun: Timestamp) -> Void
+    ) {
         guard let target = target(), let s3 else { return }
         let id = Array(s3.parameters.value(of: "uploadId") ?? [])
         guard UploadName.isID(id) else { return failWithoutUpload(id) }
@@ -20,8 +28,8 @@ extension ObjectRequest {
             switch found {
             case .unavailable(let failure): fail(failure)
             case .missing: if let otherwise { otherwise(id, target) } else { failWithoutUpload(id) }
-            case .found(_, let upload):
-                if hasBegun(upload) { then(id, upload, target) } else { fail(S3Error(.accessDenied)) }
+            case .found(let reply, let upload):
+                if hasBegun(upload) { then(id, upload, target, reply.timestamp) } else { fail(S3Error(.accessDenied)) }
             }
         }
     }
@@ -271,10 +279,10 @@ final class S3PartCopy: S3ObjectCopy {
 /// ListParts.
 final class S3PartList: ObjectRequest {
     override func run() {
-        findUpload { [self] id, upload, target in
+        findDatedUpload { [self] id, upload, target, begun in
             listParts(id, by: { $0.timestamp > $1.timestamp }) { [self] rows in
                 do throws(S3Error) {
-                    try answer(id, target, rows, owner: upload.owner)
+                    try answer(id, target, rows, of: upload, begun: begun)
                 } catch {
                     fail(error)
                 }
@@ -283,9 +291,10 @@ final class S3PartList: ObjectRequest {
     }
 
     private func answer(
-        _ id: [UInt8], _ target: ObjectTarget, _ rows: [TableRow], owner: [UInt8]
+        _ id: [UInt8], _ target: ObjectTarget, _ rows: [TableRow], of upload: ObjectHead, begun: Timestamp
     ) throws(S3Error) {
         guard let s3 else { return }
+        let owner = upload.owner
         let limit = try S3ListQuery(s3.parameters, limitName: "max-parts").limit
         let marker = Int(clamping: s3.parameters.value(of: "part-number-marker")?.decimal ?? 0)
         let parts = rows.compactMap { row in UploadName.number(ofPart: row.name).map { (number: $0, row: row) } }
@@ -301,6 +310,10 @@ final class S3PartList: ObjectRequest {
         }
         xml.addOwner(owner)
         xml.add("StorageClass", "STANDARD")
+        if let kind = upload.checksumKind {
+            xml.add("ChecksumAlgorithm", kind.algorithm.rawValue.utf8)
+            xml.add("ChecksumType", kind.isFullObject ? "FULL_OBJECT" : "COMPOSITE")
+        }
         xml.add("PartNumberMarker", marker)
         xml.add("NextPartNumberMarker", shown.last?.number ?? 0)
         xml.add("MaxParts", limit)
@@ -314,7 +327,10 @@ final class S3PartList: ObjectRequest {
                 if let checksum = row.checksum { xml.add(checksum) }
             }
         }
-        respond(xml.finish())
+        var headers = headers()
+        headers.append("Content-Type", "application/xml")
+        facts?.lifecycle?.announce(uploadOf: target.object, begun: begun, in: &headers)
+        respond(.ok, headers, body: xml.finish())
     }
 }
 
