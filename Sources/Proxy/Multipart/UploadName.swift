@@ -7,6 +7,7 @@ import StorageWire
 ///     ␀␀p 6f1b… ␀ 00001                 its first part, as the store has copied it
 ///     ␀␀p 6f1b… ␀ 00001 . 3w5e…         the same as a client has sent it, once
 ///     ␀␀p 6f1b… ␀ 00001 ␀ 2             the same where it is kept in another storage policy than its container's
+///     ␀␀p 6f1b… ␀ 00001 ␀ 2 . 3w5e…     the same as a client has sent it there
 enum UploadName {
     /// Above all of them, below those of versions.
     static let end: [UInt8] = [0, 1]
@@ -32,8 +33,8 @@ enum UploadName {
     }
 
     /// Each time that a client sends a part it has another name: one that comes late can't replace bytes of the finished object.
-    static func part(_ number: Int, of id: [UInt8], attempt: Timestamp) -> [UInt8] {
-        part(number, of: id) + Array(".\(String(attempt.rawValue, radix: 36))".utf8)
+    static func part(_ number: Int, of id: [UInt8], in policy: UInt8?, attempt: Timestamp) -> [UInt8] {
+        part(number, of: id, in: policy) + Array(".\(String(attempt.rawValue, radix: 36))".utf8)
     }
 
     private static let numberLength = 5
@@ -49,7 +50,7 @@ enum UploadName {
     static func policy(of name: [UInt8]) -> UInt8? {
         let end = numberPlace + numberLength
         guard name.first == 0, name.count > end + 1, name.starts(with: parts), name[end] == 0 else { return nil }
-        return name[(end + 1)...].decimal.flatMap { UInt8(exactly: $0) }
+        return name[(end + 1)...].prefix { $0 != UInt8(ascii: ".") }.decimal.flatMap { UInt8(exactly: $0) }
     }
 
     /// Key and id in the name of an upload, or of one that has become an object.

@@ -156,7 +156,7 @@ final class S3FormPost: ObjectRequest {
 
     private func store(_ fields: [MetadataItem]) throws(S3Error) {
         guard case .container(let account, let container) = endpoint else { throw S3Error(.noSuchBucket) }
-        var metadata = try ObjectMetadata(s3: fields)
+        var metadata = try givenMetadata(fields)
         let encryption = try givenEncryption(fields)
         if let text = form.value(of: "tagging") {
             let tags = try TagSet(try XMLElement.parse(text), most: TagSet.mostOfObject)

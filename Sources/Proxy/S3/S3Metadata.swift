@@ -22,12 +22,16 @@ extension ObjectMetadata {
 
     /// The metadata of a new object.
     ///
+    /// - Parameter policyOfClass: the storage policy that a storage class is, if any.
     /// - Throws: `NotImplemented`, `MetadataTooLarge`, `InvalidStorageClass`, `InvalidArgument`.
-    init(s3 headers: some HeaderFields) throws(S3Error) {
+    init(s3 headers: some HeaderFields, policyOfClass: (UnsafeRawBufferPointer) -> UInt8? = { _ in nil })
+        throws(S3Error)
+    {
         self.init(contentType: Self.defaultType)
         var failure: S3Error?
         var size = 0
         var isTagged = false
+        var hasClass = false
         headers.forEachField { name, value in
             guard failure == nil, let first = name.first, Self.mayMatter(first) else { return }
             if name.hasPrefixIgnoringCase(Self.prefix) {
@@ -60,8 +64,12 @@ extension ObjectMetadata {
                 } catch {
                     failure = error
                 }
-            } else if name.equalsIgnoringCase("x-amz-storage-class"), !value.equals("STANDARD") {
-                failure = S3Error(.invalidStorageClass)
+            } else if name.equalsIgnoringCase("x-amz-storage-class"), !hasClass {
+                // Policies look at the first one too.
+                hasClass = true
+                guard !value.equals("STANDARD") else { return }
+                policy = policyOfClass(value)
+                if policy == nil { failure = S3Error(.invalidStorageClass) }
             }
         }
         if let failure { throw failure }
@@ -92,6 +100,13 @@ extension ObjectMetadata {
         let codings = value.split(separator: UInt8(ascii: ",")).map { Array($0.trimmed) }
         let kept = codings.filter { !$0.equalsIgnoringCase("aws-chunked") }
         return kept.count == codings.count ? Array(value) : Array(kept.joined(separator: Array(", ".utf8)))
+    }
+}
+
+extension SwiftRequest {
+    /// The metadata of a new object, which may name any storage class of this cluster.
+    func givenMetadata(_ fields: some HeaderFields) throws(S3Error) -> ObjectMetadata {
+        try ObjectMetadata(s3: fields) { loop.cluster.policy(ofClass: Array($0))?.index }
     }
 }
 

@@ -68,7 +68,7 @@ class S3ObjectCopy: ObjectCopy {
 
     /// `nil`: that of the source.
     func metadata(_ source: CopySource, _ destination: S3Address) throws(S3Error) -> ObjectMetadata? {
-        let metadata = try ObjectMetadata(s3: head)
+        let metadata = try givenMetadata(head)
         let directive = head.value(of: "x-amz-metadata-directive") ?? []
         if directive.equals("REPLACE") { return metadata }
         guard directive.isEmpty || directive.equals("COPY") else {
@@ -142,8 +142,10 @@ class S3ObjectCopy: ObjectCopy {
             ?? ObjectMetadata(
                 contentType: Array(StoredType(object.contentType).visible),
                 items: kept.map { MetadataItem(name: $0.name, value: $0.value) })
-        // It has to be said again for each copy.
-        let redirect = try? ObjectMetadata(s3: head).items.first { $0.name == S3Item.redirect }
+        // These have to be said again for each copy.
+        let said = try? givenMetadata(head)
+        let redirect = said?.items.first { $0.name == S3Item.redirect }
+        metadata.policy = said?.policy
         metadata.items.removeAll { S3Item.isOne($0.name) }
         if let redirect { metadata.items.append(redirect) }
         storedTags = newTags?.query ?? object.item(S3Item.tags) ?? []

@@ -129,7 +129,7 @@ class S3ObjectPut: ObjectPut {
 extension ObjectRequest {
     /// The metadata of a new object, with whom it is open to.
     func metadata(of target: ObjectTarget) throws(S3Error) -> ObjectMetadata {
-        var metadata = try ObjectMetadata(s3: head)
+        var metadata = try givenMetadata(head)
         let owner = newOwner(inBucketOf: target.account)
         if owner != target.account { metadata.items.set(MetadataItem(name: S3Item.owner, value: owner)) }
         if let list = try givenGrants(owner: owner, bucketOwner: target.account) {

@@ -171,7 +171,9 @@ final class S3UploadComplete: S3DocumentRequest {
         metadata.items.removeAll { ofUpload.contains($0.name) }
         if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
         let whole = StoredType.Whole(size: sum.size, etag: etag, upload: id)
-        metadata.contentType = StoredType(visible: StoredType(given.contentType).visible, whole: whole).bytes
+        var type = StoredType(given.contentType)
+        (type.whole, type.uploader) = (whole, nil)
+        metadata.contentType = type.bytes
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
         let conditions = Preconditions(head)
         var place = target
@@ -333,7 +335,7 @@ final class S3UploadList: SwiftRequest {
                         xml.add("DisplayName", owner)
                     }
                     xml.addOwner(owner)
-                    xml.add("StorageClass", "STANDARD")
+                    xml.add("StorageClass", loop.cluster.storageClass(type?.policy))
                     xml.add("Initiated", SwiftTimestamp.s3(row.timestamp.ticks))
                 }
                 if isPartial, entry == shown.last {

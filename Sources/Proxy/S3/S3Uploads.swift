@@ -74,11 +74,11 @@ final class S3UploadCreate: ObjectRequest {
             metadata.items.set(MetadataItem(name: S3Item.initiator, value: s3.initiator))
             let kind = try ChecksumKind(head)
             if let kind { metadata.items.set(MetadataItem(name: S3Item.checksum, value: kind.stored)) }
-            if let owner = metadata.items.first(where: { $0.name == S3Item.owner })?.value {
-                var type = StoredType(visible: metadata.contentType[...])
-                type.uploader = owner
-                metadata.contentType = type.bytes
-            }
+            var type = StoredType(visible: metadata.contentType[...])
+            type.uploader = metadata.items.first { $0.name == S3Item.owner }?.value
+            type.policy = metadata.policy
+            guard !type.isMove else { throw S3Error(.invalidArgument, "Invalid Content-Type") }
+            metadata.contentType = type.bytes
             guard let id = try? ByteText.hex(RandomBytes.make(16)) else { throw S3Error(.internalError) }
             var place = target.beside(UploadName.upload(target.object, id))
             place.encryption = try givenEncryption(head) ?? target.encryption
@@ -142,7 +142,7 @@ final class S3PartPut: S3ObjectPut {
             let given = try givenEncryption(head)
             findUpload { [self] id, upload, target in
                 do throws(S3Error) {
-                    var part = target.beside(UploadName.part(number, of: id, attempt: loop.timestamps.next()))
+                    var part = target.beside(newPart(number, of: id, upload))
                     encryption = try partEncryption(of: upload, given)
                     part.encryption = encryption
                     let length = try takeBody(for: upload)
@@ -193,6 +193,11 @@ final class S3PartPut: S3ObjectPut {
 }
 
 extension ObjectRequest {
+    /// A name for a part, in the storage class that was named when the upload began.
+    fileprivate func newPart(_ number: Int, of id: [UInt8], _ upload: ObjectHead) -> [UInt8] {
+        UploadName.part(number, of: id, in: StoredType(upload.contentType).policy, attempt: loop.timestamps.next())
+    }
+
     /// Parts are encrypted as was said when the upload began. Who has the key himself sends it with each.
     func partEncryption(of upload: ObjectHead, _ given: Encryption?) throws(S3Error) -> Encryption? {
         guard let lock = upload.bodyLock else {
@@ -222,7 +227,7 @@ final class S3PartCopy: S3ObjectCopy {
             findUpload { [self] id, upload, _ in
                 do throws(S3Error) {
                     encryption = try partEncryption(of: upload, given)
-                    part = UploadName.part(number, of: id, attempt: loop.timestamps.next())
+                    part = newPart(number, of: id, upload)
                     algorithm = upload.checksumKind?.algorithm
                     start()
                 } catch {
@@ -309,7 +314,7 @@ final class S3PartList: ObjectRequest {
             xml.add("DisplayName", owner)
         }
         xml.addOwner(owner)
-        xml.add("StorageClass", "STANDARD")
+        xml.add("StorageClass", loop.cluster.storageClass(StoredType(upload.contentType).policy))
         if let kind = upload.checksumKind {
             xml.add("ChecksumAlgorithm", kind.algorithm.rawValue.utf8)
             xml.add("ChecksumType", kind.isFullObject ? "FULL_OBJECT" : "COMPOSITE")

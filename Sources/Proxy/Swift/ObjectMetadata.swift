@@ -5,6 +5,8 @@ package struct ObjectMetadata: Sendable, Equatable {
     package var items: [MetadataItem]
     /// Second of the epoch from which the object is gone (`X-Delete-At`).
     package var deleteAt: UInt64?
+    /// Of a new object: the storage policy that its bytes go to, where its client has named one (`ClassedUpload`).
+    var policy: UInt8?
 
     package init(contentType: [UInt8], items: [MetadataItem] = [], deleteAt: UInt64? = nil) {
         self.contentType = contentType

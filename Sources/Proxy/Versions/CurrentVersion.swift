@@ -29,6 +29,7 @@ struct CurrentVersion: Equatable {
             id: id.text, etag: ByteText.hex(etag), size: type.whole?.size ?? size, largeETag: type.whole?.etag)
         var stored = StoredType(visible: type.visible, version: version)
         stored.modified = modified
+        stored.policy = type.policy
         return ObjectHead(
             account: target.account, container: target.container, object: target.object, size: 0, etag: emptyETag,
             contentType: stored.bytes, deleteAt: deleteAt,

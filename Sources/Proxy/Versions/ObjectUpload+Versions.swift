@@ -18,6 +18,11 @@ extension ObjectUpload {
         amend: @escaping (ObjectMetadata) -> ObjectMetadata = { $0 },
         completion: @escaping (Outcome, VersionID?) -> Void
     ) -> ObjectUpload {
+        // Parts and the like are where their names say.
+        if let policy = metadata.policy, target.object.first != 0 {
+            return ClassedUpload(loop, target, in: policy, condition: condition, completion: completion)
+                .body(metadata, expectedLength: expectedLength, accepts: accepts, amend: amend)
+        }
         // What has no bytes of its own says which others it stands for.
         let isPointer = metadata.items.contains {
             $0.name == ObjectMetadata.staticLargeObject || $0.name == ObjectMetadata.linkTarget

@@ -1,0 +1,141 @@
+import Access
+import NIOCore
+import StorageWire
+
+/// Makes an object that comes in one piece, and is to be in another storage policy than its container's: as an upload of one part, which its client never hears of.
+///
+/// The part comes first, then the upload is noted and completed. So what is cut off from then on stays as an upload that can be aborted, and nobody else removes bytes that an
+/// object may yet turn out to need.
+///
+/// Keeps itself until it is done. Bound to its event loop.
+final class ClassedUpload {
+    private let loop: ProxyLoop
+    private let target: ObjectTarget
+    private let policy: UInt8
+    private let condition: ObjectUpload.Condition?
+    private let completion: (ObjectUpload.Outcome, VersionID?) -> Void
+    private let id: [UInt8]
+    private let part: [UInt8]
+    private let begun: NIODeadline
+    /// Of the object, once its body is whole.
+    private var metadata = ObjectMetadata(contentType: [])
+    private var upload: ObjectUpload?
+
+    private static let plainType = Array("binary/octet-stream".utf8)
+
+    /// See `ObjectUpload.make`.
+    init(
+        _ loop: ProxyLoop, _ target: ObjectTarget, in policy: UInt8, condition: ObjectUpload.Condition?,
+        completion: @escaping (ObjectUpload.Outcome, VersionID?) -> Void
+    ) {
+        self.loop = loop
+        self.target = target
+        self.policy = policy
+        self.condition = condition
+        self.completion = completion
+        id = ByteText.hex((0..<16).map { _ in UInt8.random(in: 0...255) })
+        part = UploadName.part(1, of: id, in: policy)
+        begun = loop.eventLoop.now
+    }
+
+    /// What takes the bytes; the rest follows when they are stored.
+    func body(
+        _ given: ObjectMetadata, expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
+        amend: @escaping (ObjectMetadata) -> ObjectMetadata
+    ) -> ObjectUpload {
+        var place = target.beside(part)
+        place.encryption = target.encryption
+        return ObjectUpload.make(
+            loop, place, ObjectMetadata(contentType: Self.plainType), expectedLength: expectedLength, accepts: accepts,
+            amend: { [self] _ in
+                metadata = amend(given)
+                metadata.policy = nil
+                // As with all parts.
+                return ObjectMetadata(contentType: checksum?.stored ?? Self.plainType)
+            },
+            completion: { [self] outcome, _ in
+                switch outcome {
+                case .stored(_, let etag, let size): note { [self] in store(etag, size) }
+                case .conditionFailed, .refused: completion(outcome, nil)
+                case .unavailable: withdraw(outcome)
+                }
+            })
+    }
+
+    private var checksum: ObjectChecksum? {
+        metadata.items.first { $0.name == S3Item.checksum }.flatMap { ObjectChecksum(stored: $0.value) }
+    }
+
+    private var name: [UInt8] { UploadName.upload(target.object, id) }
+
+    /// Notes the upload, and that it is being completed.
+    private func note(then: @escaping () -> Void) {
+        if let method = target.encryption {
+            guard let (lock, _) = try? BodyLock.make(method, loop.objectKeys) else {
+                return withdraw(.unavailable(StorageFailure(.busy, "the body can't be encrypted")))
+            }
+            metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock.stored))
+        }
+        var type = StoredType(visible: Self.plainType[...])
+        type.policy = policy
+        let noted = ObjectMetadata(contentType: type.bytes, items: metadata.items.filter { $0.name != S3Item.checksum })
+        let place = target.beside(name)
+        EmptyObject.write(loop, place, noted) { [self] failure in
+            if let failure { return withdraw(.unavailable(failure)) }
+            let head = ObjectHead(place, etag: BodyDigest.md5([]), size: 0, metadata: noted)
+            UploadCompletion.begin(loop, target, id, head, choice: id) { [self] outcome in
+                switch outcome {
+                case .begun: then()
+                case .unavailable(let failure): withdraw(.unavailable(failure))
+                case .missing, .isCompleting:
+                    completion(.unavailable(StorageFailure(.busy, "somebody else has ended the upload")), nil)
+                }
+            }
+        }
+    }
+
+    /// - Parameter etag: MD5 of the body, 16 bytes.
+    private func store(_ etag: [UInt8], _ size: Int64) {
+        let segment = SegmentObject(
+            container: target.container, object: part, etag: ByteText.hex(etag), size: size, range: 0..<size,
+            isManifest: false)
+        var entry = StaticManifest.Entry(Segment(.object(segment)))
+        entry.checksum = checksum?.stored ?? []
+        guard let (text, _) = StaticManifest.encode([entry]) else { return withdraw(.refused) }
+        var type = StoredType(metadata.contentType)
+        type.whole = StoredType.Whole(size: size, etag: ByteText.hex(etag), upload: id)
+        type.policy = policy
+        metadata.contentType = type.bytes
+        metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
+        let upload = ObjectUpload.make(loop, target, metadata, condition: condition, expectedLength: Int64(text.count))
+        {
+            [self] outcome, version in
+            self.upload = nil
+            switch outcome {
+            case .conditionFailed, .refused: withdraw(outcome)
+            // It may come through yet.
+            case .unavailable: completion(outcome, nil)
+            case .stored(let time, _, _):
+                keep(etag) { [self] in completion(.stored(time, etag: etag, size: size), version) }
+            }
+        }
+        // The container may have begun to keep versions while the body came.
+        if upload.unversionedSince != nil { upload.unversionedSince = begun }
+        self.upload = upload
+        upload.write(ByteBuffer(bytes: text))
+        upload.finish()
+    }
+
+    /// The object is there. Where this fails it stays as an upload too, which can't be aborted while the object needs it.
+    private func keep(_ etag: [UInt8], then: @escaping () -> Void) {
+        CompletedUpload.write(loop, target, id, etag: ByteText.hex(etag), checksum) { [self] failure in
+            guard failure == nil else { return then() }
+            UploadAbort.remove([name], beside: target, loop) { _ in then() }
+        }
+    }
+
+    /// Sure to have made no object.
+    private func withdraw(_ outcome: ObjectUpload.Outcome) {
+        UploadAbort.remove([part, name], beside: target, loop) { [self] _ in completion(outcome, nil) }
+    }
+}
