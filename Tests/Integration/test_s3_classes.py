@@ -10,7 +10,7 @@ import time
 import requests
 
 from ringfort import ringfort
-from s3 import S3TestCase, environment
+from s3 import Bucket, S3TestCase, environment
 from test_reaper import until
 from test_s3_encryption import customer
 from test_s3_uploads import PART, Upload
@@ -111,6 +111,18 @@ class StorageClassTests(S3TestCase):
             self.assertFrozen("o", body, **shown)
             self.assertEqual(self.copies(body), 0)
         self.assertRefused("InvalidRequest", self.bucket.get_object, Key="o")
+
+    def test_a_replica_is_where_its_bucket_is(self):
+        other = Bucket(self.s3, "replicas")
+        other.create_bucket()
+        for bucket in (self.bucket, other):
+            bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": "arn:aws:s3:::replicas"}}
+        self.bucket.put_bucket_replication(ReplicationConfiguration={"Role": "arn:aws:iam::1:role/r", "Rules": [rule]})
+        self.put("o", b"text", **FROZEN)
+        until(self, lambda: other.list_objects_v2()["KeyCount"], "not copied")
+        self.assertEqual(other.list_objects_v2()["Contents"][0]["StorageClass"], "STANDARD")
+        self.assertEqual(other.get_object(Key="o")["Body"].read(), b"text")
 
     def test_versions(self):
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})

@@ -274,7 +274,11 @@ final class ReplicaCopy {
             guard let reply, let present = ObjectHead(live: reply, loop) else { return true }
             return (present.currentVersion?.timestamp ?? reply.dataTimestamp) < version.timestamp
         }
-        CurrentVersionWrite.run(loop, target, CurrentVersion(version, object), condition: isNewer) { [self] outcome in
+        // Copies are in the policy of their bucket, wherever the original is.
+        var (current, type) = (CurrentVersion(version, object), StoredType(object.contentType))
+        type.policy = nil
+        current.contentType = type.bytes
+        CurrentVersionWrite.run(loop, target, current, condition: isNewer) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
             case .conditionFailed, .gone: note(version)
