@@ -179,7 +179,12 @@ struct CrashHistory {
         for change in changes { log.submit(write(change, log), completion: answers) }
         while log.commitOnce() {}
         for (change, outcome) in zip(changes, answers.outcomes) {
-            if case .failed = outcome { model.attempt(change) } else { model.acknowledge(change) }
+            switch outcome {
+            case .failed: model.attempt(change)
+            // An object that is not stored gets no row, also where a crash has left the newer one without.
+            case .superseded, .replaced: model.acknowledge(change.parts[0])
+            default: model.acknowledge(change)
+            }
         }
     }
 
