@@ -71,8 +71,8 @@ package struct Configuration: Sendable {
     /// Bodies beyond this have to be blobs.
     package var maximumInlineBody = 256 << 10
     package var maximumMetadata = 128 << 10
-    /// Bytes of a row's name: of the longest that a client can give, and 22 for one of its versions.
-    package var maximumRowName = 1046
+    /// Bytes of a row's name: of the longest that a client can give, and 36 for an upload of it in parts. Its versions need 22.
+    package var maximumRowName = 1060
     /// Size of the checksummed blocks of a blob.
     package var blobBlock = 256 << 10
     /// Bytes of a blob that are gathered and written at once, past the page cache; a multiple of 4096. A shorter blob goes through it.
