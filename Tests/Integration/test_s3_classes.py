@@ -59,6 +59,12 @@ class StorageClassTests(S3TestCase):
         until(self, lambda: self.copies(body) == 3, "not on three devices")
         self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="GLACIER")
 
+    def test_a_deprecated_policy_takes_nothing_new(self):
+        ringfort("policy", "add", "former", "--data", self.store.data)
+        self.put("o", StorageClass="FORMER")
+        ringfort("policy", "set", "former", "--deprecated", "--data", self.store.data)
+        self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="FORMER")
+
     def test_what_is_refused_leaves_nothing(self):
         self.put("o", b"first")
         self.assertRefused("PreconditionFailed", self.put, key="o", IfNoneMatch="*", **FROZEN)

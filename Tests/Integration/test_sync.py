@@ -17,7 +17,9 @@ import unittest
 import unittest.mock
 
 from ringfort import Store, call, ringfort, ringfort_json
+from s3 import Bucket, connect
 from test_reaper import until
+from test_s3_uploads import PART, Upload
 
 # Seconds after which deletions are forgotten that nobody needs.
 FORGOTTEN = 8
@@ -86,6 +88,36 @@ class TwoStoresTests(SyncTestCase):
         clusters = realms["US"]["clusters"]
         self.assertEqual(clusters[f"C{self.here.port}"], {"current": True})
         self.assertEqual(clusters[f"C{self.there.port}"], {})
+
+    def test_what_was_sent_in_parts_comes_whole(self):
+        name, bodies = "sent-in-parts", [os.urandom(PART), os.urandom(1000)]
+        s3 = connect(self.stores[0])
+        self.addCleanup(s3.close)
+        s3.create_bucket(Bucket=name)
+        self.sync(self.here, f"/{name}", f"/{name}", self.there)
+        upload = Upload(Bucket(s3, name), "o", Metadata={"color": "blue"})
+        for number, body in enumerate(bodies, 1):
+            upload.send(number, body)
+        upload.complete()
+        until(self, lambda: self.there("HEAD", f"/{name}/o").status == 200, "it does not come")
+        copy = self.there("GET", f"/{name}/o")
+        self.assertEqual((copy.status, copy.headers["X-Object-Meta-Color"]), (200, "blue"))
+        self.assertTrue(copy.body == b"".join(bodies))
+
+    def test_a_manifest_deletes_no_parts_of_another_object(self):
+        name, body = "parts-of-another", os.urandom(1000)
+        s3 = connect(self.stores[0])
+        self.addCleanup(s3.close)
+        s3.create_bucket(Bucket=name)
+        upload = Upload(Bucket(s3, name), "o")
+        upload.send(1, body)
+        upload.complete()
+        manifest = self.here("GET", f"/{name}/o?multipart-manifest=get").body
+        self.assertEqual(self.here("PUT", self.container, headers={"X-Container-Sync-Key": USER_KEY}).status, 201)
+        path = f"{self.here.account}{self.container}/copy"
+        self.assertEqual(signed(self.here.port, "PUT", path, manifest, {"X-Static-Large-Object": "True"}).status, 201)
+        self.assertEqual(self.here("DELETE", f"{self.container}/copy?multipart-manifest=delete&async=yes").status, 412)
+        self.assertEqual(self.here("GET", f"/{name}/o").body, body)
 
     def test_objects_follow(self):
         c = self.container

@@ -13,7 +13,7 @@ enum UploadName {
     static let end: [UInt8] = [0, 1]
     /// What the names of uploads begin with, of parts, and of uploads that have become objects.
     static let uploads: [UInt8] = [0, 0, UInt8(ascii: "u")]
-    private static let parts: [UInt8] = [0, 0, UInt8(ascii: "p")]
+    static let parts: [UInt8] = [0, 0, UInt8(ascii: "p")]
     static let completed: [UInt8] = [0, 0, UInt8(ascii: "c")]
     /// Characters of an upload's id.
     private static let idLength = 32

@@ -104,9 +104,11 @@ extension ObjectMetadata {
 }
 
 extension SwiftRequest {
-    /// The metadata of a new object, which may name any storage class of this cluster.
+    /// The metadata of a new object, which may name any storage class of this cluster that is not deprecated.
     func givenMetadata(_ fields: some HeaderFields) throws(S3Error) -> ObjectMetadata {
-        try ObjectMetadata(s3: fields) { loop.cluster.policy(ofClass: Array($0))?.index }
+        try ObjectMetadata(s3: fields) { name in
+            loop.cluster.policy(ofClass: Array(name)).flatMap { $0.isDeprecated ? nil : $0.index }
+        }
     }
 }
 

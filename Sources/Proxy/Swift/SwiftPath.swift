@@ -62,7 +62,9 @@ package enum SwiftPath {
         path: UnsafeRawBufferPointer, _ constraints: Constraints
     ) -> Result<SwiftEndpoint, SwiftError> {
         guard !path.contains(0), path.isUTF8 else {
-            return .failure(SwiftError(412, "Invalid UTF8 or contains NULL"))
+            // Who replaces a large object goes on to delete what its manifest named. Parts of an upload are no objects.
+            let isPart = path.firstRange(of: [UInt8(ascii: "/")] + UploadName.parts) != nil
+            return .failure(isPart ? SwiftError(404) : SwiftError(412, "Invalid UTF8 or contains NULL"))
         }
         if let root = rootEndpoint(path) { return .success(root) }
         do throws(SwiftError) {

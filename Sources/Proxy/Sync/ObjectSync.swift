@@ -21,7 +21,7 @@ final class ObjectSync {
     private var completion: ((Outcome) -> Void)?
     private var connection: WebConnection?
     private var read: ObjectRead?
-    private var transfer: BodyTransfer?
+    private var transfer: (any BodyStream)?
 
     private init(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ row: TableRow, _ line: SyncLine,
@@ -123,7 +123,11 @@ final class ObjectSync {
                 guard object.item(S3Item.encryption) == nil else {
                     return end(.failed("it is encrypted, and only this store can read it"))
                 }
-                put(object, reply)
+                if StoredType(object.contentType).whole?.upload == nil {
+                    put(object, reply)
+                } else {
+                    putParts(object, reply)
+                }
             }
         }
         self.read = read
@@ -132,9 +136,7 @@ final class ObjectSync {
 
     private func put(_ object: ObjectHead, _ reply: ObjectReply) {
         let request = line.request("PUT", row.name, at: reply.timestamp, fields: Self.fields(of: object))
-        ask(request, body: { [self] in send(object, reply, over: $0) }) { [self] answer in
-            if (200..<300).contains(answer.status) { end(.done) } else { refused(answer) }
-        }
+        ask(request, body: { [self] in send(object, reply, over: $0) }, then: stored)
     }
 
     private func send(_ object: ObjectHead, _ reply: ObjectReply, over connection: WebConnection) {
@@ -144,12 +146,37 @@ final class ObjectSync {
             return connection.finish()
         }
         let transfer = read.pull(
-            0..<object.size, of: reply, onChunk: { connection.write($0) },
-            // Half a body is none: the other store sees that it was cut off.
-            onEnd: { $0 ? connection.finish() : connection.close() })
+            0..<object.size, of: reply, onChunk: { connection.write($0) }, onEnd: { connection.end(isWhole: $0) })
+        send(transfer, over: connection)
+    }
+
+    /// Parts are no objects, which would come by themselves: the other store gets what they are together.
+    private func putParts(_ object: ObjectHead, _ reply: ObjectReply) {
+        read?.gather(reply) { [self] manifest in
+            guard let manifest else { return end(.failed("its manifest can't be read")) }
+            var whole = object
+            whole.size = StoredType(object.contentType).size(of: object.size)
+            whole.headers.removeAll { $0.name == ObjectMetadata.staticLargeObject }
+            let fields = Self.fields(of: whole).filter { !$0.name.equals("Etag") }
+            func send(over connection: WebConnection) {
+                let parts = SegmentStream(
+                    loop, manifest: Array(manifest.readableBytesView), of: target.account,
+                    places: { [target] in $0.container == target.container ? target.beside($0.object) : nil },
+                    onChunk: { connection.write($0) }, onEnd: { connection.end(isWhole: $0) })
+                self.send(parts, over: connection)
+            }
+            ask(line.request("PUT", row.name, at: reply.timestamp, fields: fields), body: send, then: stored)
+        }
+    }
+
+    private func stored(_ answer: WebConnection.Answer) {
+        if (200..<300).contains(answer.status) { end(.done) } else { refused(answer) }
+    }
+
+    private func send(_ transfer: any BodyStream, over connection: WebConnection) {
         self.transfer = transfer
         connection.onPause = { $0 ? transfer.pause() : transfer.resume() }
-        transfer.resume()
+        transfer.open { $0 ? transfer.resume() : connection.close() }
     }
 
     /// The object as it is stored: what it stands for is the other store's to find.
@@ -162,4 +189,9 @@ final class ObjectSync {
         if object.deleteAt > 0 { fields.append(MetadataItem("X-Delete-At", String(object.deleteAt))) }
         return fields + object.headers.map { MetadataItem(name: $0.name, value: $0.value) }
     }
+}
+
+extension WebConnection {
+    /// Half a body is none: the other store sees that it was cut off.
+    fileprivate func end(isWhole: Bool) { isWhole ? finish() : close() }
 }

@@ -53,8 +53,8 @@ final class ArchivedVersions {
             // Nobody could ask for it, or delete it.
             let length = Self.prefix(of: target.object).count + VersionID(loop.timestamps.next()).text.count
             guard length <= Constraints().maxObjectNameLength else { return then(SwiftError(412)) }
-            ObjectTransfer.run(
-                loop, target, to: { [self] _, reply in place(VersionID(reply.timestamp)) },
+            ObjectTransfer.runWithParts(
+                loop, target, to: { [self] in place(VersionID($0)) },
                 completion: { outcome in
                     switch outcome {
                     case .copied, .missing: then(nil)
@@ -168,7 +168,7 @@ final class ArchivedVersions {
 
     private func restore(_ version: Version, then: @escaping (ObjectTransfer.Outcome) -> Void) {
         guard let source = place(version.name) else { return then(.missing) }
-        ObjectTransfer.run(loop, source, to: { [target] _, _ in target }, completion: then)
+        ObjectTransfer.runWithParts(loop, source, to: { [target] _ in target }, completion: then)
     }
 
     private func remove(_ version: Version, completion: @escaping (ObjectRemoval.Outcome) -> Void) {

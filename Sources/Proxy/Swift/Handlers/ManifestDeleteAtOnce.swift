@@ -62,6 +62,10 @@ final class ManifestDeleteAtOnce: ObjectRequest {
             guard !segments.contains(where: \.isManifest) else {
                 return fail(SwiftError(400, "No segments may be large objects."))
             }
+            // Parts and versions are not the client's to name; a manifest that was synced may do so all the same.
+            guard !segments.contains(where: { $0.object.contains(0) }) else {
+                return fail(SwiftError(412, "Invalid UTF8 or contains NULL"))
+            }
             let name = ObjectName(account: target.account, container: first.container, object: first.object)
             reach(name, .write) { [self] result in
                 switch result {
