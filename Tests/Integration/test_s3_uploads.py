@@ -101,6 +101,26 @@ class UploadTests(S3TestCase):
             self.assertRefused("BadDigest", self.bucket.complete_multipart_upload, ChecksumSHA256=wanted, **parts)
             self.assertTrue(self.bucket.complete_multipart_upload(**parts)["ChecksumSHA256"].endswith("-1"))
 
+    def test_listings_name_the_kind_of_checksum(self):
+        for prefix in ("plain/", "versioned/"):
+            self.put(prefix + "put", ChecksumAlgorithm="SHA1", ContentType="text/plain; charset=utf-8")
+            self.bucket.put_object_tagging(Key=prefix + "put", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+            self.bucket.copy_object(Key=prefix + "copy", CopySource=f"{self.name}/{prefix}put", ChecksumAlgorithm="SHA256")
+            upload = Upload(self.bucket, prefix + "parts", ChecksumAlgorithm="CRC32")
+            upload.send(1, b"x")
+            upload.complete()
+            for rows in (
+                self.bucket.list_objects(Prefix=prefix)["Contents"],
+                self.bucket.list_objects_v2(Prefix=prefix)["Contents"],
+                self.bucket.list_object_versions(Prefix=prefix)["Versions"],
+            ):
+                self.assertEqual(
+                    [(row["ChecksumAlgorithm"], row["ChecksumType"]) for row in rows],
+                    [(["SHA256"], "FULL_OBJECT"), (["CRC32"], "COMPOSITE"), (["SHA1"], "FULL_OBJECT")],
+                )
+            self.assertEqual(self.bucket.head_object(Key=prefix + "copy")["ContentType"], "text/plain; charset=utf-8")
+            self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+
     def test_who_names_no_checksum_gets_one(self):
         plain = connect(self.store, request_checksum_calculation="when_required")
         self.addCleanup(plain.close)

@@ -95,6 +95,8 @@ package struct StoredType: Equatable, Sendable {
     var body: [UInt8]?
     /// What the S3 API calls the time of its last change, where it was written since: with other tags, or as a version.
     var modified: Timestamp?
+    /// Of the checksum that it has besides its ETag.
+    var checksum: ChecksumKind?
 
     /// What parameters begin with that are not the client's.
     static let reserved: StaticString = "swift_"
@@ -108,21 +110,25 @@ package struct StoredType: Equatable, Sendable {
 
     package init(_ stored: [UInt8]) {
         visible = stored[...]
-        guard let mark = stored.firstIndex(of: UInt8(ascii: ";")) else { return }
-        var end = stored.count
+        var next = stored.firstIndex(of: UInt8(ascii: ";"))
         var values: [(name: ArraySlice<UInt8>, value: ArraySlice<UInt8>)] = []
-        for parameter in stored[mark...].split(separator: UInt8(ascii: ";")) {
-            // Clients may say `=swift_…`, which has no name.
-            let pair = parameter.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            // That one is shown: it says that an object stands for a deletion.
-            guard pair.count == 2, !pair[1].isEmpty, pair[0].hasPrefixIgnoringCase(Self.reserved),
-                !pair[0].equals("swift_versions_deleted")
+        while let mark = next {
+            next = stored[(mark + 1)...].firstIndex(of: UInt8(ascii: ";"))
+            let parameter = stored[(mark + 1)..<(next ?? stored.count)]
+            guard parameter.hasPrefixIgnoringCase(Self.reserved), let sign = parameter.firstIndex(of: UInt8(ascii: "="))
             else { continue }
-            end = min(end, parameter.startIndex - 1)
-            values.append((pair[0], pair[1]))
+            let (name, value) = (parameter[..<sign], parameter[(sign + 1)...])
+            // That one is shown: it says that an object stands for a deletion.
+            guard !value.isEmpty, !name.equals("swift_versions_deleted") else { continue }
+            if mark < visible.endIndex { visible = stored[..<mark] }
+            // Most objects of the S3 API have this one and no other: it is read without taking memory.
+            if name.equals("swift_checksum") {
+                checksum = ChecksumKind(parameter: value)
+            } else {
+                values.append((name, value))
+            }
         }
         guard !values.isEmpty else { return }
-        visible = stored[..<end]
         uploader = values.first { $0.name.equals("swift_uploader") }.map { PercentEncoding.decoded($0.value) }
         func value(_ name: StaticString) -> [UInt8]? { values.first { $0.name.equals(name) }.map { Array($0.value) } }
         policy = value("swift_policy")?.decimal.flatMap { UInt8(exactly: $0) }
@@ -174,6 +180,7 @@ package struct StoredType: Equatable, Sendable {
         add("swift_policy", digits(policy.map { Int64($0) }))
         add("swift_body", body)
         add("swift_modified", digits(modified.map { Int64($0.ticks) }))
+        checksum?.append(to: &text)
         return text
     }
 
@@ -186,7 +193,7 @@ package struct StoredType: Equatable, Sendable {
     /// The same object with another type to show, modified by that.
     package func with(visible type: [UInt8]) -> StoredType {
         var other = StoredType(visible: type[...], whole: whole, link: link, version: version)
-        (other.policy, other.body) = (policy, body)
+        (other.policy, other.body, other.checksum) = (policy, body, checksum)
         return other
     }
 }

@@ -62,9 +62,7 @@ final class ClassedUpload {
             })
     }
 
-    private var checksum: ObjectChecksum? {
-        metadata.items.first { $0.name == S3Item.checksum }.flatMap { ObjectChecksum(stored: $0.value) }
-    }
+    private var checksum: ObjectChecksum? { metadata.checksum }
 
     private var name: [UInt8] { UploadName.upload(target.object, id) }
 

@@ -38,6 +38,8 @@ struct ObjectChecksum: Equatable {
         }
     }
 
+    var kind: ChecksumKind { ChecksumKind(algorithm, isFullObject: isFullObject) }
+
     /// `CRC32 q83vEg== FULL_OBJECT`, as it is kept with an object.
     var stored: [UInt8] {
         var stored: [UInt8] = []
@@ -67,18 +69,46 @@ struct ObjectChecksum: Equatable {
 
     func add(to headers: inout ResponseHeaders) {
         headers.append(algorithm.header, bytes: text)
-        headers.append("x-amz-checksum-type", isFullObject ? "FULL_OBJECT" : "COMPOSITE")
+        headers.append("x-amz-checksum-type", kind.type)
     }
 }
 
 extension XMLWriter {
     mutating func add(_ checksum: ObjectChecksum) { add("Checksum\(checksum.algorithm.rawValue)", checksum.text) }
+
+    mutating func add(_ kind: ChecksumKind) {
+        add("ChecksumAlgorithm", kind.algorithm.rawValue.utf8)
+        add("ChecksumType", kind.type)
+    }
 }
 
-/// Which checksum an object gets that is sent in parts (`x-amz-checksum-algorithm`, `x-amz-checksum-type`).
+extension ObjectMetadata {
+    var checksum: ObjectChecksum? {
+        items.first { $0.name == S3Item.checksum }.flatMap { ObjectChecksum(stored: $0.value) }
+    }
+
+    /// Gives the object a checksum, whose kind listings tell.
+    mutating func set(_ checksum: ObjectChecksum) {
+        items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored))
+        guard contentType.contains(UInt8(ascii: ";")) else { return checksum.kind.append(to: &contentType) }
+        var type = StoredType(contentType)
+        type.checksum = checksum.kind
+        contentType = type.bytes
+    }
+}
+
+/// Which checksum an object has, or gets when it is sent in parts (`x-amz-checksum-algorithm`, `x-amz-checksum-type`).
 struct ChecksumKind: Equatable {
     var algorithm: ChecksumAlgorithm
     var isFullObject: Bool
+
+    init(_ algorithm: ChecksumAlgorithm, isFullObject: Bool) {
+        self.algorithm = algorithm
+        self.isFullObject = isFullObject
+    }
+
+    /// What the API calls the two ways to make it.
+    var type: StaticString { isFullObject ? "FULL_OBJECT" : "COMPOSITE" }
 
     /// What clients get that don't say.
     static func isFullObject(_ algorithm: ChecksumAlgorithm) -> Bool { algorithm == .crc64nvme }
@@ -103,13 +133,28 @@ struct ChecksumKind: Equatable {
         }
     }
 
-    var stored: [UInt8] { Array("\(algorithm.rawValue) \(isFullObject ? "FULL_OBJECT" : "COMPOSITE")".utf8) }
+    var stored: [UInt8] { Array("\(algorithm.rawValue) \(type)".utf8) }
 
     init?(stored: [UInt8]) {
         let parts = stored.split(separator: 32)
         guard parts.count == 2, let algorithm = ChecksumAlgorithm(name: parts[0]) else { return nil }
         self.algorithm = algorithm
         isFullObject = parts[1].equals("FULL_OBJECT")
+    }
+
+    /// Makes it the last parameter of a `StoredType`: `CRC32`, or `CRC32-parts` for a checksum of checksums.
+    func append(to contentType: inout [UInt8]) {
+        contentType.reserveCapacity(contentType.count + 32)
+        contentType.append(";swift_checksum=")
+        contentType.append(contentsOf: algorithm.rawValue.utf8)
+        if !isFullObject { contentType.append("-parts") }
+    }
+
+    /// Of the value of that parameter.
+    init?(parameter: ArraySlice<UInt8>) {
+        let name = parameter.prefix { $0 != UInt8(ascii: "-") }
+        guard let algorithm = ChecksumAlgorithm(name: name) else { return nil }
+        self.init(algorithm, isFullObject: name.count == parameter.count)
     }
 }
 
@@ -156,7 +201,7 @@ final class S3ObjectAttributes: ObjectRequest {
         if wants("Checksum"), let checksum {
             xml.add("Checksum") { xml in
                 xml.add(checksum)
-                xml.add("ChecksumType", checksum.isFullObject ? "FULL_OBJECT" : "COMPOSITE")
+                xml.add("ChecksumType", checksum.kind.type)
             }
         }
         if wants("ObjectParts"), let parts { add(parts, listsThem: checksum != nil, to: &xml) }

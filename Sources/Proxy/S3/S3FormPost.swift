@@ -227,7 +227,7 @@ final class S3FormPost: ObjectRequest {
             },
             amend: { [self] metadata in
                 var metadata = metadata
-                if let checksum { metadata.items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
+                if let checksum { metadata.set(checksum) }
                 return metadata
             },
             completion: { [self] outcome, version in

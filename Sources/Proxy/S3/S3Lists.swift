@@ -174,6 +174,7 @@ extension XMLWriter {
         let type = StoredType((try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
         add("LastModified", SwiftTimestamp.s3((type.modified ?? row.timestamp).ticks))
         add("ETag", ManifestStore.quoted(row.visibleETag))
+        if let kind = type.checksum { add(kind) }
         add("Size", type.link?.size ?? type.size(of: row.bytes))
         add("StorageClass", cluster.storageClass(type.policy))
     }

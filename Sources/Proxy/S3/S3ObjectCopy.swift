@@ -170,7 +170,7 @@ class S3ObjectCopy: ObjectCopy {
 
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
         var metadata = metadata
-        if let checksum { metadata.items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
+        if let checksum { metadata.set(checksum) }
         return metadata
     }
 

@@ -105,7 +105,7 @@ class S3ObjectPut: ObjectPut {
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
         guard let shown else { return metadata }
         var metadata = metadata
-        metadata.items.set(MetadataItem(name: S3Item.checksum, value: shown.stored))
+        metadata.set(shown)
         return metadata
     }
 

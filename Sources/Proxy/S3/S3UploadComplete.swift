@@ -169,11 +169,11 @@ final class S3UploadComplete: S3DocumentRequest {
         var metadata = given.metadata
         let ofUpload = [S3Item.checksum, S3Item.initiator] + UploadCompletion.items
         metadata.items.removeAll { ofUpload.contains($0.name) }
-        if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
         let whole = StoredType.Whole(size: sum.size, etag: etag, upload: id)
         var type = StoredType(given.contentType)
         (type.whole, type.uploader) = (whole, nil)
         metadata.contentType = type.bytes
+        if let checksum { metadata.set(checksum) }
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
         let conditions = Preconditions(head)
         var place = target
@@ -266,7 +266,7 @@ final class S3UploadComplete: S3DocumentRequest {
         xml.add("ETag", ManifestStore.quoted(etag))
         if let checksum {
             xml.add(checksum)
-            xml.add("ChecksumType", checksum.isFullObject ? "FULL_OBJECT" : "COMPOSITE")
+            xml.add("ChecksumType", checksum.kind.type)
         }
         var headers = headers()
         headers.append("Content-Type", "application/xml")

@@ -98,7 +98,7 @@ final class S3UploadCreate: ObjectRequest {
                     facts?.lifecycle?.announce(uploadOf: target.object, begun: begun, in: &headers)
                     if let kind {
                         headers.append("x-amz-checksum-algorithm", bytes: Array(kind.algorithm.rawValue.utf8))
-                        headers.append("x-amz-checksum-type", kind.isFullObject ? "FULL_OBJECT" : "COMPOSITE")
+                        headers.append("x-amz-checksum-type", kind.type)
                     }
                     respond(.ok, headers, body: xml.finish())
                 }
@@ -315,10 +315,7 @@ final class S3PartList: ObjectRequest {
         }
         xml.addOwner(owner)
         xml.add("StorageClass", loop.cluster.storageClass(StoredType(upload.contentType).policy))
-        if let kind = upload.checksumKind {
-            xml.add("ChecksumAlgorithm", kind.algorithm.rawValue.utf8)
-            xml.add("ChecksumType", kind.isFullObject ? "FULL_OBJECT" : "COMPOSITE")
-        }
+        if let kind = upload.checksumKind { xml.add(kind) }
         xml.add("PartNumberMarker", marker)
         xml.add("NextPartNumberMarker", shown.last?.number ?? 0)
         xml.add("MaxParts", limit)

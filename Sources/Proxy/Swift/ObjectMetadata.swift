@@ -72,6 +72,7 @@ package struct ObjectMetadata: Sendable, Equatable {
         for item in given.items {
             result.items.set(item)
         }
+        if let checksum = result.checksum { result.set(checksum) }
         try result.check(constraints)
         return result
     }

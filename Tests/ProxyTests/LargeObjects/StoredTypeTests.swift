@@ -14,6 +14,8 @@ import Testing
             ("a/b;swift_bytes=12;swift_etag=ab", "a/b", whole),
             ("a/b; charset=x;swift_bytes=12;swift_etag=ab", "a/b; charset=x", whole),
             ("a/b;swift_bytes=", "a/b;swift_bytes=", nil),
+            ("a/b;=swift_x;;swift_checksum=CRC32C", "a/b;=swift_x;", nil),
+            ("a/b;swift_bytes=12;swift_etag=ab;swift_checksum=SHA1-parts", "a/b", whole),
         ] as [(String, String, StoredType.Whole?)])
     func parses(_ text: String, _ visible: String, _ whole: StoredType.Whole?) {
         let type = StoredType(Array(text.utf8))
