@@ -361,6 +361,28 @@ import Testing
         }
     }
 
+    /// One replica has something alone. The others have given up a later conditional write, and have still later metadata for the body of before.
+    @Test(arguments: [1, 300_000, nil])
+    func voidMetadataHidesNoWriteThatWasGivenUp(size: Int?) async throws {
+        let body = size.map { [UInt8](repeating: 2, count: $0) }
+        try await use { cluster in
+            #expect(await cluster.create().isStored)
+            let target = cluster.target("o")
+            let times = (1...4).map { Timestamp(ticks: Clock.ticks(skew: 100_000 * $0)) }
+            let head = ObjectHead(
+                account: target.account, container: target.container, object: target.object, size: 1, etag: [],
+                contentType: Array("c/d".utf8))
+            for device in 1..<3 {
+                try cluster.store([1], as: target, at: times[0], on: device)
+                cluster.giveUp(target, at: times[2], on: device)
+                cluster.update(target, to: head.encoded(), above: times[0], at: times[3], on: device)
+            }
+            try cluster.store(body, as: target, at: times[1], on: 0)
+            let isThere = await cluster.get("o", newest: true) == body.map { .body($0) } ?? .missing
+            #expect(isThere)
+        }
+    }
+
     /// One replica has a deletion alone. While a read brings it to another one, new metadata for the deleted body comes there first and refuses it.
     @Test func aReadIsNotRefusedByMetadataOfWhatWasDeleted() async throws {
         try await use { cluster in

@@ -73,7 +73,10 @@ extension CommitStream {
         case .restore(let key, let timestamp, let dataTimestamp, let metadata, let body):
             return try restore(key, timestamp, dataTimestamp, metadata, body)
         case .reserve(let key, let timestamp):
-            return reservations.add(key, for: timestamp, newest: try changes.object(key)?.timestamp ?? 0)
+            let old = try changes.object(key)
+            // Later metadata of a body from before a write that was given up would hide that from those who ask for it.
+            let isHidden = timestamp == 0 && reservations.floor(of: key) > old?.bodyTimestamp ?? 0
+            return reservations.add(key, for: timestamp, newest: isHidden ? 0 : old?.timestamp ?? 0)
         case .release(let key, let timestamp):
             reservations.release(key, for: timestamp)
             return .missing

@@ -30,7 +30,8 @@ package enum Write: Sendable {
     /// The newest record of another replica: body, and metadata that may be newer. Also in place of a damaged copy of the same time.
     case restore(ObjectKey, timestamp: UInt64, dataTimestamp: UInt64, metadata: ByteBuffer, body: WriteBody)
     /// Keeps everybody else from writing the object until the write of this time has come, or `release`, or `giveUp`. Ends with `missing`, or with `superseded` when
-    /// that time is too old, or with `conditionFailed` when another write has it.
+    /// that time is too old, or with `conditionFailed` when another write has it. The time 0 only asks: `superseded` has the time of a write that was
+    /// given up and is later than the body here, or else of what is here.
     case reserve(ObjectKey, timestamp: UInt64)
     /// The write of this time will not come, and was sent to nobody.
     case release(ObjectKey, timestamp: UInt64)

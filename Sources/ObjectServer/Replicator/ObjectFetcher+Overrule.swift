@@ -56,21 +56,28 @@ extension ObjectFetcher {
 
     /// Another device may have something older than this one, or nothing, because it can't take what is here.
     func overruleGivenUp(_ key: ObjectKey, of other: UInt16, on device: UInt16, _ log: DeviceLog) {
+        askFloor(key, of: other) { [self] floor in
+            server.ask(other, key, .version, isOwn: true, within: Self.patience, on: eventLoop).assumeIsolated()
+                .whenSuccess { [self] theirs in
+                    guard let theirs, theirs.order.body < floor, theirs.timestamp != floor else { return }
+                    let obstacle = Obstacle.givenUp(floor, over: theirs.order)
+                    if theirs.timestamp < floor { return overrule(key, above: obstacle, on: device, log) }
+                    // Its metadata is later. Had that only come since the first answer, the second one would have its time.
+                    askFloor(key, of: other) { [self] in
+                        if $0 == floor { overrule(key, above: obstacle, on: device, log) }
+                    }
+                }
+        }
+    }
+
+    /// Asks a device for the time of a write that it has given up, or else of what it has. Nothing follows where it has neither, or does not say.
+    private func askFloor(_ key: ObjectKey, of other: UInt16, then: @escaping (Timestamp) -> Void) {
         let address = ObjectAddress(device: other, policy: key.policy, hash: key.hash)
-        // Nothing is reserved for a write of no time: the answer is what it would have to be above, there or given up.
+        // Nothing is reserved for a write of no time.
         let question = ReserveObject(address: address, timestamp: .never, isHeld: true)
         server.nodes.node(ofDevice: other)?.ask(.reserveObject(question), within: Self.patience, on: eventLoop)
-            .flatMap { [self] reply -> EventLoopFuture<Obstacle?> in
-                guard case .superseded(let floor) = reply, floor > .never else {
-                    return eventLoop.makeSucceededFuture(nil)
-                }
-                return server.ask(other, key, .version, isOwn: true, within: Self.patience, on: eventLoop).map {
-                    theirs in
-                    guard let theirs, theirs.timestamp < floor else { return nil }
-                    return .givenUp(floor, over: theirs.order)
-                }
-            }.assumeIsolated().whenSuccess { [self] obstacle in
-                if let obstacle { overrule(key, above: obstacle, on: device, log) }
+            .assumeIsolated().whenSuccess { reply in
+                if case .superseded(let floor) = reply, floor > .never { then(floor) }
             }
     }
 

@@ -217,11 +217,13 @@ final class TestCluster: @unchecked Sendable {
         _ = log.perform(.put(key, timestamp: timestamp.rawValue, metadata: head, body: stored))
     }
 
-    /// Has one device alone take a new head for the body of that time, right above it.
-    func update(_ target: ObjectTarget, to head: ByteBuffer, above base: Timestamp, on device: Int) {
-        let key = ObjectKey(policy: target.policy, hash: target.hash)
+    /// Has one device alone take a new head for the body of that time, right above it unless another time is given.
+    func update(
+        _ target: ObjectTarget, to head: ByteBuffer, above base: Timestamp, at time: Timestamp? = nil, on device: Int
+    ) {
+        let (key, time) = (ObjectKey(policy: target.policy, hash: target.hash), time ?? base.next)
         _ = logs[device].perform(
-            .updateMetadata(key, timestamp: base.next.rawValue, baseDataTimestamp: base.rawValue, metadata: head))
+            .updateMetadata(key, timestamp: time.rawValue, baseDataTimestamp: base.rawValue, metadata: head))
     }
 
     /// All devices are well again.
