@@ -9,7 +9,7 @@ enum CharacterClass {
     /// Whether the byte may stand in a method or a header name.
     @inline(__always)
     static func isToken(_ byte: UInt8) -> Bool {
-        byte < 64 ? token.0 >> UInt64(byte) & 1 != 0 : byte < 128 && token.1 >> UInt64(byte - 64) & 1 != 0
+        byte < 128 && (byte < 64 ? token.0 : token.1) &>> UInt64(byte) & 1 != 0
     }
 
     /// Whether the byte may stand in `Host` or an authority: unreserved, percent, sub-delims, colon, brackets.
@@ -46,7 +46,12 @@ enum CharacterClass {
 /// Whether both are the same but for the case of ASCII letters.
 func equalsIgnoringCase(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
     guard left.count == right.count else { return false }
-    for index in 0..<left.count where lowercased(left[index]) != lowercased(right[index]) { return false }
+    // From the end: many names begin alike.
+    var index = left.count
+    while index > 0 {
+        index &-= 1
+        if lowercased(left[index]) != lowercased(right[index]) { return false }
+    }
     return true
 }
 

@@ -29,32 +29,38 @@ enum DigestAlgorithm {
 /// A digest over bytes that go by.
 final class RunningDigest: @unchecked Sendable {
     // Unchecked: one user at a time.
-    private let context: OpaquePointer
     private let algorithm: DigestAlgorithm
-    /// libcrypto takes memory for each beginning, and most of these are used once.
-    private var hasBegun = false
+    private var sha256 = SHA256_CTX()
+    /// Of other algorithms.
+    private let context: OpaquePointer?
 
     init(_ algorithm: DigestAlgorithm) {
         self.algorithm = algorithm
-        context = EVP_MD_CTX_new()
+        context = algorithm == .sha256 ? nil : EVP_MD_CTX_new()
+        begin()
     }
 
-    deinit { EVP_MD_CTX_free(context) }
+    deinit { if let context { EVP_MD_CTX_free(context) } }
+
+    private func begin() {
+        guard algorithm != .sha256 else { return crypto_sha256_begin(&sha256) }
+        EVP_DigestInit_ex2(context, algorithm.algorithm, nil)
+    }
 
     func update(_ bytes: UnsafeRawBufferPointer) {
-        begin()
+        guard algorithm != .sha256 else { return crypto_sha256_update(&sha256, bytes.baseAddress, bytes.count) }
         EVP_DigestUpdate(context, bytes.baseAddress, bytes.count)
     }
 
-    private func begin() {
-        if !hasBegun { EVP_DigestInit_ex2(context, algorithm.algorithm, nil) }
-        hasBegun = true
-    }
-
-    private func finish(into output: UnsafeMutableRawBufferPointer) {
+    /// Writes the digest of what came since the last call. The next one begins with this.
+    func finish(into output: UnsafeMutableRawBufferPointer) {
+        precondition(output.count == algorithm.length, "\(algorithm) has \(algorithm.length) bytes")
+        if algorithm == .sha256 {
+            crypto_sha256_finish(&sha256, output.baseAddress)
+        } else {
+            EVP_DigestFinal_ex(context, output.baseAddress, nil)
+        }
         begin()
-        EVP_DigestFinal_ex(context, output.baseAddress, nil)
-        hasBegun = false
     }
 
     /// That of a whole message, when no other is under way; takes no memory, unlike `DigestAlgorithm.digest`.

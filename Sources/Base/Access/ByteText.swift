@@ -1,6 +1,7 @@
 /// Hexadecimal, base64 (RFC 4648 4) and base64url (RFC 4648 5, without padding) forms of bytes.
 package enum ByteText {
-    private static let base64Digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".utf8)
+    private static let plainDigits: StaticString = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+    private static let urlDigits: StaticString = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
     private static let padding = UInt8(ascii: "=")
 
     /// Lower-case hexadecimal digits, two for each byte.
@@ -71,22 +72,29 @@ package enum ByteText {
 
     /// base64url digits without padding.
     package static func base64URL(_ bytes: [UInt8]) -> [UInt8] {
-        var text = [UInt8]()
-        text.reserveCapacity((bytes.count * 4 + 2) / 3)
-        var pending: UInt32 = 0
-        var bits = 0
-        for byte in bytes {
-            pending = pending << 8 | UInt32(byte)
-            bits += 8
-            while bits >= 6 {
-                bits -= 6
-                text.append(base64Digits[Int(pending >> UInt32(bits)) & 63])
+        encoded(bytes, urlDigits, length: (bytes.count * 4 + 2) / 3)
+    }
+
+    /// - Parameter length: what the digits leave of it is padding.
+    private static func encoded(_ bytes: [UInt8], _ digits: StaticString, length: Int) -> [UInt8] {
+        [UInt8](count: length) { text in
+            var pending: UInt32 = 0
+            var (bits, count) = (0, 0)
+            for byte in bytes {
+                pending = pending << 8 | UInt32(byte)
+                bits += 8
+                while bits >= 6 {
+                    bits -= 6
+                    text[count] = digits.utf8Start[Int(pending >> UInt32(bits)) & 63]
+                    count += 1
+                }
             }
+            if bits > 0 {
+                text[count] = digits.utf8Start[Int(pending << UInt32(6 - bits)) & 63]
+                count += 1
+            }
+            for index in count..<length { text[index] = padding }
         }
-        if bits > 0 {
-            text.append(base64Digits[Int(pending << UInt32(6 - bits)) & 63])
-        }
-        return text
     }
 
     /// The bytes of unpadded base64url `text`; nil for a foreign character, an impossible length or stray low bits,
@@ -94,22 +102,27 @@ package enum ByteText {
     package static func bytes(base64URL text: some Collection<UInt8>) -> [UInt8]? { bytes(base64URL: Array(text)) }
 
     /// As above.
-    package static func bytes(base64URL text: [UInt8]) -> [UInt8]? {
-        guard text.count % 4 != 1 else { return nil }
-        var bytes = [UInt8]()
-        bytes.reserveCapacity(text.count * 3 / 4)
-        var pending: UInt32 = 0
-        var bits = 0
-        for character in text {
-            guard let digit = base64Value(character) else { return nil }
-            pending = pending << 6 | UInt32(digit)
-            bits += 6
-            if bits >= 8 {
+    package static func bytes(base64URL text: [UInt8]) -> [UInt8]? { decoded(text, count: text.count, urlDigits) }
+
+    /// - Parameter count: of the digits that `text` begins with.
+    private static func decoded(_ text: [UInt8], count: Int, _ digits: StaticString) -> [UInt8]? {
+        guard count % 4 != 1 else { return nil }
+        var isWellFormed = false
+        let bytes = [UInt8](count: count * 3 / 4) { bytes in
+            var pending: UInt32 = 0
+            var (bits, written) = (0, 0)
+            for index in 0..<count {
+                guard let digit = base64Value(text[index], digits) else { return }
+                pending = pending << 6 | UInt32(digit)
+                bits += 6
+                guard bits >= 8 else { continue }
                 bits -= 8
-                bytes.append(UInt8(truncatingIfNeeded: pending >> UInt32(bits)))
+                bytes[written] = UInt8(truncatingIfNeeded: pending >> UInt32(bits))
+                written += 1
             }
+            isWellFormed = pending & (1 << UInt32(bits) - 1) == 0
         }
-        return pending & (1 << UInt32(bits) - 1) == 0 ? bytes : nil
+        return isWellFormed ? bytes : nil
     }
 
     /// base64 digits with padding.
@@ -117,13 +130,7 @@ package enum ByteText {
 
     /// base64 digits with padding.
     package static func base64(_ bytes: [UInt8]) -> [UInt8] {
-        var text = base64URL(bytes)
-        for index in text.indices {
-            if text[index] == UInt8(ascii: "-") { text[index] = UInt8(ascii: "+") }
-            if text[index] == UInt8(ascii: "_") { text[index] = UInt8(ascii: "/") }
-        }
-        text.append(contentsOf: repeatElement(padding, count: -text.count & 3))
-        return text
+        encoded(bytes, plainDigits, length: (bytes.count + 2) / 3 * 4)
     }
 
     /// The bytes of base64 `text`, whose padding may be short or too long; nil for a foreign character or an impossible length.
@@ -131,26 +138,16 @@ package enum ByteText {
 
     /// As above.
     package static func bytes(base64 text: [UInt8]) -> [UInt8]? {
-        var digits = text
-        while digits.last == padding { digits.removeLast() }
-        for index in digits.indices {
-            switch digits[index] {
-            case UInt8(ascii: "+"): digits[index] = UInt8(ascii: "-")
-            case UInt8(ascii: "/"): digits[index] = UInt8(ascii: "_")
-            case UInt8(ascii: "-"), UInt8(ascii: "_"): return nil
-            default: break
-            }
-        }
-        return bytes(base64URL: digits)
+        decoded(text, count: (text.lastIndex { $0 != padding } ?? -1) + 1, plainDigits)
     }
 
-    private static func base64Value(_ character: UInt8) -> UInt8? {
+    private static func base64Value(_ character: UInt8, _ digits: StaticString) -> UInt8? {
         switch character {
         case UInt8(ascii: "A")...UInt8(ascii: "Z"): character - UInt8(ascii: "A")
         case UInt8(ascii: "a")...UInt8(ascii: "z"): character - UInt8(ascii: "a") + 26
         case UInt8(ascii: "0")...UInt8(ascii: "9"): character - UInt8(ascii: "0") + 52
-        case UInt8(ascii: "-"): 62
-        case UInt8(ascii: "_"): 63
+        case digits.utf8Start[62]: 62
+        case digits.utf8Start[63]: 63
         default: nil
         }
     }

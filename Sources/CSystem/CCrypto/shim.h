@@ -8,7 +8,17 @@
 #include <openssl/ec.h>
 #include <openssl/param_build.h>
 #include <openssl/pem.h>
+#include <openssl/sha.h>
 #include <openssl/x509v3.h>
+
+/// SHA-256 with its state in the caller's memory. `EVP_Digest` and its kin take and wipe memory for every message, which costs more than the digest
+/// of a short one, and a signed request needs four. libcrypto has nothing else for that than these, which it calls deprecated.
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wdeprecated-declarations"
+static inline void crypto_sha256_begin(SHA256_CTX *state) { SHA256_Init(state); }
+static inline void crypto_sha256_update(SHA256_CTX *state, const void *bytes, size_t count) { SHA256_Update(state, bytes, count); }
+static inline void crypto_sha256_finish(SHA256_CTX *state, void *digest) { SHA256_Final(digest, state); }
+#pragma clang diagnostic pop
 
 /// A pair of keys on the curve P-256; NULL when libcrypto does not make it. What the builder is given has to stay where it is until the end, which
 /// Swift does not promise.

@@ -6,7 +6,7 @@ import S3Protocol
 final class S3Payload {
     let description: BodyDescription
     private var chunks: ChunkedPayload?
-    private let check: BodyCheck
+    private var check: BodyCheck
     /// Of the body, once it is whole; `nil` when the client wants none.
     private(set) var checksum: Checksum?
 

@@ -100,6 +100,27 @@ extension Collection<UInt8> {
     }
 }
 
+/// Names of headers are compared with many others, and many begin alike: these look at the end first.
+extension UnsafeRawBufferPointer {
+    /// Whether these bytes are `text`, both in any case of ASCII letters.
+    @inline(__always)
+    func equalsIgnoringCase(_ text: StaticString) -> Bool {
+        count == text.utf8CodeUnitCount && hasPrefixIgnoringCase(text)
+    }
+
+    /// Whether these bytes begin with `text`, both in any case of ASCII letters.
+    @inline(__always)
+    func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
+        var index = text.utf8CodeUnitCount
+        guard count >= index else { return false }
+        while index > 0 {
+            index &-= 1
+            if ASCII.lower(self[index]) != ASCII.lower(text.utf8Start[index]) { return false }
+        }
+        return true
+    }
+}
+
 extension BidirectionalCollection<UInt8> {
     /// Without blanks at both ends.
     var trimmed: SubSequence {

@@ -11,20 +11,26 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
 
     /// Source of the names: the fields `ChecksumAlgorithm` and `x-amz-sdk-checksum-algorithm`. Case does not matter.
     package init?(name: ArraySlice<UInt8>) {
-        let named = Self.names.first { known in
-            known.name.count == name.count && zip(known.name, name).allSatisfy { $0 == ($1 &- 65 < 26 ? $1 | 32 : $1) }
-        }
-        guard let named else { return nil }
-        self = named.algorithm
+        guard let named = Self.all.first(where: { $0.isNamed(name) }) else { return nil }
+        self = named
     }
 
-    private static let names = allCases.map { (name: Array($0.rawValue.lowercased().utf8), algorithm: $0) }
+    private func isNamed(_ name: ArraySlice<UInt8>) -> Bool {
+        let own = header.utf8Start + Self.headerPrefix
+        guard name.count == header.utf8CodeUnitCount - Self.headerPrefix else { return false }
+        return name.enumerated().allSatisfy { own[$0] == ($1 &- 65 < 26 ? $1 | 32 : $1) }
+    }
+
+    /// `allCases` makes a new array each time.
+    private static let all = allCases
+    /// Bytes of `x-amz-checksum-`.
+    private static let headerPrefix = 15
 
     /// Of a header or trailer such as `x-amz-checksum-crc32`.
     /// - Parameter header: in lower case.
     package init?(header: some Collection<UInt8>) {
-        guard let named = Self.names.first(where: { header.elementsEqual($0.algorithm.header) }) else { return nil }
-        self = named.algorithm
+        guard let named = Self.all.first(where: { header.elementsEqual($0.header) }) else { return nil }
+        self = named
     }
 
     /// The header or trailer that has it, in lower case.

@@ -19,7 +19,7 @@ import Testing
         _ headers: String, _ payload: PayloadPromise = .unsigned, trailer: Checksum? = nil,
         defaultAlgorithm: ChecksumAlgorithm? = nil
     ) throws(S3Error) -> Checksum? {
-        let check = BodyCheck(try description(headers, payload), defaultAlgorithm: defaultAlgorithm)
+        var check = BodyCheck(try description(headers, payload), defaultAlgorithm: defaultAlgorithm)
         check.update(ByteBuffer(string: "hello "))
         check.update(ByteBuffer(string: "world"))
         return try check.finish(trailer: trailer)
