@@ -9,7 +9,7 @@ RELEASE := -c release -Xswiftc -enforce-exclusivity=unchecked
 # For the programs behind `bench` and the other benchmarks.
 ARGS ?=
 
-.PHONY: run test build unit integration torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
+.PHONY: run test build build-tests unit integration races torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
 .PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
@@ -19,7 +19,11 @@ run:
 	.build/release/ringfort up --data "$(DATA)"
 
 # Everything that has to pass, and five minutes of simulated clusters that nobody has seen before.
-test: unit integration
+# The unit tests leave a core idle most of the time, which the build for the other tests gets, and nothing more than that.
+test: build-tests
+	chrt --idle 0 swift build $(RELEASE) --product ringfort $(CHECKS) >.build/release.log 2>&1 & build=$$!; \
+		scripts/test-units; units=$$?; wait $$build || { cat .build/release.log; exit 1; }; exit $$units
+	$(MAKE) integration
 	$(MAKE) simulate SECONDS=300
 
 build:
@@ -28,10 +32,12 @@ build:
 
 # The tests of each target, one after the other: next to tests that compute for seconds on every core, those that watch a
 # deadline would see deadlines missed that are the machine's and not ours.
-unit:
+unit: build-tests
+	scripts/test-units
+
+build-tests:
 	scripts/install-dependencies test
 	swift build --build-tests $(CHECKS)
-	scripts/test-units
 
 # Real processes, real clients: uploads, hostile bytes, SIGKILL. `make integration TESTS=test_durability` runs one file.
 TESTS ?=
@@ -42,6 +48,10 @@ integration:
 	swift build --product ringfort-simulate $(CHECKS)
 	swift build $(RELEASE) --product ringfort-messaging-peer $(CHECKS)
 	.venv/bin/python Tests/Integration/run.py $(TESTS)
+
+# 200 clients race for one key through two proxies while a storage server is killed: 1,000 rounds of each condition, in some ten minutes.
+races:
+	RACE_ROUNDS=1000 $(MAKE) integration TESTS=test_s3_races.ConditionTests
 
 # A cluster under load while its nodes are killed, stopped, cut off and damaged. As root it has more kinds of faults.
 TORTURE_SECONDS ?= 600
