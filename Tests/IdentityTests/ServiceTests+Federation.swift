@@ -1,6 +1,7 @@
 import Glibc
 import PlatformKit
 import Ring
+import SQL
 import TestDatabases
 import Testing
 
@@ -94,6 +95,40 @@ extension ServiceTests {
             try await ask("PATCH", "\(Self.place)/identity_providers/corporate", token: admin, body: off).status == 200)
         #expect(try await ask("GET", "/v3/auth/catalog", token: scoped.token).status == 401)
         #expect(try await bring(RecordedTokens.rsa).status == 403)
+    }
+
+    @Test(arguments: ["sign-in", "grant", "membership", "rule"])
+    func whatWasDelegatedEndsWithTheGroupsOfAProvider(regained: String) async throws {
+        let admin = try await token("admin", "secret")
+        let (project, group) = try await meetProvider(admin, OpenIDClient(audience: "cloud"))
+        let first = try await bring(RecordedTokens.rsa)
+        let user = try #require(first.body?["token"]?["user"]?["id"]?.string)
+        let guest = try await make("role", "roles", ["name": "guest"], token: admin)
+        let grants = "/v3/projects/\(project)/users/\(user)/roles"
+        #expect(try await ask("PUT", "\(grants)/\(guest)", token: admin).status == 204)
+        let own = try await rescope(first.headers["X-Subject-Token"] ?? "", ["project": ["id": .string(project)]]).token
+        let (doomed, kept) = (
+            try await delegate(["member", "guest"], with: own), try await delegate(["guest"], with: own)
+        )
+        // Who comes again in time loses nothing.
+        #expect(try await bring(RecordedTokens.rsa).status == 201)
+        #expect(try await opens(doomed, admin) == [true, true])
+
+        try identity.database.write { try $0.run("UPDATE expiring_membership SET until = 1") }
+        #expect(try await opens(doomed, admin) == [false, false])
+        let roles = try await ask("GET", "/v3/roles?name=member", token: admin).body?["roles"]?.array
+        let member = try #require(roles?.first?["id"]?.string)
+        let paths = [
+            "grant": "\(grants)/\(member)", "membership": "/v3/groups/\(group)/users/\(user)",
+            "rule": "/v3/roles/\(guest)/implies/\(member)",
+        ]
+        if let path = paths[regained] {
+            #expect(try await ask("PUT", path, token: admin).status < 300)
+        } else {
+            #expect(try await bring(RecordedTokens.rsa).status == 201)
+        }
+        #expect(try await opens(doomed, admin) == [false, false])
+        #expect(try await opens(kept, admin) == [true, true])
     }
 
     @Test func tokensOfProvidersAreLookedAtClosely() async throws {

@@ -69,31 +69,6 @@ struct ApplicationCredentials: Sendable {
         }
     }
 
-    /// Deletes those of a user that have a role which he has lost, or none: they don't come back with it.
-    static func removeUseless(of user: String, _ rows: SQLConnection, now: Int64) throws {
-        let lent = try rows.rows(
-            """
-            SELECT id, project_id, role_id FROM application_credential
-            LEFT JOIN application_credential_role ON credential_id = id WHERE user_id = ?
-            """, [.text(user)])
-        for (project, lent) in Dictionary(grouping: lent, by: { $0.text("project_id") ?? "" }) {
-            let own = Set(try Grants.roles(of: user, in: .project(project), rows, now: now).map(\.id))
-            for row in lent where !own.contains(row.text("role_id") ?? "") {
-                try rows.run("DELETE FROM application_credential WHERE id = ?", [row["id"]])
-            }
-        }
-    }
-
-    /// The same for all who are in a group that has lost roles.
-    static func removeUseless(ofMembersOf group: String, _ rows: SQLConnection, now: Int64) throws {
-        let members = try rows.rows(
-            """
-            SELECT user_id FROM membership WHERE group_id = ?1
-            UNION SELECT user_id FROM expiring_membership WHERE group_id = ?1 AND until > ?2
-            """, [.text(group), .integer(now)])
-        for user in members.compactMap({ $0.text("user_id") }) { try removeUseless(of: user, rows, now: now) }
-    }
-
     private func find(_ call: Call, _ rows: SQLConnection) throws -> SQLRow {
         let row = try rows.row(
             "SELECT * FROM application_credential WHERE id = ? AND user_id = ?",

@@ -107,6 +107,7 @@ struct Assignments: Sendable {
             guard try rows.row(isForeign, [.text(call["role"]), .text(call["target"])]) == nil else {
                 throw Fault(403, "A role of a domain is given in that domain alone.")
             }
+            try removeUselessDelegations(call, grant, rows)
             try rows.run(
                 """
                 INSERT OR IGNORE INTO assignment (actor_kind, actor_id, target_kind, target_id, is_inherited, role_id)
@@ -133,12 +134,16 @@ struct Assignments: Sendable {
                 "DELETE FROM assignment WHERE \(Self.isGrant) AND role_id = ?",
                 grant.values(call) + [.text(call["role"])])
             guard removed > 0 else { throw Fault.missing("role assignment", call["role"]) }
-            if grant.actor == "user" {
-                try ApplicationCredentials.removeUseless(of: call["actor"], rows, now: now())
-            } else {
-                try ApplicationCredentials.removeUseless(ofMembersOf: call["actor"], rows, now: now())
-            }
+            try removeUselessDelegations(call, grant, rows)
             return .done
+        }
+    }
+
+    private func removeUselessDelegations(_ call: Call, _ grant: Grant, _ rows: SQLConnection) throws {
+        if grant.actor == "user" {
+            try Delegations.removeUseless(of: call["actor"], rows, now: now())
+        } else {
+            try Delegations.removeUseless(ofMembersOf: call["actor"], rows, now: now())
         }
     }
 
@@ -300,6 +305,7 @@ struct Assignments: Sendable {
             guard domains[0] != nil || domains[1] == nil else {
                 throw Fault(403, "A role of a domain can't be implied by one that is in none.")
             }
+            try Delegations.removeAllUseless(rows, now: now())
             try rows.run(
                 "INSERT OR IGNORE INTO implied_role VALUES (?, ?)", [.text(call["prior"]), .text(call["implied"])])
             return Reply(201, ["role_inference": ["prior_role": prior, "implies": implied]])
@@ -312,6 +318,7 @@ struct Assignments: Sendable {
                 "DELETE FROM implied_role WHERE prior = ? AND implied = ?",
                 [.text(call["prior"]), .text(call["implied"])])
             guard removed > 0 else { throw Fault.missing("implied role", call["implied"]) }
+            try Delegations.removeAllUseless(rows, now: now())
             return .done
         }
     }

@@ -177,7 +177,7 @@ package final class IdentityService: Sendable {
             }
             // Users of other domains may be in its groups.
             for group in try rows.rows("SELECT id FROM user_group WHERE domain_id = ?", [.text(id)]) {
-                try ApplicationCredentials.removeUseless(ofMembersOf: group.text("id") ?? "", rows, now: now())
+                try Delegations.removeUseless(ofMembersOf: group.text("id") ?? "", rows, now: now())
             }
             for table in ["user", "user_group"] {
                 try rows.run("DELETE FROM \(table) WHERE domain_id = ?", [.text(id)])
@@ -237,6 +237,11 @@ package final class IdentityService: Sendable {
         var roles = Resources(kind: .role, database: database)
         // Those of a domain may have the same names.
         roles.usualFilters = ["domain_id": .null]
+        roles.release = { [now = authentication.now] id, _, rows in
+            try rows.run("DELETE FROM assignment WHERE role_id = ?", [.text(id)])
+            try rows.run("DELETE FROM implied_role WHERE prior = ?1 OR implied = ?1", [.text(id)])
+            try Delegations.removeAllUseless(rows, now: now())
+        }
         return roles
     }
 

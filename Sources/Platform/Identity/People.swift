@@ -62,7 +62,7 @@ struct People: Sendable {
         var groups = Resources(kind: .group, database: database)
         groups.release = { id, _, rows in
             try rows.run("DELETE FROM assignment WHERE actor_kind = 'group' AND actor_id = ?", [.text(id)])
-            try ApplicationCredentials.removeUseless(ofMembersOf: id, rows, now: now())
+            try Delegations.removeUseless(ofMembersOf: id, rows, now: now())
         }
         self.groups = groups
     }
@@ -168,6 +168,7 @@ struct People: Sendable {
         try database.write { rows in
             _ = try groups.find(call["id"], rows)
             _ = try users.find(call["user"], rows)
+            try Delegations.removeUseless(of: call["user"], rows, now: now())
             try rows.run("INSERT OR IGNORE INTO membership VALUES (?, ?)", [.text(call["user"]), .text(call["id"])])
             return .done
         }
@@ -187,7 +188,7 @@ struct People: Sendable {
             let removed = try rows.run(
                 "DELETE FROM membership WHERE user_id = ? AND group_id = ?", [.text(call["user"]), .text(call["id"])])
             guard removed > 0 else { throw Fault.missing("user in group", call["user"]) }
-            try ApplicationCredentials.removeUseless(of: call["user"], rows, now: now())
+            try Delegations.removeUseless(of: call["user"], rows, now: now())
             return .done
         }
     }

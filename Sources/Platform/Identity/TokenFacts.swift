@@ -36,19 +36,21 @@ struct TokenFacts: Sendable {
             self.trust = trust
         }
         var roles = try Grants.roles(of: trust?.lender ?? token.user, in: token.scope, rows, now: now)
+        // Whoever has lost one of the roles that he has given away has given none of them any more.
         if let trust {
-            // Whoever has lost a role has lent none of them any more.
             guard trust.roles.isSubset(of: roles.map(\.id)) else { return nil }
             roles = roles.filter { trust.roles.contains($0.id) }
         }
         if let id = token.applicationCredential {
             let credential = try ApplicationCredentials.Facts(id, rows, now: now)
-            guard let credential else { return nil }
+            guard let credential, credential.roles.isSubset(of: roles.map(\.id)) else { return nil }
             roles = roles.filter { credential.roles.contains($0.id) }
             applicationCredential = credential
         }
         if let id = token.accessToken {
-            guard let access = try OAuthTokens.Facts(id, rows, now: now), access.user == token.user else { return nil }
+            guard let access = try OAuthTokens.Facts(id, rows, now: now), access.user == token.user,
+                access.roles.isSubset(of: roles.map(\.id))
+            else { return nil }
             roles = roles.filter { access.roles.contains($0.id) }
             accessToken = access
         }

@@ -44,8 +44,10 @@ struct FederatedUsers {
             let domain = try identity.domain.map { try expect(domain: $0, rows) } ?? way.domain
             let user = try account(unique, name, identity.email, domain, rows)
             let groups = try groups(identity.groups, rows)
+            try Delegations.removeUseless(of: user, rows, now: now)
             try join(user, groups, rows)
             try give(identity.projects, to: user, rows)
+            try Delegations.removeUseless(of: user, rows, now: now)
             return (user, groups)
         }
     }
