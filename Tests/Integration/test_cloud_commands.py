@@ -5,10 +5,10 @@ import shlex
 import urllib.parse
 
 from ringfort import call
-from test_identity import CloudTestCase
+from test_identity import AdminTestCase
 
 
-class CommandTests(CloudTestCase):
+class CommandTests(AdminTestCase):
     def do(self, line, **more):
         return self.openstack(*shlex.split(line), **more)
 
@@ -43,11 +43,6 @@ class CommandTests(CloudTestCase):
 
     def make(self, kind, **facts):
         return self.store.ask("POST", f"/v3/{kind}s", self.admin, {kind: facts})[2][kind]["id"]
-
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.admin = cls.store.token()
 
     def test_credentials_and_policies(self):
         self.life("credential", "admin first", "--user admin --type cert --data second", "second")

@@ -90,6 +90,16 @@ class CloudTestCase(unittest.TestCase):
         return json.loads(done.stdout) if done.stdout.startswith(("{", "[")) else done.stdout + done.stderr
 
 
+class AdminTestCase(CloudTestCase):
+    """With a token of the first user, and the ids of the roles by their names."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.admin = cls.store.token()
+        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
+
+
 class IdentityTests(CloudTestCase):
     def test_credentials_of_programs_do_only_what_they_are_for(self):
         rules = json.dumps([

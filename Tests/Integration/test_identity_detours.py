@@ -4,21 +4,13 @@ import base64
 import hmac
 import json
 import time
-import unittest
 import uuid
 
 from ringfort import call, free_port, ringfort
-from test_identity import Cloud
+from test_identity import AdminTestCase, Cloud
 
 
-class DetourTests(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.store = Cloud().start()
-        cls.addClassCleanup(cls.store.remove)
-        cls.admin = cls.store.token()
-        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
-
+class DetourTests(AdminTestCase):
     def status(self, method, path, token=None, **body):
         return self.store.ask(method, f"/v3/{path}", token or self.admin, body or None)[0]
 

@@ -3,21 +3,13 @@
 import json
 import socket
 import time
-import unittest
 import uuid
 
 from ringfort import call
-from test_identity import Cloud
+from test_identity import AdminTestCase
 
 
-class ImageDetailTests(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.store = Cloud().start()
-        cls.addClassCleanup(cls.store.remove)
-        cls.admin = cls.store.token()
-        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
-
+class ImageDetailTests(AdminTestCase):
     def ask(self, method, path, token=None, body=None, **headers):
         """The status and the document of the answer."""
         headers = {"X-Auth-Token": token or self.admin, "Content-Type": "application/json", **headers}
