@@ -17,15 +17,10 @@ class CloudEventTests(unittest.TestCase):
         self.cloud = connect(self.store)
         self.broker = Broker(self.store.scratch, free_port())
         self.addCleanup(self.broker.stop)
-        self.listen()
         self.token = self.cloud.authorize()
         ringfort("settings", "set", "--data", self.store.data, "cloud.broker", self.broker.url)
         # Settings count a moment later.
         eventually(self.is_heard, "the broker hears of changes")
-
-    def listen(self):
-        for queue in ("notifications.info", "notifications.error"):
-            self.assertEqual(self.broker.run("declare-queue", "--durable", "--queue", queue).returncode, 0)
 
     def is_heard(self):
         self.cloud.identity.create_group(name=f"group{free_port()}")
@@ -111,10 +106,9 @@ class CloudEventTests(unittest.TestCase):
         self.broker.stop()
         self.cloud.image.delete_image(image)
         self.broker.start()
-        self.listen()
 
         def deleted():
-            # A broker that is killed may bring back what was taken.
+            # What a killed broker has not confirmed is sent again.
             event = self.take()
             return event and event["event_type"] == "image.delete" and event["payload"]
 

@@ -78,6 +78,33 @@ extension AllBrokerTests {
             }
         }
 
+        /// A pool of listeners has a queue of its own, which the exchange of a service fills.
+        @Test(arguments: [("identity", "keystone"), ("image", "glance"), ("other", "openstack")])
+        func eventsReachPoolsAndWaitForListeners(service: String, exchange: String) throws {
+            let address = try TestBroker.shared().address
+            let (pair, pooled, late) = (try Pair(.broker), Notes(), Notes())
+            defer { pair.close() }
+            let type = OsloMessage.makeID()
+            let pool = BrokerQueue(
+                type, from: (BrokerExchange(exchange, isDurable: false), EventSender.queue), isDurable: false,
+                lifetime: .seconds(60))
+            let listener = try BrokerListener(
+                named: "pool", to: { address }, [pool], capacity: nil, logger: Pair.logger
+            ) {
+                body, done in
+                pooled.add((try? OsloMessage.open(body))?["event_type"]?.string ?? "")
+                done()
+            }
+            defer { listener.close() }
+            try listener.ready(by: Deadline(after: patience))
+            pair.caller.notify(
+                .object([.init("event_type", .string(type)), .init("publisher_id", .string("\(service).here"))]))
+            #expect(pooled.wait(for: 1) == [type])
+            let server = try pair.server.listen(threads: 1) { if $0["event_type"]?.string == type { late.add(type) } }
+            defer { server.close() }
+            #expect(late.wait(for: 1) == [type])
+        }
+
         @Test func aBrokerMayGoAndComeBack() throws {
             let (pair, notes) = (try Pair(.broker), Notes())
             defer { pair.close() }

@@ -1,3 +1,4 @@
+import AMQP
 import Ring
 import Testing
 
@@ -70,7 +71,8 @@ import Testing
 
     @Test func theOldestEventsGoFirst() throws {
         var queue = EventQueue()
-        let given = (0..<EventQueue.most + 5).map { queue.append(Array("\($0)".utf8)) }
+        let place = BrokerQueue("events", isDurable: false)
+        let given = (0..<EventQueue.most + 5).map { queue.append(Array("\($0)".utf8), for: place) }
         #expect(given.filter { $0 }.count == 5 && given.last == true)
         let first = try #require(queue.first)
         #expect(first.number == 5 && first.message == Array("5".utf8))
@@ -81,7 +83,7 @@ import Testing
         queue.remove(upTo: .max)
         #expect(queue.first == nil)
         // Two that are too much for each other.
-        for _ in 0..<2 { _ = queue.append([UInt8](repeating: 0, count: EventQueue.mostBytes / 2 + 1)) }
+        for _ in 0..<2 { _ = queue.append([UInt8](repeating: 0, count: EventQueue.mostBytes / 2 + 1), for: place) }
         #expect(queue.first?.number == EventQueue.most + 6)
     }
 

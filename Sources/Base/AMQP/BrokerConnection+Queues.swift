@@ -90,6 +90,14 @@ extension BrokerConnection {
         try Self.check(amqp_get_rpc_reply(state))
     }
 
+    /// The same for who sends many messages: the broker is asked the first time alone.
+    package func declareOnce(_ queue: BrokerQueue) throws(Failure) {
+        let names = [queue.name, queue.source?.exchange.name, queue.source?.key]
+        guard !knownQueues.contains(names) else { return }
+        try declare(queue)
+        knownQueues.insert(names)
+    }
+
     /// Removes a queue that nobody else is to use.
     package func delete(_ queue: BrokerQueue) throws(Failure) {
         try withNames([queue.name]) { names in amqp_queue_delete(state, Self.channel, names[0], 0, 0) }

@@ -19,6 +19,8 @@ package final class BrokerConnection: @unchecked Sendable {
     private var patience: timeval
     /// Exchanges that were found or made over this connection, and don't go by themselves.
     var known: Set<String> = []
+    /// Queues that `declareOnce` has made, each with its exchange and key.
+    var knownQueues: Set<[String?]> = []
 
     /// - Parameters:
     ///   - patience: what any answer may take.

@@ -45,7 +45,7 @@ package final class BrokerBus: MessageBus {
         self.broker = broker
         self.silence = silence
         signs = LifeSigns(senders, broker)
-        events = try EventSender(logger: logger, broker)
+        events = try EventSender(durability: durability, logger: logger, broker)
     }
 
     package func call(

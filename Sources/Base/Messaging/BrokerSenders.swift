@@ -18,6 +18,8 @@ package final class BrokerSenders: Sendable {
         let exchange: BrokerExchange?
         let key: String
         let lifetime: Duration?
+        /// Made when it is missing, so that the message waits there.
+        private(set) var queue: BrokerQueue?
 
         /// - Parameters:
         ///   - body: JSON.
@@ -29,6 +31,12 @@ package final class BrokerSenders: Sendable {
             self.exchange = exchange
             self.key = key
             self.lifetime = lifetime
+        }
+
+        /// For a queue that nobody may have made yet, and all others that its exchange fills by the same key.
+        init(_ body: [UInt8], for queue: BrokerQueue) {
+            self.init(body, to: queue.source?.exchange, key: queue.source?.key ?? queue.name)
+            self.queue = queue
         }
     }
 
@@ -62,6 +70,7 @@ package final class BrokerSenders: Sendable {
         connection.wait(atMost: deadline.atMost(Self.patience))
         do throws(BrokerConnection.Failure) {
             if let exchange = message.exchange { try connection.declare(exchange) }
+            if let queue = message.queue { try connection.declareOnce(queue) }
         } catch {
             throw .away(error.reason)
         }
@@ -73,7 +82,8 @@ package final class BrokerSenders: Sendable {
         } catch {
             switch error {
             case .refused(let reason):
-                isUsable = true
+                // The queue may have been deleted: the next connection makes it again.
+                isUsable = message.queue == nil
                 throw .refused(reason)
             case .broken(let reason): throw .unclear(reason)
             }

@@ -4,16 +4,19 @@ package import Logging
 package import Ring
 import Synchronization
 
-/// Brings events to a message broker. What can't be delivered waits here.
+/// Brings events to a message broker: to the exchange of their service, and a queue where they wait for listeners. What can't be delivered waits here.
 package final class EventSender: Sendable {
     private struct State {
         var waiting = EventQueue()
         var isClosed = false
         /// Some were given up, which has been reported.
         var isFull = false
+        /// The last one could not be delivered, which has been reported.
+        var isAway = false
     }
 
     private let broker: @Sendable () -> BrokerAddress?
+    private let durability: BrokerBus.Durability
     private let logger: Logger
     private let senders = BrokerSenders(most: 1)
     private let state = Mutex(State())
@@ -27,9 +30,14 @@ package final class EventSender: Sendable {
     private static let reports: Set = ["identity.authenticate", "image.send"]
     /// The queues that listeners of oslo.messaging have, by the priority.
     static let (queue, errorQueue) = ("notifications.info", "notifications.error")
+    /// By what `publisher_id` begins with. Others have oslo.messaging's own, `openstack`.
+    private static let exchanges = ["identity": "keystone", "image": "glance"]
 
     /// - Parameter broker: may change; nil while nobody wants to hear.
-    package init(logger: Logger, _ broker: @escaping @Sendable () -> BrokerAddress?) throws {
+    package init(
+        durability: BrokerBus.Durability, logger: Logger, _ broker: @escaping @Sendable () -> BrokerAddress?
+    ) throws {
+        self.durability = durability
         self.broker = broker
         self.logger = logger
         let started = try ServiceThread(named: "events") { [self] in run() }
@@ -41,16 +49,24 @@ package final class EventSender: Sendable {
     /// - Parameter event: as oslo.messaging has notifications.
     package func send(_ event: JSONValue) {
         guard broker() != nil else { return }
-        let message = OsloMessage.seal(event)
+        let (message, queue) = (OsloMessage.seal(event), queue(for: event))
         let isReport = Self.reports.contains(event["event_type"]?.string ?? "")
         let isFull = state.withLock { state in
             guard !isReport || !state.waiting.isHalfFull else { return false }
             let wasFull = state.isFull
-            state.isFull = state.waiting.append(message, isError: event["priority"]?.string == "ERROR") || wasFull
+            state.isFull = state.waiting.append(message, for: queue) || wasFull
             return state.isFull && !wasFull
         }
         if isFull { logger.error("The message broker is away for so long that events are given up, the oldest first") }
         bell.change()
+    }
+
+    private func queue(for event: JSONValue) -> BrokerQueue {
+        let service = String((event["publisher_id"]?.string ?? "").prefix { $0 != "." })
+        let exchange = BrokerExchange(Self.exchanges[service] ?? "openstack", isDurable: durability != .transient)
+        let name = event["priority"]?.string == "ERROR" ? Self.errorQueue : Self.queue
+        return BrokerQueue(
+            name, from: (exchange, name), isDurable: exchange.isDurable, isReplicated: durability == .replicated)
     }
 
     /// What waits is lost.
@@ -77,30 +93,44 @@ package final class EventSender: Sendable {
 
     /// False when the broker is away.
     private func deliverAll() -> Bool {
-        while let (number, message, isError) = state.withLock({ $0.isClosed ? nil : $0.waiting.first }) {
+        while let (number, message, queue) = state.withLock({ $0.isClosed ? nil : $0.waiting.first }) {
             guard let address = broker() else {
                 state.withLock { $0.waiting = EventQueue() }
                 return true
             }
             do throws(BrokerSenders.Failure) {
-                try senders.send(
-                    .init(message, key: isError ? Self.errorQueue : Self.queue), to: address, within: Self.patience)
+                try senders.send(.init(message, for: queue), to: address, within: Self.patience)
             } catch {
-                // Without a queue nobody listens.
-                guard case .refused = error else { return false }
+                switch error {
+                // Its queue is full, say, and those behind it have others.
+                case .refused: break
+                case .away(let reason), .unclear(let reason):
+                    reportAbsence(reason)
+                    return false
+                }
             }
             state.withLock { state in
                 state.waiting.remove(upTo: number)
                 state.isFull = false
+                state.isAway = false
             }
         }
         return true
+    }
+
+    private func reportAbsence(_ reason: String) {
+        let wasAway = state.withLock { state in
+            defer { state.isAway = true }
+            return state.isAway
+        }
+        guard !wasAway else { return }
+        logger.warning("The message broker takes no events, which wait", metadata: ["reason": "\(reason)"])
     }
 }
 
 /// Messages in order, as many as there may be.
 struct EventQueue {
-    private var messages: [(bytes: [UInt8], isError: Bool)] = []
+    private var messages: [(bytes: [UInt8], queue: BrokerQueue)] = []
     /// Of `messages`: those before it have gone.
     private var start = 0
     private var bytes = 0
@@ -111,15 +141,15 @@ struct EventQueue {
     static let (most, mostBytes) = (10_000, 64 << 20)
 
     /// The oldest message, and its number.
-    var first: (number: Int, message: [UInt8], isError: Bool)? {
-        start < messages.count ? (gone, messages[start].bytes, messages[start].isError) : nil
+    var first: (number: Int, message: [UInt8], queue: BrokerQueue)? {
+        start < messages.count ? (gone, messages[start].bytes, messages[start].queue) : nil
     }
 
     var isHalfFull: Bool { messages.count - start > Self.most / 2 || bytes > Self.mostBytes / 2 }
 
     /// Whether others were given up for it.
-    mutating func append(_ message: [UInt8], isError: Bool = false) -> Bool {
-        messages.append((message, isError))
+    mutating func append(_ message: [UInt8], for queue: BrokerQueue) -> Bool {
+        messages.append((message, queue))
         bytes += message.count
         let before = gone
         while messages.count - start > Self.most || bytes > Self.mostBytes { removeFirst() }
