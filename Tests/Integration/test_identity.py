@@ -491,6 +491,8 @@ class IdentityTests(CloudTestCase):
         filters = pathlib.Path(self.store.scratch, "filters.json")
         filters.write_text(json.dumps({"service_id": services["object-store"]}))
         group = self.openstack("endpoint", "group", "create", "store", str(filters))
+        self.openstack("endpoint", "group", "set", "store", "--description", "for objects")
+        self.assertEqual(self.openstack("endpoint", "group", "show", "store"), group | {"description": "for objects"})
         self.openstack("endpoint", "group", "add", "project", group["id"], project["id"])
         self.assertEqual(seen(), {"identity", "object-store"})
         self.openstack("endpoint", "group", "remove", "project", group["id"], project["id"])

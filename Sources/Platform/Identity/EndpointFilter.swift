@@ -17,7 +17,7 @@ struct EndpointFilter: Sendable {
             Route("GET", Self.place, Rule("identity:list_endpoint_groups"), groups.list),
             Route("POST", Self.place, Rule("identity:create_endpoint_group"), groups.create),
             Route("GET", one, Rule("identity:get_endpoint_group"), groups.show),
-            Route("PATCH", one, Rule("identity:update_endpoint_group"), groups.update),
+            Route("PATCH", one, Rule("identity:update_endpoint_group"), update),
             Route("DELETE", one, Rule("identity:delete_endpoint_group"), groups.delete),
             Route("GET", "\(one)/endpoints", Rule("identity:list_endpoints_associated_with_endpoint_group")) { call in
                 let group = try database.read { try groups.find(call["id"], $0) }
@@ -100,6 +100,14 @@ struct EndpointFilter: Sendable {
         }
         groups.details = { row in [JSONMember("filters", Self.filters(row))] }
         return groups
+    }
+
+    /// `openstack endpoint group set` sends null for what is to stay.
+    private func update(_ call: Call) throws -> Reply {
+        let changes = (try call.object("endpoint_group").members ?? []).filter {
+            $0.value != .null || !["name", "filters"].contains($0.name)
+        }
+        return try groups.update(call.with(body: ["endpoint_group": .object(changes)]))
     }
 
     // MARK: What projects were given
