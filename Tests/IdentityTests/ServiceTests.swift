@@ -223,6 +223,19 @@ final class ServiceTests {
         #expect(try await signIn("u", "x", scope: ["project": ["id": .string(top)]]).status == 401)
     }
 
+    @Test func assignmentsNameTheDomainOfARole() async throws {
+        let admin = try await token("admin", "secret")
+        let group = try await make("group", "groups", ["name": "g"], token: admin)
+        let role = try await make("role", "roles", ["name": "pilot", "domain_id": "default"], token: admin)
+        #expect(try await ask("PUT", "/v3/projects/admin/groups/\(group)/roles/\(role)", token: admin).status == 204)
+        let path = "/v3/role_assignments?group.id=\(group)"
+        let found = try await ask("GET", "\(path)&include_names", token: admin).body?["role_assignments"]?.array
+        #expect(found?.map { $0["role"]?["domain"] } == [["id": "default", "name": "Default"]])
+        for more in ["effective", "user.id=x"] {
+            #expect(try await ask("GET", "\(path)&\(more)", token: admin).status == 400)
+        }
+    }
+
     @Test func theStoreAsksAgainAfterEachChange() async throws {
         let tokens = AskedTokens(identity.tokens, workers: workers)
         let admin = try await token("admin", "secret", scope: ["project": ["id": "admin"]])

@@ -196,6 +196,9 @@ struct Assignments: Sendable {
 
     private func assignments(_ call: Call) throws -> Reply {
         let isEffective = call.isWanted("effective")
+        guard call.query("group.id") == nil || !isEffective && call.query("user.id") == nil else {
+            throw Fault.invalid("With user.id or effective, group.id finds nothing: those assignments are of users.")
+        }
         let source =
             isEffective
             ? "(\(Self.effective(origin: Self.path)))" : "(SELECT *, \(Self.path) AS origin FROM assignment)"
@@ -224,11 +227,12 @@ struct Assignments: Sendable {
                 """
                 SELECT assignment.*, role.name AS role, actor.name AS actor, actor_domain.id AS actor_domain_id,
                     actor_domain.name AS actor_domain, target.name AS target, target_domain.id AS target_domain_id,
-                    target_domain.name AS target_domain
+                    target_domain.name AS target_domain, role_domain.id AS role_domain_id, role_domain.name AS role_domain
                 FROM \(source) AS assignment JOIN role ON role.id = role_id
                 LEFT JOIN (SELECT id, name, domain_id FROM user UNION ALL SELECT id, name, domain_id FROM user_group) AS actor
                     ON actor.id = actor_id
                 LEFT JOIN project AS actor_domain ON actor_domain.id = actor.domain_id
+                LEFT JOIN project AS role_domain ON role_domain.id = role.domain_id
                 LEFT JOIN project AS target ON target.id = target_id
                 LEFT JOIN project AS target_domain ON target_domain.id = target.domain_id
                 WHERE \(conditions.joined(separator: " AND ")) ORDER BY actor_id, target_id, role_id
@@ -270,7 +274,8 @@ struct Assignments: Sendable {
             )
         }
         return [
-            "role": thing("role_id", "role", nil), actor: thing("actor_id", "actor", "actor_domain"), "scope": scope,
+            "role": thing("role_id", "role", "role_domain"), actor: thing("actor_id", "actor", "actor_domain"),
+            "scope": scope,
             "links": .object(links),
         ]
     }
