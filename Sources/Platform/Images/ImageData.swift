@@ -162,7 +162,7 @@ struct ImageData: Sendable {
         }
         return Found(
             size: size, md5: reader.md5.finish(), sha512: reader.sha512.finish(),
-            virtualSize: reader.inspection.virtualSize ?? (format.disk == "raw" ? size : nil))
+            virtualSize: reader.inspection.virtualSize ?? (["raw", "gpt", "iso"].contains(format.disk) ? size : nil))
     }
 
     /// The bytes are there.

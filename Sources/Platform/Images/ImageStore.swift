@@ -75,6 +75,11 @@ struct ImageStore: Sendable {
                 try setProperty(member, of: id, call, rows)
             }
         }
+        try noteChange(of: id, rows)
+    }
+
+    /// Clients find what has changed by `updated_at`.
+    func noteChange(of id: String, _ rows: SQLConnection) throws {
         try rows.run("UPDATE image SET updated_at = ? WHERE id = ?", [.integer(now()), .text(id)])
     }
 

@@ -221,6 +221,7 @@ package struct ImagesService: Sendable {
                     let removed = try rows.run(
                         "DELETE FROM property WHERE image_id = ? AND name = ?", [.text(image.id), .text(name)])
                     guard removed == 1 else { throw Fault.conflict("Property \(name) does not exist.") }
+                    try images.noteChange(of: image.id, rows)
                 }
                 if patch.wantsOld, case .set(let member) = patch.change, image.json[member.name] == nil {
                     throw Fault.conflict("Property \(member.name) does not exist.")
@@ -263,6 +264,7 @@ package struct ImagesService: Sendable {
             try rows.run(
                 "UPDATE image SET status = ?, is_held = ? WHERE id = ?",
                 [.text(to), SQLValue(isAdmin && to == "deactivated"), .text(image.id)])
+            try images.noteChange(of: image.id, rows)
             return .done
         }
     }
@@ -285,6 +287,7 @@ package struct ImagesService: Sendable {
             let removed = try rows.run(
                 "DELETE FROM tag WHERE image_id = ? AND tag = ?", [.text(image.id), .text(call["tag"])])
             guard removed == 1 else { throw Fault(404, "Could not find tag \(call["tag"].prefix(255)).") }
+            try images.noteChange(of: image.id, rows)
             return .done
         }
     }
