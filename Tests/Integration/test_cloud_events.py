@@ -2,8 +2,10 @@
 
 import json
 import unittest
+import urllib.parse
 
 from broker import Broker
+from oauthlib import oauth1
 from ringfort import call, free_port, ringfort
 from test_identity import Cloud
 from test_images import connect
@@ -75,10 +77,27 @@ class CloudEventTests(unittest.TestCase):
         events = self.expect("task.create", "task.run", "task.processing", "image.prepare", "image.update", "task.failure")
         self.assertNotIn("secret", json.dumps(events))
 
+    def check_oauth(self):
+        def fetch(kind, **secrets):
+            path = f"/identity/v3/OS-OAUTH1/{kind}"
+            client = oauth1.Client(consumer["id"], consumer["secret"], **secrets)
+            headers = client.sign(f"http://127.0.0.1:{self.store.cloud_port}{path}", "POST")[1]
+            answer = call(self.store.cloud_port, "POST", path, b"", headers | {"Requested-Project-Id": "admin"})
+            return dict(urllib.parse.parse_qsl(answer.body.decode()))
+
+        consumer = self.store.ask("POST", "/v3/OS-OAUTH1/consumers", self.token, {"consumer": {}})[2]["consumer"]
+        request = fetch("request_token")
+        key, secret = request["oauth_token"], request["oauth_token_secret"]
+        allowed = self.store.ask("PUT", f"/v3/OS-OAUTH1/authorize/{key}", self.token, {"roles": [{"name": "reader"}]})[2]
+        access = fetch("access_token", resource_owner_key=key, resource_owner_secret=secret, verifier=allowed["token"]["oauth_verifier"])
+        events = self.expect(*(f"identity.OS-OAUTH1:{kind}.created" for kind in ("consumer", "request_token", "access_token")))
+        self.assertEqual([event["payload"]["resource_info"] for event in events], [consumer["id"], key, access["oauth_token"]])
+
     def test_changes_are_told(self):
         self.check_sign_ins()
         self.check_guesses()
         self.check_failures()
+        self.check_oauth()
         user = self.cloud.identity.create_user(name="jane", password="secret")
         self.cloud.identity.update_user(user, email="jane@example.com")
         self.cloud.identity.delete_user(user)

@@ -68,7 +68,8 @@ struct IdentityEvents: Sendable {
             "identity.authenticate", audit("authenticate", outcome, by: user, of: target, call).with(reason ?? []))
     }
 
-    private func event(_ kind: String, _ done: String, _ id: String, _ call: Call, _ more: [JSONMember] = []) -> Event {
+    /// - Parameter done: such as `created`.
+    func event(_ kind: String, _ done: String, _ id: String, _ call: Call, _ more: [JSONMember] = []) -> Event {
         let place = kind == "user" ? "data/security/account/\(kind)" : "data/security/\(kind)"
         let target: JSONValue = ["typeURI": .string(place), "id": .string(id)]
         let payload = audit("\(done).\(kind)", "success", by: call.caller?.user.id, of: target, call)

@@ -145,12 +145,12 @@ final class OAuthTokens: Sendable {
             throw Fault.invalid("The header Requested-Project-Id is required.")
         }
         let (_, _, consumer) = try verify(call, hasToken: false)
-        return try make(in: project, for: consumer, isAccess: false) { _, _ in }
+        return try make(in: project, for: consumer, isAccess: false, call) { _, _ in }
     }
 
     /// Stores a new token, and answers with it.
     private func make(
-        in project: String, for consumer: String, isAccess: Bool,
+        in project: String, for consumer: String, isAccess: Bool, _ call: Call,
         _ complete: (_ id: String, SQLConnection) throws -> Void
     ) throws -> Reply {
         let (id, secret) = (try Resources.makeID(), try Resources.makeID())
@@ -171,6 +171,8 @@ final class OAuthTokens: Sendable {
                 [.text(id), .text(sealed), .text(consumer), .text(project), SQLValue(isAccess), .integer(expires)])
             try complete(id, rows)
         }
+        call.tell(
+            IdentityEvents(now: now).event("OS-OAUTH1:\(isAccess ? "access" : "request")_token", "created", id, call))
         let text = [
             "oauth_token=\(id)", "oauth_token_secret=\(secret)",
             "oauth_expires_at=\(RequestTarget.encoded(Moment.text(expires, hasFraction: true)))",
@@ -217,7 +219,7 @@ final class OAuthTokens: Sendable {
                 Array(expected.utf8).withUnsafeBytes { equalInConstantTime(verifier, $0) }
             })
         else { throw Fault(401, "Provided verifier does not match stored verifier") }
-        return try make(in: project, for: consumer, isAccess: true) { id, rows in
+        return try make(in: project, for: consumer, isAccess: true, call) { id, rows in
             try rows.run("UPDATE oauth_token SET user_id = ? WHERE id = ?", [token["user_id"], .text(id)])
             try rows.run(
                 "INSERT INTO oauth_token_role SELECT ?, role_id FROM oauth_token_role WHERE token_id = ?",
