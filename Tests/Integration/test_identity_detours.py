@@ -42,6 +42,19 @@ class DetourTests(AdminTestCase):
         ):
             self.assertEqual(ask("HEAD", self.user("reader", *place)[1]), status, place)
 
+    def test_access_lists_name_projects_and_users(self):
+        def ask(method, token, **headers):
+            return call(self.store.port, method, "/v1/AUTH_admin/for-guests", headers={"X-Auth-Token": token, **headers}).status
+
+        project = self.make("project")
+        user, token = self.user("reader", "project", project["id"])
+        for entry, status in (
+            (f"{project['id']}:{user['id']}", 204), (f"{project['name']}:{user['name']}", 204), (f"{project['id']}:*", 204),
+            (f"*:{user['id']}", 204), (f"{project['id']}:other", 403), (f"admin:{user['id']}", 403),
+        ):
+            self.assertIn(ask("PUT", self.admin, **{"X-Container-Read": entry}), (201, 202))
+            self.assertEqual(ask("HEAD", token), status, entry)
+
     def test_managers_get_no_rights_by_the_passwords_of_others(self):
         domain = self.make("domain")["id"]
         manager = self.user("manager", "domain", domain, domain)[1]
