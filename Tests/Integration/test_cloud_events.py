@@ -2,8 +2,10 @@
 
 import json
 import unittest
+import urllib.parse
 
 from broker import Broker
+from oauthlib import oauth1
 from ringfort import call, free_port, ringfort
 from test_identity import Cloud
 from test_images import connect
@@ -17,15 +19,10 @@ class CloudEventTests(unittest.TestCase):
         self.cloud = connect(self.store)
         self.broker = Broker(self.store.scratch, free_port())
         self.addCleanup(self.broker.stop)
-        self.listen()
         self.token = self.cloud.authorize()
         ringfort("settings", "set", "--data", self.store.data, "cloud.broker", self.broker.url)
         # Settings count a moment later.
         eventually(self.is_heard, "the broker hears of changes")
-
-    def listen(self):
-        for queue in ("notifications.info", "notifications.error"):
-            self.assertEqual(self.broker.run("declare-queue", "--durable", "--queue", queue).returncode, 0)
 
     def is_heard(self):
         self.cloud.identity.create_group(name=f"group{free_port()}")
@@ -80,10 +77,27 @@ class CloudEventTests(unittest.TestCase):
         events = self.expect("task.create", "task.run", "task.processing", "image.prepare", "image.update", "task.failure")
         self.assertNotIn("secret", json.dumps(events))
 
+    def check_oauth(self):
+        def fetch(kind, **secrets):
+            path = f"/identity/v3/OS-OAUTH1/{kind}"
+            client = oauth1.Client(consumer["id"], consumer["secret"], **secrets)
+            headers = client.sign(f"http://127.0.0.1:{self.store.cloud_port}{path}", "POST")[1]
+            answer = call(self.store.cloud_port, "POST", path, b"", headers | {"Requested-Project-Id": "admin"})
+            return dict(urllib.parse.parse_qsl(answer.body.decode()))
+
+        consumer = self.store.ask("POST", "/v3/OS-OAUTH1/consumers", self.token, {"consumer": {}})[2]["consumer"]
+        request = fetch("request_token")
+        key, secret = request["oauth_token"], request["oauth_token_secret"]
+        allowed = self.store.ask("PUT", f"/v3/OS-OAUTH1/authorize/{key}", self.token, {"roles": [{"name": "reader"}]})[2]
+        access = fetch("access_token", resource_owner_key=key, resource_owner_secret=secret, verifier=allowed["token"]["oauth_verifier"])
+        events = self.expect(*(f"identity.OS-OAUTH1:{kind}.created" for kind in ("consumer", "request_token", "access_token")))
+        self.assertEqual([event["payload"]["resource_info"] for event in events], [consumer["id"], key, access["oauth_token"]])
+
     def test_changes_are_told(self):
         self.check_sign_ins()
         self.check_guesses()
         self.check_failures()
+        self.check_oauth()
         user = self.cloud.identity.create_user(name="jane", password="secret")
         self.cloud.identity.update_user(user, email="jane@example.com")
         self.cloud.identity.delete_user(user)
@@ -111,10 +125,9 @@ class CloudEventTests(unittest.TestCase):
         self.broker.stop()
         self.cloud.image.delete_image(image)
         self.broker.start()
-        self.listen()
 
         def deleted():
-            # A broker that is killed may bring back what was taken.
+            # What a killed broker has not confirmed is sent again.
             event = self.take()
             return event and event["event_type"] == "image.delete" and event["payload"]
 

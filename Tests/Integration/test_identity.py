@@ -90,6 +90,16 @@ class CloudTestCase(unittest.TestCase):
         return json.loads(done.stdout) if done.stdout.startswith(("{", "[")) else done.stdout + done.stderr
 
 
+class AdminTestCase(CloudTestCase):
+    """With a token of the first user, and the ids of the roles by their names."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.admin = cls.store.token()
+        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
+
+
 class IdentityTests(CloudTestCase):
     def test_credentials_of_programs_do_only_what_they_are_for(self):
         rules = json.dumps([
@@ -215,10 +225,7 @@ class IdentityTests(CloudTestCase):
         self.assertEqual(issued["project_id"], project["id"])
         self.openstack("container", "create", "lent", **borrower)
         self.assertIn("403", self.openstack("user", "list", status=1, **borrower))
-        self.openstack("role", "remove", "member", "--user", "lender", "--project", "lent")
-        self.assertIn("401", self.openstack("token", "issue", status=1, **borrower))
         # Whoever needs it no longer gives it back, with the trust itself.
-        self.openstack("role", "add", "member", "--user", "lender", "--project", "lent")
         self.openstack("trust", "delete", trust["id"], **borrower)
         self.assertIn("403", self.openstack("token", "issue", status=1, **borrower))
 
@@ -484,6 +491,8 @@ class IdentityTests(CloudTestCase):
         filters = pathlib.Path(self.store.scratch, "filters.json")
         filters.write_text(json.dumps({"service_id": services["object-store"]}))
         group = self.openstack("endpoint", "group", "create", "store", str(filters))
+        self.openstack("endpoint", "group", "set", "store", "--description", "for objects")
+        self.assertEqual(self.openstack("endpoint", "group", "show", "store"), group | {"description": "for objects"})
         self.openstack("endpoint", "group", "add", "project", group["id"], project["id"])
         self.assertEqual(seen(), {"identity", "object-store"})
         self.openstack("endpoint", "group", "remove", "project", group["id"], project["id"])

@@ -4,21 +4,13 @@ import base64
 import hmac
 import json
 import time
-import unittest
 import uuid
 
 from ringfort import call, free_port, ringfort
-from test_identity import Cloud
+from test_identity import AdminTestCase, Cloud
 
 
-class DetourTests(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.store = Cloud().start()
-        cls.addClassCleanup(cls.store.remove)
-        cls.admin = cls.store.token()
-        cls.roles = {role["name"]: role["id"] for role in cls.store.ask("GET", "/v3/roles", cls.admin)[2]["roles"]}
-
+class DetourTests(AdminTestCase):
     def status(self, method, path, token=None, **body):
         return self.store.ask(method, f"/v3/{path}", token or self.admin, body or None)[0]
 
@@ -49,6 +41,19 @@ class DetourTests(unittest.TestCase):
             (("project", "admin"), 204), (("project", self.make("project")["id"]), 403), (("domain", "default"), 403),
         ):
             self.assertEqual(ask("HEAD", self.user("reader", *place)[1]), status, place)
+
+    def test_access_lists_name_projects_and_users(self):
+        def ask(method, token, **headers):
+            return call(self.store.port, method, "/v1/AUTH_admin/for-guests", headers={"X-Auth-Token": token, **headers}).status
+
+        project = self.make("project")
+        user, token = self.user("reader", "project", project["id"])
+        for entry, status in (
+            (f"{project['id']}:{user['id']}", 204), (f"{project['name']}:{user['name']}", 204), (f"{project['id']}:*", 204),
+            (f"*:{user['id']}", 204), (f"{project['id']}:other", 403), (f"admin:{user['id']}", 403),
+        ):
+            self.assertIn(ask("PUT", self.admin, **{"X-Container-Read": entry}), (201, 202))
+            self.assertEqual(ask("HEAD", token), status, entry)
 
     def test_managers_get_no_rights_by_the_passwords_of_others(self):
         domain = self.make("domain")["id"]

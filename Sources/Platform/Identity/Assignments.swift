@@ -107,6 +107,7 @@ struct Assignments: Sendable {
             guard try rows.row(isForeign, [.text(call["role"]), .text(call["target"])]) == nil else {
                 throw Fault(403, "A role of a domain is given in that domain alone.")
             }
+            try removeUselessDelegations(call, grant, rows)
             try rows.run(
                 """
                 INSERT OR IGNORE INTO assignment (actor_kind, actor_id, target_kind, target_id, is_inherited, role_id)
@@ -133,12 +134,16 @@ struct Assignments: Sendable {
                 "DELETE FROM assignment WHERE \(Self.isGrant) AND role_id = ?",
                 grant.values(call) + [.text(call["role"])])
             guard removed > 0 else { throw Fault.missing("role assignment", call["role"]) }
-            if grant.actor == "user" {
-                try ApplicationCredentials.removeUseless(of: call["actor"], rows, now: now())
-            } else {
-                try ApplicationCredentials.removeUseless(ofMembersOf: call["actor"], rows, now: now())
-            }
+            try removeUselessDelegations(call, grant, rows)
             return .done
+        }
+    }
+
+    private func removeUselessDelegations(_ call: Call, _ grant: Grant, _ rows: SQLConnection) throws {
+        if grant.actor == "user" {
+            try Delegations.removeUseless(of: call["actor"], rows, now: now())
+        } else {
+            try Delegations.removeUseless(ofMembersOf: call["actor"], rows, now: now())
         }
     }
 
@@ -191,6 +196,9 @@ struct Assignments: Sendable {
 
     private func assignments(_ call: Call) throws -> Reply {
         let isEffective = call.isWanted("effective")
+        guard call.query("group.id") == nil || !isEffective && call.query("user.id") == nil else {
+            throw Fault.invalid("With user.id or effective, group.id finds nothing: those assignments are of users.")
+        }
         let source =
             isEffective
             ? "(\(Self.effective(origin: Self.path)))" : "(SELECT *, \(Self.path) AS origin FROM assignment)"
@@ -219,11 +227,12 @@ struct Assignments: Sendable {
                 """
                 SELECT assignment.*, role.name AS role, actor.name AS actor, actor_domain.id AS actor_domain_id,
                     actor_domain.name AS actor_domain, target.name AS target, target_domain.id AS target_domain_id,
-                    target_domain.name AS target_domain
+                    target_domain.name AS target_domain, role_domain.id AS role_domain_id, role_domain.name AS role_domain
                 FROM \(source) AS assignment JOIN role ON role.id = role_id
                 LEFT JOIN (SELECT id, name, domain_id FROM user UNION ALL SELECT id, name, domain_id FROM user_group) AS actor
                     ON actor.id = actor_id
                 LEFT JOIN project AS actor_domain ON actor_domain.id = actor.domain_id
+                LEFT JOIN project AS role_domain ON role_domain.id = role.domain_id
                 LEFT JOIN project AS target ON target.id = target_id
                 LEFT JOIN project AS target_domain ON target_domain.id = target.domain_id
                 WHERE \(conditions.joined(separator: " AND ")) ORDER BY actor_id, target_id, role_id
@@ -265,7 +274,8 @@ struct Assignments: Sendable {
             )
         }
         return [
-            "role": thing("role_id", "role", nil), actor: thing("actor_id", "actor", "actor_domain"), "scope": scope,
+            "role": thing("role_id", "role", "role_domain"), actor: thing("actor_id", "actor", "actor_domain"),
+            "scope": scope,
             "links": .object(links),
         ]
     }
@@ -300,6 +310,7 @@ struct Assignments: Sendable {
             guard domains[0] != nil || domains[1] == nil else {
                 throw Fault(403, "A role of a domain can't be implied by one that is in none.")
             }
+            try Delegations.removeAllUseless(rows, now: now())
             try rows.run(
                 "INSERT OR IGNORE INTO implied_role VALUES (?, ?)", [.text(call["prior"]), .text(call["implied"])])
             return Reply(201, ["role_inference": ["prior_role": prior, "implies": implied]])
@@ -312,6 +323,7 @@ struct Assignments: Sendable {
                 "DELETE FROM implied_role WHERE prior = ? AND implied = ?",
                 [.text(call["prior"]), .text(call["implied"])])
             guard removed > 0 else { throw Fault.missing("implied role", call["implied"]) }
+            try Delegations.removeAllUseless(rows, now: now())
             return .done
         }
     }
