@@ -192,6 +192,9 @@ package struct StoredType: Equatable, Sendable {
 }
 
 extension ObjectHead {
+    /// The upload whose parts it is made of.
+    var upload: [UInt8]? { StoredType(contentType).whole?.upload }
+
     /// The time of its last change to the S3 API, if it was written at that time.
     func modified(_ written: Timestamp) -> Timestamp {
         contentType.contains(UInt8(ascii: ";")) ? StoredType(contentType).modified ?? written : written

@@ -1,4 +1,5 @@
 import NIOCore
+import S3Protocol
 import StorageWire
 
 /// Keeps an upload from being aborted while it is completed: clients abort one when they have waited in vain, though the completion may still be at work.
@@ -16,8 +17,10 @@ enum UploadCompletion {
     private static let choiceItem = Array("s3-completing".utf8)
     /// And by which attempt, as long as no other one may be at work.
     private static let attemptItem = Array("s3-completer".utf8)
+    /// And which version they make, all who complete it of these parts.
+    private static let versionItem = Array("s3-completed-as".utf8)
     /// None of them is for the object.
-    static let items = [choiceItem, attemptItem]
+    static let items = [choiceItem, attemptItem, versionItem]
     /// Seconds after which whoever began it was cut off.
     private static let patience: UInt64 = 60
 
@@ -71,60 +74,151 @@ enum UploadCompletion {
 }
 
 extension UploadCompletion {
-    /// One request that completes an upload. Those of the same parts take turns: each would make a version of its own.
-    struct Attempt {
+    /// One request that completes an upload. Those of the same parts take turns; where one is not waited for, the next one makes the same version.
+    ///
+    /// Bound to its event loop.
+    final class Attempt {
         /// Seconds that one is waited for. It may have been cut off, and its client is trying again.
         private static let turn: UInt64 = 5
         private static let pause = TimeAmount.milliseconds(50)
         private static let mostLooks = 400
 
-        let loop: ProxyLoop
-        /// What the upload is to become.
-        let target: ObjectTarget
-        let id: [UInt8]
-        let head: ObjectHead
-        /// The same for all who complete it of the same parts.
-        let choice: [UInt8]
-        /// Of no other attempt.
-        let name: [UInt8]
+        private let loop: ProxyLoop
+        private let target: ObjectTarget
+        private let id: [UInt8]
+        private let head: ObjectHead
+        private let choice: [UInt8]
+        private let name: [UInt8]
+        private let condition: ObjectUpload.Condition?
+        /// What it makes, if the container keeps versions.
+        private var version: VersionID
+        private var hasWritten = false
+
+        /// - Parameters:
+        ///   - target: what the upload is to become.
+        ///   - choice: the same for all who complete it of the same parts.
+        ///   - name: of no other attempt.
+        ///   - condition: what must hold of the object that is replaced, unless that has come from this upload.
+        init(
+            _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], _ head: ObjectHead, choice: [UInt8],
+            name: [UInt8],
+            condition: ObjectUpload.Condition? = nil
+        ) {
+            self.loop = loop
+            self.target = target
+            self.id = id
+            self.head = head
+            self.choice = choice
+            self.name = name
+            self.condition = condition
+            version = VersionID(loop.timestamps.next())
+        }
 
         private var place: ObjectTarget { target.beside(UploadName.upload(target.object, id)) }
+
+        /// Whether the condition holds for now. To be asked first: who has not begun keeps nobody from aborting the upload.
+        func probe(then: @escaping (Result<Bool, StorageFailure>) -> Void) {
+            guard let condition else { return then(.success(true)) }
+            func isOwn(_ found: ObjectRemoval.Found) {
+                switch found {
+                case .unavailable(let failure): then(.failure(failure))
+                case .missing: then(.success(false))
+                case .found(_, let object): then(.success(object.upload == id))
+                }
+            }
+            ObjectRemoval.find(loop, target) { [self] found in
+                switch found {
+                case .unavailable(let failure): then(.failure(failure))
+                case .missing: then(.success(condition(nil)))
+                case .found(let reply, let object):
+                    if condition(reply) { return then(.success(true)) }
+                    guard let current = object.currentVersion else { return isOwn(found) }
+                    ObjectRemoval.find(loop, target.version(current), then: isOwn)
+                }
+            }
+        }
 
         /// Notes with the upload that it is being completed, once it is this one's turn.
         func begin(looks: Int = 0, then: @escaping (Outcome) -> Void) {
             let now = seconds(loop)
-            let noted = head.with(choiceItem, choice).with(attemptItem, name)
-            write(loop, place, noted, if: { $0.item(attemptItem) == name || !isUnderWay($0, $1, now: now) }) {
+            version = VersionID(loop.timestamps.next())
+            note(by: name, looks: looks, then: then) { [name, choice] upload, reply in
+                upload.item(attemptItem) == name
+                    || upload.item(choiceItem) != choice && !isUnderWay(upload, reply, now: now)
+            }
+        }
+
+        /// Goes on with what another attempt has begun. From then on none of them can withdraw.
+        private func join(_ upload: ObjectHead, looks: Int, then: @escaping (Outcome) -> Void) {
+            let agreed = upload.item(versionItem)
+            version = agreed.flatMap { VersionID(parsing: $0) } ?? version
+            note(by: nil, looks: looks, then: then) { [choice] upload, _ in
+                upload.item(choiceItem) == choice && upload.item(versionItem) == agreed
+            }
+        }
+
+        private func note(
+            by attempt: [UInt8]?, looks: Int, then: @escaping (Outcome) -> Void,
+            if allows: @escaping (ObjectHead, ObjectReply) -> Bool
+        ) {
+            let noted = head.with(choiceItem, choice).with(attemptItem, attempt).with(versionItem, version.text)
+            write(loop, place, noted, if: allows) { [self] in
                 if case .isCompleting = $0 { wait(looks: looks + 1, then: then) } else { then($0) }
             }
         }
 
         private func wait(looks: Int, then: @escaping (Outcome) -> Void) {
-            ObjectRemoval.find(loop, place) { found in
+            ObjectRemoval.find(loop, place) { [self] found in
                 switch found {
                 case .unavailable(let failure): then(.unavailable(failure))
                 case .missing: then(.missing)
                 case .found where looks >= Self.mostLooks: then(.isCompleting)
                 case .found(let reply, let upload):
                     let now = seconds(loop)
-                    guard isUnderWay(upload, reply, now: now) else { return begin(looks: looks, then: then) }
-                    guard upload.item(choiceItem) == choice else { return then(.isCompleting) }
+                    guard upload.item(choiceItem) == choice else {
+                        return isUnderWay(upload, reply, now: now)
+                            ? then(.isCompleting) : begin(looks: looks, then: then)
+                    }
                     let end = reply.timestamp.ticks / SwiftTimestamp.ticksPerSecond + Self.turn
                     guard upload.item(attemptItem) != nil, now < end else {
-                        return UploadCompletion.begin(loop, target, id, head, choice: choice, then: then)
+                        return join(upload, looks: looks, then: then)
                     }
-                    loop.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { wait(looks: looks + 1, then: then) }
+                    loop.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
+                        wait(looks: looks + 1, then: then)
+                    }
                 }
             }
         }
 
-        /// For one that is sure to have made no object: the upload may be aborted again, unless another attempt may be at work.
+        /// What takes the manifest, for one that has begun.
+        func make(
+            _ metadata: ObjectMetadata, length: Int, completion: @escaping (ObjectUpload.Outcome, VersionID?) -> Void
+        ) -> ObjectUpload {
+            var target = target
+            target.creation = .upload
+            hasWritten = true
+            // Where consistency is eventual a condition is never more than a look before the write, which `probe` has had.
+            let condition = (target.isEventual ? nil : condition).map { holds -> ObjectUpload.Condition in
+                { [loop, id, version] reply in
+                    let object = reply.flatMap { ObjectHead(live: $0, loop) }
+                    return object?.upload == id || object?.currentVersion == version || holds(reply)
+                }
+            }
+            return ObjectUpload.make(
+                loop, target, metadata, condition: condition, shared: version, expectedLength: Int64(length),
+                completion: completion)
+        }
+
+        /// For one that is sure to have made no object: the upload may be aborted again, and the version goes, unless another attempt may be at work.
         func withdraw(then: @escaping () -> Void) {
             // There two may both believe that they are alone.
             guard !target.isEventual else { return then() }
-            let plain = head.with(choiceItem, nil).with(attemptItem, nil)
-            // If that fails the note counts until `patience` is over.
-            write(loop, place, plain, if: { upload, _ in upload.item(attemptItem) == name }, then: { _ in then() })
+            let plain = items.reduce(head) { $0.with($1, nil) }
+            write(loop, place, plain, if: { [name] upload, _ in upload.item(attemptItem) == name }) { [self] outcome in
+                // If that fails the note counts until `patience` is over.
+                guard case .begun = outcome, hasWritten, target.versioning == .kept else { return then() }
+                ObjectChanges.delete(loop, target.version(version)) { _ in then() }
+            }
         }
     }
 }

@@ -72,9 +72,25 @@ final class S3UploadComplete: S3DocumentRequest {
         _ id: [UInt8], _ upload: ObjectHead, _ parts: [Part], _ target: ObjectTarget, then: @escaping () -> Void
     ) {
         let choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
+        let conditions = Preconditions(head)
         let attempt = UploadCompletion.Attempt(
-            loop: loop, target: target, id: id, head: upload, choice: choice, name: transactionID)
+            loop, target, id, upload, choice: choice, name: transactionID,
+            condition: conditions.hasTags ? { [weak self] in self?.allows($0, conditions) ?? false } : nil)
         self.attempt = attempt
+        attempt.probe { [self] result in
+            switch result {
+            case .failure(let failure): fail(failure)
+            case .success(false): fail(contradicted)
+            case .success(true): begin(attempt, id, target, then: then)
+            }
+        }
+    }
+
+    private var contradicted: S3Error { isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed) }
+
+    private func begin(
+        _ attempt: UploadCompletion.Attempt, _ id: [UInt8], _ target: ObjectTarget, then: @escaping () -> Void
+    ) {
         attempt.begin { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
@@ -175,26 +191,19 @@ final class S3UploadComplete: S3DocumentRequest {
         (type.whole, type.uploader) = (whole, nil)
         metadata.contentType = type.bytes
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
-        let conditions = Preconditions(head)
-        var place = target
-        place.creation = .upload
-        let upload = ObjectUpload.make(
-            loop, place, metadata, condition: conditions.hasTags ? { [self] in allows($0, conditions) } : nil,
-            expectedLength: Int64(text.count)
-        ) { [self] outcome, version in
+        upload = attempt?.make(metadata, length: text.count) { [self] outcome, version in
             self.upload = nil
             versionID = version?.text
             switch outcome {
-            case .conditionFailed, .refused: refuse(isMissing ? S3Error(.noSuchKey) : S3Error(.preconditionFailed))
+            case .conditionFailed, .refused: refuse(contradicted)
             case .unavailable(let failure): fail(failure)
             case .stored(let time, _, _):
                 made = given.tagSet.map { (.init(key: target.object, size: sum.size, modified: time.seconds), $0) }
                 complete(id, etag, target)
             }
         }
-        self.upload = upload
-        upload.write(ByteBuffer(bytes: text))
-        upload.finish()
+        upload?.write(ByteBuffer(bytes: text))
+        upload?.finish()
     }
 
     private static func entries(_ segments: [SegmentObject], _ rows: [TableRow]) -> [StaticManifest.Entry] {

@@ -8,13 +8,14 @@ extension ObjectUpload {
     ///
     /// - Parameters:
     ///   - condition: what must hold of the object that is replaced.
+    ///   - shared: the version that it is, where others may make the same one: what they have written stays, also when the condition does not hold.
     ///   - expectedLength: the body's length, -1 when the client did not say.
     ///   - accepts: is given ETag (MD5, 16 bytes) and size when the body is whole; `false` refuses the object.
     ///   - amend: changes the metadata by what is only known when the body is whole.
     ///   - completion: also hears which version it is, if any.
     static func make(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ metadata: ObjectMetadata, condition: Condition? = nil,
-        expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool = { _, _ in true },
+        shared: VersionID? = nil, expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool = { _, _ in true },
         amend: @escaping (ObjectMetadata) -> ObjectMetadata = { $0 },
         completion: @escaping (Outcome, VersionID?) -> Void
     ) -> ObjectUpload {
@@ -36,7 +37,7 @@ extension ObjectUpload {
         }
         guard let method = target.encryption, !isPointer else {
             return plain(
-                loop, target, metadata, condition, expectedLength, accepts: accepts, amend: amend,
+                loop, target, metadata, condition, shared, expectedLength, accepts: accepts, amend: amend,
                 completion: completion)
         }
         do throws(EncryptionProblem) {
@@ -47,14 +48,14 @@ extension ObjectUpload {
                 return metadata
             }
             let upload = plain(
-                loop, target, metadata, condition, expectedLength, accepts: accepts, amend: amend,
+                loop, target, metadata, condition, shared, expectedLength, accepts: accepts, amend: amend,
                 completion: completion)
             upload.cipher = cipher
             return upload
         } catch {
             // Nothing is stored as it came where it was to be encrypted.
             return plain(
-                loop, target, metadata, condition, expectedLength, accepts: { _, _ in false }, amend: amend
+                loop, target, metadata, condition, shared, expectedLength, accepts: { _, _ in false }, amend: amend
             ) { _, _ in completion(.unavailable(StorageFailure(.busy, "the body can't be encrypted")), nil) }
         }
     }
@@ -103,7 +104,7 @@ extension ObjectUpload {
 
     private static func plain(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ metadata: ObjectMetadata, _ condition: Condition?,
-        _ expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
+        _ shared: VersionID?, _ expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
         amend: @escaping (ObjectMetadata) -> ObjectMetadata, completion: @escaping (Outcome, VersionID?) -> Void
     ) -> ObjectUpload {
         guard target.versioning == .kept else {
@@ -118,7 +119,7 @@ extension ObjectUpload {
             if target.object.first != 0 { upload.unversionedSince = loop.eventLoop.now }
             return upload
         }
-        let id = VersionID(loop.timestamps.next())
+        let id = shared ?? VersionID(loop.timestamps.next())
         let place = target.version(id)
         var lasting = metadata
         lasting.deleteAt = nil
@@ -127,8 +128,13 @@ extension ObjectUpload {
             lasting.items.set(MetadataItem(name: S3Item.retention, value: rule.retention(from: now).stored))
         }
         var version: CurrentVersion?
+        var present: ObjectReply?
+        func isNew(_ reply: ObjectReply?) -> Bool {
+            present = reply
+            return reply == nil
+        }
         return ObjectUpload(
-            loop, target: place, expectedLength: expectedLength,
+            loop, target: place, condition: shared == nil ? nil : isNew, expectedLength: expectedLength,
             seal: { etag, size in
                 guard accepts(etag, size) else { return nil }
                 let head = ObjectHead(place, etag: etag, size: size, metadata: amend(lasting))
@@ -137,12 +143,18 @@ extension ObjectUpload {
                 return head
             },
             completion: { outcome in
+                var outcome = outcome
+                if case .conditionFailed = outcome, let present, let head = ObjectHead(live: present, loop) {
+                    version = CurrentVersion(id, head)
+                    outcome = .stored(head.modified(present.timestamp), etag: head.etag, size: head.size)
+                }
                 guard case .stored(let time, _, _) = outcome, var version else { return completion(outcome, nil) }
                 version.modified = time
                 CurrentVersionWrite.run(loop, target, version, condition: condition) { written in
                     switch written {
                     case .stored, .gone: completion(outcome, id)
                     case .unavailable(let failure): completion(.unavailable(failure), nil)
+                    case .conditionFailed where shared != nil: completion(.conditionFailed, nil)
                     case .conditionFailed:
                         // Nothing leads to it, and nobody has heard of it.
                         ObjectChanges.delete(loop, place) { _ in completion(.conditionFailed, nil) }

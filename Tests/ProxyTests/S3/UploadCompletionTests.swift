@@ -1,0 +1,117 @@
+import NIOCore
+import StorageWire
+import Testing
+
+@testable import Proxy
+
+@Suite("Completing an upload")
+struct UploadCompletionTests {
+    private static let id = [UInt8](repeating: UInt8(ascii: "a"), count: 32)
+    /// The clocks of proxies: for the second one the first one's turn is over, for the third one it was cut off.
+    private static let skews = [0, 7 * 100_000, 70 * 100_000]
+
+    /// One request, step by step.
+    private final class Request: @unchecked Sendable {
+        // Unchecked: `attempt` and `upload` are used on the event loop.
+        private let cluster: TestCluster
+        private let proxy: Int
+        private var attempt: UploadCompletion.Attempt?
+        private var upload: ObjectUpload?
+
+        /// `nil` when the condition does not hold.
+        init?(_ cluster: TestCluster, proxy: Int = 0, keepsVersions: Bool = true, ifAbsent: Bool = false) async {
+            (self.cluster, self.proxy) = (cluster, proxy)
+            let hasBegun: Bool = await cluster.run(proxy: proxy) { [self] loop, done in
+                var target = cluster.target("o")
+                if keepsVersions { target.versioning = .kept }
+                let head = ObjectHead(
+                    target.beside(UploadName.upload(target.object, id)), etag: BodyDigest.md5([]), size: 0,
+                    metadata: ObjectMetadata(contentType: []))
+                let attempt = UploadCompletion.Attempt(
+                    loop, target, id, head, choice: [1], name: [UInt8(proxy)], condition: ifAbsent ? { $0 == nil } : nil
+                )
+                self.attempt = attempt
+                attempt.probe { result in
+                    guard case .success(true) = result else { return done(false) }
+                    attempt.begin { if case .begun = $0 { done(true) } else { done(false) } }
+                }
+            }
+            guard hasBegun else { return nil }
+        }
+
+        /// Whether it was stored, and as which version.
+        func end() async -> (isStored: Bool, version: VersionID?) {
+            await cluster.run(proxy: proxy) { [self] _, done in
+                let whole = StoredType.Whole(size: 1, etag: Array("e-1".utf8), upload: id)
+                let metadata = ObjectMetadata(
+                    contentType: StoredType(visible: Array("a/b".utf8)[...], whole: whole).bytes)
+                upload = attempt?.make(metadata, length: 0) { [self] outcome, version in
+                    if case .stored = outcome { return done((true, version)) }
+                    attempt?.withdraw { done((false, nil)) }
+                }
+                upload?.finish()
+            }
+        }
+    }
+
+    private func cluster(isEventual: Bool = false) async throws -> TestCluster {
+        let cluster = try await TestCluster(skews: Self.skews, isEventual: isEventual)
+        #expect(await cluster.create().isStored)
+        let name = String(decoding: UploadName.upload(Array("o".utf8), Self.id), as: UTF8.self)
+        #expect(await cluster.put(name, []).isStored)
+        return cluster
+    }
+
+    private func versions(_ cluster: TestCluster) async -> [VersionID?]? {
+        await cluster.list { $0.prefix = VersionName.prefix(of: Array("o".utf8)) }?.map {
+            VersionName.decode($0.utf8)?.id
+        }
+    }
+
+    @Test("one that is not waited for and its repetition make one version", arguments: [1, 2], [false, true])
+    func repeated(proxy: Int, ifAbsent: Bool) async throws {
+        let cluster = try await cluster()
+        let slow = try #require(await Request(cluster, ifAbsent: ifAbsent))
+        let again = try #require(await Request(cluster, proxy: proxy, ifAbsent: ifAbsent))
+        let (first, second) = (await again.end(), await slow.end())
+        #expect(first.isStored && second.isStored && first.version == second.version)
+        #expect(await versions(cluster) == [first.version])
+        try await cluster.stop()
+    }
+
+    @Test("what one has made before it was cut off does not stand against its repetition", arguments: [false, true])
+    func cutOff(keepsVersions: Bool) async throws {
+        let cluster = try await cluster()
+        let first = await Request(cluster, keepsVersions: keepsVersions, ifAbsent: true)?.end()
+        let second = await Request(cluster, proxy: 2, keepsVersions: keepsVersions, ifAbsent: true)?.end()
+        #expect(first?.isStored == true && second?.isStored == true && first?.version == second?.version)
+        #expect(await versions(cluster)?.count == (keepsVersions ? 1 : 0))
+        try await cluster.stop()
+    }
+
+    @Test("a condition that fails late takes the version, unless a repetition has made it", arguments: [false, true])
+    func overtaken(isRepeated: Bool) async throws {
+        let cluster = try await cluster()
+        let slow = try #require(await Request(cluster, ifAbsent: true))
+        let made = isRepeated ? await Request(cluster, proxy: 1, ifAbsent: true)?.end() : nil
+        #expect(await cluster.put("o", [1], proxy: 1).isStored)
+        #expect(await slow.end().isStored == false)
+        #expect(await versions(cluster) == (isRepeated ? [made?.version] : []))
+        try await cluster.stop()
+    }
+
+    @Test("one that is refused can be aborted at once", arguments: [false, true])
+    func refused(isEventual: Bool) async throws {
+        let cluster = try await cluster(isEventual: isEventual)
+        #expect(await cluster.put("o", [1]).isStored)
+        #expect(await Request(cluster, ifAbsent: true)?.end().isStored != true)
+        let isDone: Bool = await cluster.run { loop, done in
+            let now = loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond
+            UploadAbort.run(loop, cluster.target("o"), Self.id, now: now) {
+                if case .done = $0 { done(true) } else { done(false) }
+            }
+        }
+        #expect(isDone)
+        try await cluster.stop()
+    }
+}
