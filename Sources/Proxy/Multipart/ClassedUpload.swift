@@ -4,8 +4,8 @@ import StorageWire
 
 /// Makes an object that comes in one piece, and is to be in another storage policy than its container's: as an upload of one part, which its client never hears of.
 ///
-/// The part comes first, then the upload is noted and completed. So what is cut off from then on stays as an upload that can be aborted, and nobody else removes bytes that an
-/// object may yet turn out to need.
+/// A mark comes first, by which `UploadSweeper` finds a part that nothing has come of. Then the part, and then the upload is noted and completed. What is cut off from then on stays as
+/// an upload that can be aborted: nobody else removes bytes that an object may yet turn out to need.
 ///
 /// Keeps itself until it is done. Bound to its event loop.
 final class ClassedUpload {
@@ -45,7 +45,7 @@ final class ClassedUpload {
     ) -> ObjectUpload {
         var place = target.beside(part)
         place.encryption = target.encryption
-        return ObjectUpload.make(
+        let upload = ObjectUpload.make(
             loop, place, ObjectMetadata(contentType: Self.plainType), expectedLength: expectedLength, accepts: accepts,
             amend: { [self] _ in
                 metadata = amend(given)
@@ -60,6 +60,8 @@ final class ClassedUpload {
                 case .unavailable: withdraw(outcome)
                 }
             })
+        upload.preparation = { [loop, target, id] in CompletedUpload.announce(loop, target, id, then: $0) }
+        return upload
     }
 
     private var checksum: ObjectChecksum? {
@@ -78,19 +80,10 @@ final class ClassedUpload {
         }
         var type = StoredType(visible: Self.plainType[...])
         type.policy = policy
-        let noted = ObjectMetadata(contentType: type.bytes, items: metadata.items.filter { $0.name != S3Item.checksum })
-        let place = target.beside(name)
-        EmptyObject.write(loop, place, noted) { [self] failure in
-            if let failure { return withdraw(.unavailable(failure)) }
-            let head = ObjectHead(place, etag: BodyDigest.md5([]), size: 0, metadata: noted)
-            UploadCompletion.begin(loop, target, id, head, choice: id) { [self] outcome in
-                switch outcome {
-                case .begun: then()
-                case .unavailable(let failure): withdraw(.unavailable(failure))
-                case .missing, .isCompleting:
-                    completion(.unavailable(StorageFailure(.busy, "somebody else has ended the upload")), nil)
-                }
-            }
+        let items = metadata.items.filter { $0.name != S3Item.checksum } + [UploadCompletion.item(choice: id)]
+        EmptyObject.write(loop, target.beside(name), ObjectMetadata(contentType: type.bytes, items: items)) {
+            [self] failure in
+            if let failure { withdraw(.unavailable(failure)) } else { then() }
         }
     }
 
@@ -136,6 +129,10 @@ final class ClassedUpload {
 
     /// Sure to have made no object.
     private func withdraw(_ outcome: ObjectUpload.Outcome) {
-        UploadAbort.remove([part, name], beside: target, loop) { [self] _ in completion(outcome, nil) }
+        UploadAbort.remove([part, name], beside: target, loop) { [self] failure in
+            guard failure == nil else { return completion(outcome, nil) }
+            let mark = UploadName.completed(target.object, id)
+            UploadAbort.remove([mark], beside: target, loop) { [self] _ in completion(outcome, nil) }
+        }
     }
 }

@@ -14,7 +14,7 @@ enum CompletedUpload {
     private static let etag = Array("Etag".utf8)
     private static let version = Array("Version".utf8)
 
-    /// Of one whose object has other parts by now, which may still be read for a while.
+    /// Of parts that stay for a while without an object: it has others by now and they may still be read, or it is yet to be made.
     private static let left = Array("application/x-upload-left".utf8)
     /// Seconds that its parts stay.
     private static let leftFor: Int64 = 86_400
@@ -35,9 +35,17 @@ enum CompletedUpload {
         EmptyObject.write(loop, target.beside(UploadName.completed(target.object, id)), metadata, then: then)
     }
 
-    /// Whether the parts of an upload stay though no object is made of them.
-    static func mayBeRead(_ mark: TableRow, now: Int64) -> Bool {
-        mark.timestamp.seconds + leftFor > now && (try? ObjectRowValue(decoding: mark.value))?.contentType == left
+    /// Notes parts that are about to be written, so that they are found if no object comes of them.
+    static func announce(
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], then: @escaping (StorageFailure?) -> Void
+    ) {
+        let place = target.beside(UploadName.completed(target.object, id))
+        EmptyObject.write(loop, place, ObjectMetadata(contentType: left), then: then)
+    }
+
+    /// Seconds since 1970 until which the parts of an upload stay though no object is made of them; `nil`: they go with the object.
+    static func respite(of mark: TableRow) -> Int64? {
+        (try? ObjectRowValue(decoding: mark.value))?.contentType == left ? mark.timestamp.seconds + leftFor : nil
     }
 
     /// The object that an upload has become; `nil` when it has not, or when the object is gone.

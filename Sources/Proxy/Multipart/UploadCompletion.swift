@@ -38,6 +38,9 @@ enum UploadCompletion {
             if: { $0.item(choiceItem) == choice || !isUnderWay($0, $1, now: now) }, then: then)
     }
 
+    /// What says the same among the metadata of an upload that nobody knows of yet.
+    static func item(choice: [UInt8]) -> MetadataItem { MetadataItem(name: choiceItem, value: choice) }
+
     static func isUnderWay(_ upload: ObjectHead, _ reply: ObjectReply, now: UInt64) -> Bool {
         upload.item(choiceItem) != nil && reply.timestamp.ticks / SwiftTimestamp.ticksPerSecond + patience > now
     }

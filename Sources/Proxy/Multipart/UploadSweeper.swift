@@ -3,7 +3,7 @@ package import NIOCore
 import Ring
 package import StorageWire
 
-/// Removes the parts of objects that are gone: of large objects that were sent in parts and have been replaced or deleted since.
+/// Removes the parts of objects that are gone: of large objects that were sent in parts and have been replaced or deleted since. And those that no object has come of.
 ///
 /// Every such object leaves a mark in its container when it comes into being (`UploadName.completed`). The sweeper compares the marks with what is listed, which says
 /// of each object which upload it came from. Every node looks for marks on its devices; the first primary of a container does the work. A container is only looked at again after a change, and
@@ -48,6 +48,9 @@ package final class UploadSweeper: @unchecked Sendable {
         eventLoop.execute { [self] in walk.stop() }
     }
 
+    /// A pass now, or once more after the one under way.
+    func run() -> EventLoopFuture<Void> { walk.run() }
+
     private func sweep(_ container: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         // Where versions are copied to another container, what is there may need the parts.
         guard let head = state.head, !Versioning(head).isArchive else { return eventLoop.makeSucceededVoidFuture() }
@@ -68,6 +71,20 @@ package final class UploadSweeper: @unchecked Sendable {
 
     // MARK: Marks
 
+    private struct Mark {
+        var name: [UInt8]
+        var key: [UInt8]
+        var id: [UInt8]
+        /// See `CompletedUpload.respite`.
+        var respite: Int64?
+
+        init?(_ row: TableRow) {
+            guard let upload = UploadName.decode(row.name) else { return nil }
+            (name, key, id) = (row.name, upload.key, upload.id)
+            respite = CompletedUpload.respite(of: row)
+        }
+    }
+
     /// - Parameter then: whether all marks were looked at, and nothing is left to do.
     private func sweep(
         _ container: TableTarget, _ head: TableHead, after marker: [UInt8], then: @escaping (Bool) -> Void
@@ -78,23 +95,38 @@ package final class UploadSweeper: @unchecked Sendable {
         list(container, query) { [self] rows in
             guard let rows else { return then(false) }
             let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
-            let marks = rows.compactMap { row in
-                UploadName.decode(row.name).map {
-                    (name: row.name, key: $0.key, id: $0.id, isRead: CompletedUpload.mayBeRead(row, now: now))
-                }
-            }
-            guard let first = marks.first, let last = marks.last else { return then(true) }
-            uploads(in: container, head, from: first.key, through: last.key) { [self] present in
-                guard let present else { return then(false) }
-                let gone = marks.filter { !present.contains($0.id) }
-                let isWaiting = gone.contains { $0.isRead }
-                let due = gone.filter { !$0.isRead }.map { (mark: $0.name, id: $0.id) }
+            let marks = rows.compactMap(Mark.init)
+            guard let last = marks.last else { return then(true) }
+            unused(marks, in: container, head) { [self] gone in
+                guard let gone else { return then(false) }
+                let due = gone.filter { $0.respite ?? now <= now }
                 remove(due, from: container, head) { [self] isDone in
                     guard isDone else { return then(false) }
-                    sweep(container, head, after: last.name) { then($0 && !isWaiting) }
+                    sweep(container, head, after: last.name) { then($0 && due.count == gone.count) }
                 }
             }
         }
+    }
+
+    /// Those whose parts no object has, and none is to have.
+    ///
+    /// Uploads first: one that is completed meanwhile is an object before it ends.
+    private func unused(
+        _ marks: [Mark], in container: TableTarget, _ head: TableHead, then: @escaping ([Mark]?) -> Void
+    ) {
+        guard let first = marks.first, let last = marks.last else { return then([]) }
+        func compare(_ begun: Set<[UInt8]>?) {
+            guard let begun else { return then(nil) }
+            uploads(in: container, head, from: first.key, through: last.key) { present in
+                guard let present else { return then(nil) }
+                then(marks.filter { !present.contains($0.id) && ($0.respite == nil || !begun.contains($0.id)) })
+            }
+        }
+        guard marks.contains(where: { $0.respite != nil }) else { return compare([]) }
+        let begun = ListTable(
+            table: container.address(0), limit: ListTable.maximumLimit, marker: UploadName.upload(first.key, []),
+            endMarker: UploadName.upload(last.key, [255]))
+        gather(container, begun, [], id: { UploadName.decode($0.name)?.id }, then: compare)
     }
 
     /// The uploads that objects of these names, and their versions, have come from.
@@ -117,17 +149,18 @@ package final class UploadSweeper: @unchecked Sendable {
     }
 
     private func gather(
-        _ container: TableTarget, _ query: ListTable, _ found: Set<[UInt8]>, then: @escaping (Set<[UInt8]>?) -> Void
+        _ container: TableTarget, _ query: ListTable, _ found: Set<[UInt8]>,
+        id: @escaping (TableRow) -> [UInt8]? = \.upload, then: @escaping (Set<[UInt8]>?) -> Void
     ) {
         guard !walk.isStopped else { return then(nil) }
         list(container, query) { [self] rows in
             guard let rows else { return then(nil) }
             var found = found
-            for row in rows { if let id = row.upload { found.insert(id) } }
+            for row in rows { if let id = id(row) { found.insert(id) } }
             guard rows.count == query.limit, let last = rows.last else { return then(found) }
             var next = query
             next.marker = last.name
-            gather(container, next, found, then: then)
+            gather(container, next, found, id: id, then: then)
         }
     }
 
@@ -139,7 +172,7 @@ package final class UploadSweeper: @unchecked Sendable {
 
     /// - Parameter then: whether all of them are gone.
     private func remove(
-        _ gone: [(mark: [UInt8], id: [UInt8])], from container: TableTarget, _ head: TableHead,
+        _ gone: [Mark], from container: TableTarget, _ head: TableHead,
         then: @escaping (Bool) -> Void
     ) {
         guard let upload = gone.first else { return then(true) }
@@ -151,7 +184,7 @@ package final class UploadSweeper: @unchecked Sendable {
             remove(rows.map(\.name), container, head) { [self] isDone in
                 guard isDone else { return then(false) }
                 guard rows.count < query.limit else { return remove(gone, from: container, head, then: then) }
-                remove([upload.mark], container, head) { [self] isDone in
+                remove([upload.name], container, head) { [self] isDone in
                     guard isDone else { return then(false) }
                     remove(Array(gone.dropFirst()), from: container, head, then: then)
                 }

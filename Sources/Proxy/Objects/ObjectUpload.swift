@@ -40,6 +40,8 @@ package final class ObjectUpload {
     var repeated: Timestamp?
     /// When its container was known to keep no versions, if that matters.
     var unversionedSince: NIODeadline?
+    /// What has to be done when the body is whole, before any replica keeps it.
+    var preparation: ((_ then: @escaping (StorageFailure?) -> Void) -> Void)?
     /// Told to stop and go on reading the client.
     package var onPause: ((Bool) -> Void)?
 
@@ -192,7 +194,13 @@ package final class ObjectUpload {
     }
 
     private func begin(_ delivery: Delivery) {
-        if let since = unversionedSince, loop.eventLoop.now - since > Self.quickBody {
+        if let preparation {
+            self.preparation = nil
+            preparation { [self] failure in
+                guard completion != nil else { return }
+                if let failure { end(.unavailable(failure)) } else { begin(delivery) }
+            }
+        } else if let since = unversionedSince, loop.eventLoop.now - since > Self.quickBody {
             unversionedSince = nil
             expectNoVersions(for: delivery)
         } else if condition == nil {

@@ -170,6 +170,24 @@ final class TestCluster: @unchecked Sendable {
                 cluster: { cluster }))
     }
 
+    /// A pass of the sweeper of uploads over all devices, so many seconds from now.
+    func sweepUploads(after seconds: Int = 0) async throws {
+        let (servers, cluster, eventLoop) = (containers, cluster, eventLoop)
+        let sweeper = UploadSweeper(
+            eventLoop: eventLoop, workers: workers, interval: .hours(1),
+            timestamps: TimestampSource(tieBreak: 97) { Clock.ticks(skew: seconds * 100_000) }, limits: Self.limits,
+            source: TableSource(
+                devices: { servers.indices.map { UInt16($0) } },
+                page: {
+                    servers[Int($0)].containers(
+                        on: $0, from: $1, withNamesIn: UploadSweeper.marks, limit: 100, eventLoop: eventLoop)
+                },
+                cluster: { cluster }))
+        sweeper.start()
+        defer { sweeper.stop() }
+        try await sweeper.run().get()
+    }
+
     func stop() async throws {
         for replicator in replicators { replicator.stop() }
         for log in logs { log.close() }

@@ -1,0 +1,83 @@
+import NIOCore
+import StorageWire
+import Testing
+
+@testable import Proxy
+
+@Suite("What uploads leave behind")
+struct UploadSweeperTests {
+    private static let twoDays = 2 * 86_400
+
+    /// Sends an object with a storage class.
+    ///
+    /// - Parameter isCutOff: whether nothing is done any more once its part is on the way to the replicas.
+    private func send(_ cluster: TestCluster, isCutOff: Bool = false) async {
+        await cluster.run { (loop, done: @escaping (()) -> Void) in
+            var metadata = ObjectMetadata(contentType: Array("a/b".utf8))
+            metadata.policy = 0
+            let keeper = TestCluster.Keeper<ObjectUpload>()
+            let upload = ObjectUpload.make(loop, cluster.target("o"), metadata, expectedLength: 1) { _, _ in
+                keeper.value = nil
+                done(())
+            }
+            keeper.value = upload
+            let cut = NIOLoopBound(
+                {
+                    keeper.value?.cancel()
+                    done(())
+                }, eventLoop: loop.eventLoop)
+            if isCutOff {
+                cluster.nodes[0].fault = .overtaken { request in
+                    guard case .putObject(let put) = request, put.body.readableBytes == 1 else { return nil }
+                    cluster.heal()
+                    cluster.eventLoop.execute { cut.value() }
+                    return nil
+                }
+            }
+            upload.write(ByteBuffer(bytes: [1]))
+            upload.finish()
+        }
+    }
+
+    private func parts(_ cluster: TestCluster) async -> [String]? {
+        await cluster.list { $0.prefix = UploadName.parts }
+    }
+
+    @Test("the bytes of an object with a class that was cut off go after a day")
+    func cutOff() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        await send(cluster, isCutOff: true)
+        for _ in 0..<1000 {
+            if await parts(cluster) != [] { break }
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        // On a majority of the replicas, whichever are asked.
+        _ = await cluster.commits {}
+        try await cluster.sweepUploads()
+        #expect(await parts(cluster)?.count == 1)
+        try await cluster.sweepUploads(after: Self.twoDays)
+        #expect(await cluster.list() == [])
+        try await cluster.stop()
+    }
+
+    @Test("parts stay as long as their upload is noted: its object may come through yet")
+    func noted() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        let id = [UInt8](repeating: UInt8(ascii: "a"), count: 32)
+        let note = String(decoding: UploadName.upload(Array("o".utf8), id), as: UTF8.self)
+        #expect(
+            await cluster.run { loop, done in
+                CompletedUpload.announce(loop, cluster.target("o"), id) { done($0 == nil) }
+            })
+        #expect(await cluster.put(String(decoding: UploadName.part(1, of: id), as: UTF8.self), [1]).isStored)
+        #expect(await cluster.put(note, []).isStored)
+        try await cluster.sweepUploads(after: Self.twoDays)
+        #expect(await parts(cluster)?.count == 1)
+        #expect(await cluster.delete(note).isStored)
+        try await cluster.sweepUploads(after: Self.twoDays)
+        #expect(await cluster.list() == [])
+        try await cluster.stop()
+    }
+}
