@@ -13,12 +13,12 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from s3 import S3TestCase
+from test_iam import IAMTestCase, policy, statement
 from test_s3_rights import tomorrow
 from test_s3_uploads import Upload
 
 
-class SlowBodyTests(S3TestCase):
+class SlowBodyTests(IAMTestCase):
     def setUp(self):
         super().setUp()
         self.put("o", b"precious")
@@ -39,13 +39,13 @@ class SlowBodyTests(S3TestCase):
 
         return end
 
-    def begin_s3(self, path, text, is_signed=True):
+    def begin_s3(self, path, text, is_signed=True, keys=None):
         body, facts = text.encode(), self.store.credentials()
         headers = {"Content-MD5": base64.b64encode(hashlib.md5(body).digest()).decode()}
         request = AWSRequest("POST", f"http://127.0.0.1:{self.store.port}/{self.name}{path}", headers, body)
         if is_signed:
-            keys = Credentials(facts["AWS_ACCESS_KEY_ID"], facts["AWS_SECRET_ACCESS_KEY"])
-            S3SigV4Auth(keys, "s3", "us-east-1").add_auth(request)
+            keys = keys or (facts["AWS_ACCESS_KEY_ID"], facts["AWS_SECRET_ACCESS_KEY"])
+            S3SigV4Auth(Credentials(*keys), "s3", "us-east-1").add_auth(request)
         return self.begin("POST", f"/{self.name}{path}", body, dict(request.headers))
 
     def begin_swift(self, method, path, body, headers=None):
@@ -82,6 +82,19 @@ class SlowBodyTests(S3TestCase):
         self.bucket.put_bucket_acl(ACL="private")
         self.assertEqual(end(), 503)
         self.assertKept()
+
+    def test_deletion_by_a_user_who_has_lost_his_policy_or_his_key(self):
+        users = {name: self.user(name, statement("Allow", "s3:*")) for name in ("denied", "keyless", "unchanged")}
+        self.put("other")
+        ends = [
+            self.begin_s3("?delete", f"<Delete><Object><Key>{key}</Key></Object></Delete>", keys=keys)
+            for key, keys in zip(("o", "o", "other"), users.values())
+        ]
+        self.iam.put_user_policy(UserName="denied", PolicyName="p", PolicyDocument=policy(statement("Deny", "s3:*")))
+        self.iam.delete_access_key(UserName="keyless", AccessKeyId=users["keyless"][0])
+        for end in ends:
+            end()
+        self.assertEqual(self.keys(), ["o"])
 
     def test_completion(self):
         upload = Upload(self.bucket, "o")

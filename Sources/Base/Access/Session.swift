@@ -64,6 +64,9 @@ package struct Session: Equatable, Sendable {
 
 /// Who signs a request, and with which secret.
 package final class Signer: Sendable {
+    /// What he was found by.
+    let accessKey: [UInt8]
+    let token: [UInt8]?
     package let secret: [UInt8]
     package let identity: Identity
     /// Or the role that he acts as; `nil` for whom the identity service knows.
@@ -85,7 +88,9 @@ package final class Signer: Sendable {
     }
 
     /// Somebody whom an identity service knows; what he may do is in his identity.
-    init(_ identity: Identity, secret: [UInt8]) {
+    init(_ identity: Identity, accessKey: [UInt8], secret: [UInt8]) {
+        self.accessKey = accessKey
+        token = nil
         self.secret = secret
         self.identity = identity
         user = nil
@@ -93,7 +98,12 @@ package final class Signer: Sendable {
         session = nil
     }
 
-    init(_ user: UserFile.User, of users: UserFile, secret: [UInt8], session: Session?) {
+    init(
+        _ user: UserFile.User, of users: UserFile, accessKey: [UInt8], token: [UInt8]?, secret: [UInt8],
+        session: Session?
+    ) {
+        self.accessKey = accessKey
+        self.token = token
         self.secret = secret
         self.session = session
         identity = user.identity

@@ -123,16 +123,24 @@ package final class UserDirectory: TokenVerifier {
         let users = users(now: now) { $0 }
         guard let token else {
             if let (user, secret) = users.signer(id) {
-                return Signer(user, of: users, secret: secret, session: nil)
+                return Signer(user, of: users, accessKey: id, token: nil, secret: secret, session: nil)
             }
             guard let known = identityService.withLock({ $0 })?.signer(id, now: now) else { throw .unknownKey }
-            return Signer(known.identity, secret: known.secret)
+            return Signer(known.identity, accessKey: id, secret: known.secret)
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
         guard now < session.expiry, let user = users[session.user],
             user.generation == session.generation
         else { throw .expiredToken }
-        return Signer(user, of: users, secret: session.secret, session: session)
+        return Signer(user, of: users, accessKey: id, token: token, secret: session.secret, session: session)
+    }
+
+    /// Whether somebody who has signed a while ago could do so now, with the same rights. An identity service on another node is not asked again.
+    package func isUnchanged(_ known: Signer, now: UInt64) -> Bool {
+        guard !known.isOfIdentityService || distantIdentity == nil else { return true }
+        guard let found = try? signer(known.accessKey, token: known.token, now: now) else { return false }
+        return found.secret == known.secret && found.identity == known.identity && found.roles == known.roles
+            && found.policies == known.policies
     }
 
     /// Credentials with which somebody acts as a user for a while; `nil` when there is none of this `account:name`.

@@ -224,7 +224,7 @@ extension SwiftRequest {
     /// What was found out at the beginning of a request counts for so long without another look.
     private static let quickBody = TimeAmount.milliseconds(250)
 
-    /// Goes on if the container is as it was when the request was let in; answers 503 if not, which clients try again.
+    /// Goes on if the container, and whoever has signed, are as they were when the request was let in; answers 503 if not, which clients try again.
     ///
     /// A client may take hours over its body. Its rights may have ended meanwhile, and what it would destroy may be locked.
     func confirmFacts(then: @escaping () -> Void) {
@@ -236,7 +236,11 @@ extension SwiftRequest {
 
     /// The same for who answers himself.
     func compareFacts(then: @escaping (StorageFailure?) -> Void) {
-        guard let known = facts?.head, NIODeadline.now() - began > Self.quickBody else { return then(nil) }
+        guard NIODeadline.now() - began > Self.quickBody else { return then(nil) }
+        if let signer = s3?.signer, !api.users.isUnchanged(signer, now: api.now()) {
+            return then(StorageFailure(.busy, "the key or the rights of the user have changed during the request"))
+        }
+        guard let known = facts?.head else { return then(nil) }
         find(account: known.account, container: known.container) { result in
             switch result {
             case .failure(let failure): then(failure)
