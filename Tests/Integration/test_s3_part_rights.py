@@ -67,6 +67,15 @@ class PartRightTests(PolicyTestCase):
             self.allow(self.statement("s3:GetObject", "/mine/*"))
             self.assertRefused("OperationAborted", self.nobody.get_object, Key=f"mine/{key}")
 
+    def test_as_a_segment_of_another_object(self):
+        for key in ("mine/o", "secret"):
+            self.upload(key)
+            manifest = json.dumps([{"path": f"{self.container}/{key}"}])
+            self.assertEqual(self.client("PUT", f"{self.container}/mine/of-{key}?multipart-manifest=put", manifest).status, 201)
+        self.allow(self.statement("s3:GetObject", "/mine/*"))
+        self.assertReads(self.nobody, "mine/of-mine/o")
+        self.assertRefused("OperationAborted", self.nobody.get_object, Key="mine/of-secret")
+
     def test_no_client_says_whose_parts_an_object_has(self):
         self.assertRefused("InvalidArgument", self.put, key="o", ContentType="a/b;swift_upload=0")
         for kind in ("a/b;=swift_bytes=9;=swift_upload=0", "a/b;==swift_link=c/o", "a/b;=swift_body=0"):

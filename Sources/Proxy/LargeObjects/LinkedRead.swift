@@ -87,6 +87,18 @@ final class LinkedRead {
     /// Finds the places of an object, if whoever reads may see it.
     typealias Finder = (ObjectName, @escaping (Result<ObjectTarget, SwiftError>) -> Void) -> Void
 
+    /// Who may read an object may read the parts of its upload. Other segments are objects with rights of their own.
+    static func finder(partsOf upload: [UInt8]?, at object: ObjectTarget, otherwise: @escaping Finder) -> Finder {
+        guard let parts = upload.map({ UploadName.parts(of: $0) }) else { return otherwise }
+        return { name, then in
+            guard name.object.starts(with: parts), name.container == object.container, name.account == object.account
+            else { return otherwise(name, then) }
+            let part = object.beside(name.object)
+            // It may have moved to a storage policy that is not known here yet.
+            then(part.primaries.isEmpty ? .failure(SwiftError(503)) : .success(part))
+        }
+    }
+
     struct Found {
         var object: ObjectHead
         var reply: ObjectReply

@@ -206,7 +206,9 @@ package final class SegmentStream: BodyStream {
         case .object(let object):
             let start = object.range.lowerBound
             let range = start + own.lowerBound..<start + own.upperBound
-            guard object.isManifest else { return ask(for: object, range) }
+            guard object.isManifest else {
+                return ask(for: object, range, (level.source as? NestedSegments)?.find ?? find)
+            }
             guard level.depth < Self.deepest else { return fail("manifests are nested too deeply") }
             enter(NestedSegments(loop, object, of: account, find: find), range, depth: level.depth + 1)
         }
@@ -226,7 +228,7 @@ package final class SegmentStream: BodyStream {
         append(piece)
     }
 
-    private func ask(for object: SegmentObject, _ range: Range<Int64>) {
+    private func ask(for object: SegmentObject, _ range: Range<Int64>, _ find: @escaping LinkedRead.Finder) {
         let piece = Piece(range)
         append(piece)
         let read = LinkedRead(loop, wanted: .body, find: find)
@@ -330,6 +332,8 @@ extension SegmentObject {
 /// The segments of a manifest that is a segment itself, which is read first.
 private final class NestedSegments: SegmentSource {
     var onMore: (() -> Void)?
+    /// Of its segments, once they are known.
+    private(set) var find: LinkedRead.Finder
     private let loop: ProxyLoop
     private let object: SegmentObject
     private let account: [UInt8]
@@ -342,6 +346,7 @@ private final class NestedSegments: SegmentSource {
         self.loop = loop
         self.object = object
         self.account = account
+        self.find = find
         read = LinkedRead(loop, wanted: .body, find: find)
     }
 
@@ -359,6 +364,7 @@ private final class NestedSegments: SegmentSource {
         read.start(object.name(in: account)) { [weak self] result in
             guard let self else { return }
             guard case .success(let found) = result, object.isMet(by: found.object) else { return answered(nil) }
+            find = LinkedRead.finder(partsOf: found.object.upload, at: found.read.target, otherwise: find)
             found.read.gather(found.reply) { [weak self] in self?.answered($0) }
         }
     }

@@ -221,21 +221,9 @@ extension ObjectRequest {
         guard case .segments(let source) = view.body else {
             return read.pull(range, of: reply, onChunk: onChunk, onEnd: onEnd)
         }
+        let find = LinkedRead.finder(partsOf: view.upload, at: read.target) { [self] in reach($0, .read, then: $1) }
         return SegmentStream(
-            loop, source(), range: range, of: view.account, find: finder(of: view, at: read.target),
-            key: customerKey, onChunk: onChunk, onEnd: onEnd)
-    }
-
-    /// Who may read an object may read the parts of its upload. Other segments are objects with rights of their own.
-    private func finder(of view: ObjectView, at object: ObjectTarget) -> LinkedRead.Finder {
-        let parts = view.upload.map { UploadName.parts(of: $0) }
-        return { [self] name, then in
-            guard let parts, name.object.starts(with: parts), name.container == object.container,
-                name.account == object.account
-            else { return reach(name, .read, then: then) }
-            let part = object.beside(name.object)
-            // It may have moved to a storage policy that is not known here yet.
-            then(part.primaries.isEmpty ? .failure(SwiftError(503)) : .success(part))
-        }
+            loop, source(), range: range, of: view.account, find: find, key: customerKey, onChunk: onChunk, onEnd: onEnd
+        )
     }
 }
