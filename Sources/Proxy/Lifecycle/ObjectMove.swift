@@ -103,7 +103,7 @@ final class ObjectMove {
         let place = { [target, id, policy] in target.beside(UploadName.part($0, of: id, in: policy)) }
         PartsCopy.run(loop, target, changed: reply.timestamp, to: place) { [self] outcome in
             switch outcome {
-            case .passed: completion(.passed)
+            case .changed, .foreign: completion(.passed)
             case .unavailable(let failure): completion(.unavailable(failure))
             case .copied(let manifest):
                 leaveParts { [self] in
@@ -119,15 +119,10 @@ final class ObjectMove {
     private func leaveParts(then: @escaping () -> Void) {
         guard let whole = type.whole, let upload = whole.upload else { return then() }
         let checksum = object.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }
-        CompletedUpload.write(loop, Self.named(target), upload, etag: whole.etag, checksum, isLeft: true) {
+        CompletedUpload.write(loop, target.named, upload, etag: whole.etag, checksum, isLeft: true) {
             [self] failure in
             if let failure { completion(.unavailable(failure)) } else { then() }
         }
-    }
-
-    /// The object by the name that clients know, of which this may be a version.
-    private static func named(_ target: ObjectTarget) -> ObjectTarget {
-        VersionName.decode(target.object).map { target.beside($0.object) } ?? target
     }
 
     // MARK: The object
@@ -179,7 +174,7 @@ final class ObjectMove {
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], _ object: ObjectHead,
         then: @escaping (StorageFailure?) -> Void
     ) {
-        CompletedUpload.write(loop, named(target), id, etag: object.visibleETag, nil) { failure in
+        CompletedUpload.write(loop, target.named, id, etag: object.visibleETag, nil) { failure in
             if let failure { return then(failure) }
             UploadAbort.remove([UploadName.upload(target.object, id)], beside: target, loop, then: then)
         }

@@ -10,23 +10,51 @@ extension ObjectTransfer {
         _ loop: ProxyLoop, _ source: ObjectTarget, to destination: @escaping (Timestamp) -> ObjectTarget?,
         completion: @escaping (Outcome) -> Void
     ) {
-        func asItIs() { run(loop, source, to: { destination($1.timestamp) }, completion: completion) }
-        ObjectRemoval.find(loop, source) { found in
-            if case .unavailable(let failure) = found { return completion(.unavailable(failure)) }
-            guard case .found(let reply, let object) = found, StoredType(object.contentType).whole?.upload != nil,
-                let target = destination(reply.timestamp)
-            else { return asItIs() }
-            let attempt = Array("\(loop.timestamps.next().rawValue)/".utf8)
-            let id = ByteText.hex(BodyDigest.md5(attempt + target.object))
-            // They are found by that if nothing comes of it, and stay until then.
-            CompletedUpload.write(loop, target, id, etag: object.visibleETag, nil, isLeft: true) { failure in
-                if let failure { return completion(.unavailable(failure)) }
-                let parts = { target.beside(UploadName.part($0, of: id)) }
-                PartsCopy.run(loop, source, changed: reply.timestamp, to: parts) { outcome in
-                    switch outcome {
-                    case .passed: asItIs()
-                    case .unavailable(let failure): completion(.unavailable(failure))
-                    case .copied(let manifest): store(manifest, of: id, as: object, at: target, loop, then: completion)
+        var large: (object: ObjectHead, time: Timestamp)?
+        func place(_ object: ObjectHead, _ reply: ObjectReply) -> ObjectTarget? {
+            if object.upload != nil { large = (object, reply.timestamp) }
+            return large == nil ? destination(reply.timestamp) : nil
+        }
+        run(loop, source, to: place) { outcome in
+            guard let (object, time) = large, let target = destination(time) else { return completion(outcome) }
+            let attempt = Array("\(loop.timestamps.next().rawValue)".utf8)
+            PartsCopy.makeObject(
+                loop, source.beside(object.object), changed: time, as: object, at: target, attempt: attempt
+            ) {
+                switch $0 {
+                case .copied: completion(.copied)
+                case .changed: completion(.unavailable(StorageFailure(.busy, "another write came first")))
+                case .foreign: run(loop, source, to: { $1.timestamp == time ? target : nil }, completion: completion)
+                case .unavailable(let failure): completion(.unavailable(failure))
+                }
+            }
+        }
+    }
+}
+
+extension PartsCopy {
+    /// Copies the parts of an object, and makes another one of the copies, in the storage policy of its own container.
+    ///
+    /// - Parameters:
+    ///   - time: of the last change of the original.
+    ///   - head: what is known of the copy.
+    ///   - attempt: never the same for two at once, which would write the same parts.
+    ///   - condition: what must hold of the object that is replaced; otherwise that stays, and counts as the copy.
+    static func makeObject(
+        _ loop: ProxyLoop, _ source: ObjectTarget, changed time: Timestamp, as head: ObjectHead,
+        at target: ObjectTarget,
+        attempt: [UInt8], condition: ObjectUpload.Condition? = nil, completion: @escaping (Outcome) -> Void
+    ) {
+        let id = ByteText.hex(BodyDigest.md5(attempt + Array("/\(time.rawValue)/".utf8) + target.object))
+        CompletedUpload.announce(loop, target.named, id) { failure in
+            if let failure { return completion(.unavailable(failure)) }
+            run(loop, source, changed: time, to: { target.beside(UploadName.part($0, of: id)) }) { outcome in
+                guard case .copied(let manifest) = outcome else { return completion(outcome) }
+                store(manifest, of: id, as: head, at: target, if: condition, loop) { failure in
+                    if let failure { return completion(.unavailable(failure)) }
+                    // From now on the parts go with the copy, or at once if that is not made of them.
+                    CompletedUpload.write(loop, target.named, id, etag: head.visibleETag, nil) { failure in
+                        completion(failure.map { .unavailable($0) } ?? outcome)
                     }
                 }
             }
@@ -34,31 +62,23 @@ extension ObjectTransfer {
     }
 
     private static func store(
-        _ manifest: [UInt8], of id: [UInt8], as object: ObjectHead, at target: ObjectTarget, _ loop: ProxyLoop,
-        then: @escaping (Outcome) -> Void
+        _ manifest: [UInt8], of id: [UInt8], as object: ObjectHead, at target: ObjectTarget,
+        if condition: ObjectUpload.Condition?, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
     ) {
-        var (head, type) = (object, StoredType(object.contentType))
+        var (metadata, type) = (object.metadata, StoredType(object.contentType))
         type.whole?.upload = id
         type.policy = nil
-        head.contentType = type.bytes
-        (head.account, head.container, head.object) = (target.account, target.container, target.object)
+        metadata.contentType = type.bytes
         var upload: ObjectUpload?
         upload = ObjectUpload(
-            loop, target: target, expectedLength: Int64(manifest.count),
-            seal: { etag, size in
-                (head.etag, head.size) = (etag, size)
-                return head
-            },
+            loop, target: target, condition: condition, expectedLength: Int64(manifest.count),
+            seal: { ObjectHead(target, etag: $0, size: $1, metadata: metadata) },
             completion: { outcome in
                 upload = nil
                 switch outcome {
-                case .unavailable(let failure): then(.unavailable(failure))
-                case .conditionFailed, .refused: then(.unavailable(StorageFailure(.busy, "another write came first")))
-                case .stored:
-                    // From now on the parts go with the copy.
-                    CompletedUpload.write(loop, target, id, etag: object.visibleETag, nil) {
-                        then($0.map { .unavailable($0) } ?? .copied)
-                    }
+                case .stored, .conditionFailed: then(nil)
+                case .unavailable(let failure): then(failure)
+                case .refused: then(StorageFailure(.busy, "a manifest could not be written"))
                 }
             })
         upload?.write(ByteBuffer(bytes: manifest))

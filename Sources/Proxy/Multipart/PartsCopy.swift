@@ -7,8 +7,10 @@ final class PartsCopy {
     enum Outcome {
         /// With the new manifest.
         case copied([UInt8])
-        /// It is another object by now, or its parts are not beside it.
-        case passed
+        /// It is another object by now, or none.
+        case changed
+        /// Its parts are not beside it.
+        case foreign
         case unavailable(StorageFailure)
     }
 
@@ -44,15 +46,15 @@ final class PartsCopy {
     private func open(_ time: Timestamp) {
         let read = ObjectRead(loop, target: target, wanted: .body, newest: true) { [self] outcome in
             switch outcome {
-            case .notFound: end(.passed)
+            case .notFound: end(.changed)
             case .unavailable(let failure): end(.unavailable(failure))
             case .found(let found):
-                guard found.timestamp == time else { return end(.passed) }
+                guard found.timestamp == time else { return end(.changed) }
                 self.read?.gather(found) { [self] bytes in
                     let manifest = bytes.map { Array($0.readableBytesView) } ?? []
                     guard let parts = LeftSegments.objects(in: manifest) else { return end(Self.unreadable) }
                     // Of an object that was copied from elsewhere they are there.
-                    guard parts.allSatisfy({ $0.container == target.container }) else { return end(.passed) }
+                    guard parts.allSatisfy({ $0.container == target.container }) else { return end(.foreign) }
                     copy(parts, of: manifest)
                 }
             }

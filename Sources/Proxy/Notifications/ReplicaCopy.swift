@@ -199,7 +199,7 @@ final class ReplicaCopy {
         type.body = nil
         copy.contentType = type.bytes
         // Segments that are objects of their own are in the same account, and stay where they are.
-        guard let whole = type.whole, whole.upload != nil else {
+        guard object.upload != nil else {
             return ObjectTransfer.run(loop, source.version(version), to: { _, _ in place }, amend: { $0 = copy }) {
                 [self] outcome in
                 switch outcome {
@@ -209,61 +209,18 @@ final class ReplicaCopy {
                 }
             }
         }
-        copyParts(of: version, as: copy, type, changed: reply.timestamp, to: target)
-    }
-
-    private func copyParts(
-        of version: VersionID, as head: ObjectHead, _ type: StoredType, changed time: Timestamp, to target: ObjectTarget
-    ) {
-        let id = ByteText.hex(
-            BodyDigest.md5(attempt + Array("/\(time.rawValue)/".utf8) + target.version(version).object))
-        let etag = type.whole?.etag ?? []
-        // They are found by that if nothing comes of it, and stay until then.
-        CompletedUpload.write(loop, target, id, etag: etag, nil, isLeft: true) { [self] failure in
-            if let failure { return fail(failure) }
-            let parts = { target.beside(UploadName.part($0, of: id)) }
-            PartsCopy.run(loop, source.version(version), changed: time, to: parts) { [self] outcome in
-                switch outcome {
-                case .passed: completion(.refused("its parts are in another container"))
-                case .unavailable(let failure): fail(failure)
-                case .copied(let manifest):
-                    var (type, head) = (type, head)
-                    type.whole?.upload = id
-                    head.contentType = type.bytes
-                    store(manifest, head, target.version(version)) { [self] failure in
-                        if let failure { return fail(failure) }
-                        // Parts that no object is made of may go now.
-                        CompletedUpload.write(loop, target, id, etag: etag, nil) { [self] failure in
-                            if let failure { fail(failure) } else { lead(to: version, head, target) }
-                        }
-                    }
-                }
+        // Unless another attempt has just done it.
+        PartsCopy.makeObject(
+            loop, source.version(version), changed: reply.timestamp, as: copy, at: place, attempt: attempt,
+            condition: { $0 == nil }
+        ) { [self] outcome in
+            switch outcome {
+            case .copied: lead(to: version, copy, target)
+            case .changed: completion(.away("it has changed while it was copied"))
+            case .foreign: completion(.refused("its parts are in another container"))
+            case .unavailable(let failure): fail(failure)
             }
         }
-    }
-
-    /// Unless another attempt has just done it.
-    private func store(
-        _ manifest: [UInt8], _ head: ObjectHead, _ place: ObjectTarget, then: @escaping (StorageFailure?) -> Void
-    ) {
-        var upload: ObjectUpload?
-        upload = ObjectUpload(
-            loop, target: place, condition: { $0 == nil }, expectedLength: Int64(manifest.count),
-            seal: { etag, size in
-                var head = head
-                (head.etag, head.size) = (etag, size)
-                return head
-            },
-            completion: { outcome in
-                upload = nil
-                switch outcome {
-                case .stored, .conditionFailed: then(nil)
-                case .unavailable(let failure): then(failure)
-                case .refused: then(StorageFailure(.busy, "a manifest could not be written"))
-                }
-            })
-        upload?.write(ByteBuffer(bytes: manifest))
-        upload?.finish()
     }
 
     // MARK: The name

@@ -121,6 +121,9 @@ package struct ObjectTarget {
 }
 
 extension ObjectTarget {
+    /// The object by the name that clients know, of which this may be a version.
+    var named: ObjectTarget { VersionName.decode(object).map { beside($0.object) } ?? self }
+
     /// The same object for a reader who sees it after it has expired.
     var withExpired: ObjectTarget {
         var target = self

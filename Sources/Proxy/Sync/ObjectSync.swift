@@ -123,7 +123,7 @@ final class ObjectSync {
                 guard object.item(S3Item.encryption) == nil else {
                     return end(.failed("it is encrypted, and only this store can read it"))
                 }
-                if StoredType(object.contentType).whole?.upload == nil {
+                if object.upload == nil {
                     put(object, reply)
                 } else {
                     putParts(object, reply)
