@@ -42,6 +42,17 @@ class PartsTests(S3TestCase):
         self.assertEqual(self.client("DELETE", archive).status, 204)
         self.assertTrue(self.get("o") == body)
 
+    def test_it_is_the_completion_that_archives(self):
+        archive = self.archive("X-History-Location")
+        self.put("o", b"first")
+        upload = Upload(self.bucket, "o")
+        upload.send(1, b"third")
+        self.assertEqual(self.client("GET", archive).body, b"")
+        self.put("o", b"second")
+        upload.complete()
+        versions = self.client("GET", archive).body.decode().split()
+        self.assertEqual([self.client("GET", f"{archive}/{name}").body for name in versions], [b"first", b"second"])
+
     def test_the_client_replaces_one(self):
         self.upload("o")
         command = [CLIENT, "upload", "--object-name", "o", self.name, "/etc/passwd"]

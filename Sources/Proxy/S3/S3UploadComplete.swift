@@ -81,8 +81,16 @@ final class S3UploadComplete: S3DocumentRequest {
             switch result {
             case .failure(let failure): fail(failure)
             case .success(false): fail(contradicted)
-            case .success(true): begin(attempt, id, target, then: then)
+            case .success(true): archive(target, before: id) { [self] in begin(attempt, id, target, then: then) }
             }
+        }
+    }
+
+    /// Has a copy made of the object that is replaced, where the container wants that.
+    private func archive(_ target: ObjectTarget, before id: [UInt8], then: @escaping () -> Void) {
+        guard case .archived(let container, _) = target.versioning else { return then() }
+        ArchivedVersions(loop, target, container).keep(before: id) { [self] error in
+            if let error { fail(error) } else if !isGone { then() }
         }
     }
 

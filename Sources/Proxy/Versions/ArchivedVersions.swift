@@ -38,29 +38,46 @@ final class ArchivedVersions {
 
     /// Copies what is there of the object, before it is replaced or deleted.
     ///
-    /// - Parameter then: is given the reason when that can't be done: 412 without the other container.
-    func keep(then: @escaping (SwiftError?) -> Void) {
+    /// - Parameters:
+    ///   - upload: that is to replace it, and may have done so already.
+    ///   - then: is given the reason when that can't be done: 412 without the other container.
+    func keep(before upload: [UInt8]? = nil, then: @escaping (SwiftError?) -> Void) {
         ObjectRemoval.find(loop, target) { [self] found in
-            if case .unavailable = found { return then(SwiftError(503)) }
+            switch found {
+            case .unavailable: then(SwiftError(503))
             // Without an object the other container need not be there.
-            if found.isThere { keepPresent(then: then) } else { then(nil) }
+            case .missing: then(nil)
+            case .found(_, let object) where upload != nil && object.upload == upload: then(nil)
+            case .found: keep(found, then: then)
+            }
         }
     }
 
-    private func keepPresent(then: @escaping (SwiftError?) -> Void) {
+    private func keep(_ present: ObjectRemoval.Found, then: @escaping (SwiftError?) -> Void) {
         open { [self] error in
             if let error { return then(error) }
             // Nobody could ask for it, or delete it.
             let length = Self.prefix(of: target.object).count + VersionID(loop.timestamps.next()).text.count
             guard length <= Constraints().maxObjectNameLength else { return then(SwiftError(412)) }
-            ObjectTransfer.runWithParts(
-                loop, target, to: { [self] in place(VersionID($0)) },
-                completion: { outcome in
-                    switch outcome {
-                    case .copied, .missing: then(nil)
-                    case .unavailable: then(SwiftError(503))
-                    }
-                })
+            guard case .found(let reply, let object) = present, object.upload != nil,
+                let place = place(VersionID(reply.timestamp))
+            else { return copy(then: then) }
+            // Parts take long: the client may have given up meanwhile, and be trying again.
+            ObjectRemoval.find(loop, place) { [self] found in
+                guard case .found(_, let kept) = found, kept.visibleETag == object.visibleETag else {
+                    return copy(then: then)
+                }
+                then(nil)
+            }
+        }
+    }
+
+    private func copy(then: @escaping (SwiftError?) -> Void) {
+        ObjectTransfer.runWithParts(loop, target, to: { [self] in place(VersionID($0)) }) { outcome in
+            switch outcome {
+            case .copied, .missing: then(nil)
+            case .unavailable: then(SwiftError(503))
+            }
         }
     }
 
@@ -90,7 +107,10 @@ final class ArchivedVersions {
                 restoreNewest(found, completion: completion)
             }
         }
-        (found.isThere ? keepPresent : open) { [self] error in
+        func prepare(then: @escaping (SwiftError?) -> Void) {
+            if found.isThere { keep(found, then: then) } else { open(then: then) }
+        }
+        prepare { [self] error in
             if let error {
                 guard error.status == 412, !found.isThere else { return completion(.refused(error)) }
                 return ObjectRemoval.remove(loop, target, found, completion: completion)

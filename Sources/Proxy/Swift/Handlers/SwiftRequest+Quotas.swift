@@ -23,7 +23,9 @@ extension SwiftRequest {
         _ facts: ContainerFacts, object: [UInt8], length: UInt64, then: @escaping (SwiftError?) -> Void
     ) {
         func archive() {
-            guard case .archived(let container, _) = facts.versioning else { return then(nil) }
+            // A part replaces nothing: the completion of its upload does.
+            guard case .archived(let container, _) = facts.versioning, s3?.parameters.contains("uploadId") != true
+            else { return then(nil) }
             guard let target = facts.target(object, in: loop.cluster) else { return then(SwiftError(503)) }
             ArchivedVersions(loop, target, container).keep(then: then)
         }
