@@ -52,8 +52,7 @@ package final class UploadSweeper: @unchecked Sendable {
     func run() -> EventLoopFuture<Void> { walk.run() }
 
     private func sweep(_ container: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
-        // Where versions are copied to another container, what is there may need the parts.
-        guard let head = state.head, !Versioning(head).isArchive else { return eventLoop.makeSucceededVoidFuture() }
+        guard let head = state.head else { return eventLoop.makeSucceededVoidFuture() }
         let began = eventLoop.now
         if let memory = swept[container.hash], memory.change == state.lastChange || began < memory.rest {
             return eventLoop.makeSucceededVoidFuture()

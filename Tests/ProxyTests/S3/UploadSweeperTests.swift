@@ -61,6 +61,20 @@ struct UploadSweeperTests {
         try await cluster.stop()
     }
 
+    @Test("parts go with their object, also where its versions are archived")
+    func archived() async throws {
+        let cluster = try await TestCluster()
+        let location = ObjectHead.Header(name: Array("X-History-Location".utf8), value: Array("archive".utf8))
+        #expect(await cluster.create(metadata: [location]).isStored)
+        await send(cluster)
+        try await cluster.sweepUploads(after: Self.twoDays)
+        #expect(await parts(cluster)?.count == 1)
+        #expect(await cluster.put("o", [2]).isStored)
+        try await cluster.sweepUploads()
+        #expect(await cluster.list() == ["o"])
+        try await cluster.stop()
+    }
+
     @Test("parts stay as long as their upload is noted: its object may come through yet")
     func noted() async throws {
         let cluster = try await TestCluster()
