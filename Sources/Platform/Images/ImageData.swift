@@ -142,7 +142,7 @@ struct ImageData: Sendable {
         _ next: @escaping () throws -> ByteBuffer?, as upload: Upload, _ format: Format, expected: String?
     ) throws -> Found {
         let objects = try backends.objects(upload.store)
-        let reader = ImageReader(next, format)
+        let reader = try ImageReader(next, format)
         var number = 0
         repeat {
             if number > 0 {

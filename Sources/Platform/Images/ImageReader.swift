@@ -1,8 +1,10 @@
 import Access
 internal import CCrypto
+import Daemon
 import NIOCore
 import PlatformKit
 import Ring
+import Synchronization
 
 /// Gives the bytes of an image piece by piece, and finds out about them on the way. Used by one thread.
 final class ImageReader {
@@ -12,13 +14,14 @@ final class ImageReader {
     private var isChecked = false
     private(set) var inspection = FormatInspection()
     let md5 = BodyHash(.md5)
-    let sha512 = BodyHash(.sha512)
+    let sha512: HashThread
     private(set) var size: Int64 = 0
     private(set) var isOver = false
     /// Bytes that the piece under way still takes.
     var room: Int64 = 0
 
-    init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format) {
+    init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format) throws {
+        sha512 = try HashThread(.sha512)
         self.source = source
         self.format = format
     }
@@ -37,10 +40,8 @@ final class ImageReader {
         room -= Int64(length)
         size += Int64(length)
         guard size <= format.most else { throw Fault(413, "The image may have \(format.most) bytes, and has more.") }
-        part.withUnsafeReadableBytes {
-            md5.update($0)
-            sha512.update($0)
-        }
+        sha512.update(part)
+        part.withUnsafeReadableBytes { md5.update($0) }
         inspection.add(part.readableBytesView)
         // Nobody has to send the rest of what can't be used.
         if !isChecked, inspection.isDone {
@@ -74,5 +75,42 @@ final class BodyHash {
         var length: UInt32 = 0
         EVP_DigestFinal_ex(context, &digest, &length)
         return String(decoding: ByteText.hex(Array(digest.prefix(Int(length)))), as: UTF8.self)
+    }
+}
+
+/// A hash that a thread of its own takes of bytes that go by: two in a row would have an image come at half the speed of an object. Used by one thread.
+final class HashThread {
+    private final class Digits: Sendable {
+        let text = Mutex("")
+    }
+
+    private let inbox: Inbox
+    private let room = Semaphore()
+    private let digits = Digits()
+    private var thread: ServiceThread?
+
+    /// - Throws: when the process may not have another thread.
+    init(_ kind: BodyHash.Kind) throws {
+        inbox = Inbox { [room] in room.post() }
+        thread = try ServiceThread(named: "hash") { [inbox, digits] in
+            let hash = BodyHash(kind)
+            while let bytes = try? inbox.next() { bytes.withUnsafeReadableBytes { hash.update($0) } }
+            digits.text.withLock { $0 = hash.finish() }
+        }
+    }
+
+    deinit { _ = finish() }
+
+    /// Blocks while the thread is too far behind.
+    func update(_ bytes: ByteBuffer) {
+        if inbox.push(bytes) { room.wait() }
+    }
+
+    /// In hexadecimal digits, once the thread is through with all bytes.
+    func finish() -> String {
+        inbox.end()
+        thread?.join()
+        thread = nil
+        return digits.text.withLock { $0 }
     }
 }
