@@ -3,12 +3,12 @@ import S3Protocol
 import StorageWire
 
 /// Keeps an upload from being aborted while it is completed: clients abort one when they have waited in vain, though the completion may still be at work.
-/// And from being completed of other parts meanwhile: each completion deletes those that it does not use.
+/// And from being completed of other parts, however long ago the first one began: it may have made its object, and each completion deletes the parts that it does not use.
 enum UploadCompletion {
     enum Outcome {
         case begun
         case missing
-        /// Somebody completes it of other parts.
+        /// Somebody has begun to complete it of other parts.
         case isCompleting
         case unavailable(StorageFailure)
     }
@@ -21,7 +21,7 @@ enum UploadCompletion {
     private static let versionItem = Array("s3-completed-as".utf8)
     /// None of them is for the object.
     static let items = [choiceItem, attemptItem, versionItem]
-    /// Seconds after which whoever began it was cut off.
+    /// Seconds after which whoever began it was cut off, and it may be aborted.
     private static let patience: UInt64 = 60
 
     /// Notes with the upload that it is being completed, perhaps by others too.
@@ -31,11 +31,10 @@ enum UploadCompletion {
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], _ head: ObjectHead,
         choice: [UInt8], then: @escaping (Outcome) -> Void
     ) {
-        let now = seconds(loop)
         write(
             loop, target.beside(UploadName.upload(target.object, id)),
             head.with(choiceItem, choice).with(attemptItem, nil),
-            if: { $0.item(choiceItem) == choice || !isUnderWay($0, $1, now: now) }, then: then)
+            if: { $0.item(choiceItem) ?? choice == choice }, then: then)
     }
 
     /// What says the same among the metadata of an upload that nobody knows of yet.
@@ -51,14 +50,13 @@ enum UploadCompletion {
 
     private static func write(
         _ loop: ProxyLoop, _ place: ObjectTarget, _ noted: ObjectHead,
-        if allows: @escaping (ObjectHead, ObjectReply) -> Bool, then: @escaping (Outcome) -> Void
+        if allows: @escaping (ObjectHead) -> Bool, then: @escaping (Outcome) -> Void
     ) {
         var isThere = false
         func isFree(_ reply: ObjectReply?) -> Bool {
             let present = reply.flatMap { ObjectHead(live: $0, loop) }
             isThere = present != nil
-            guard let reply, let present else { return false }
-            return allows(present, reply)
+            return present.map(allows) ?? false
         }
         var upload: ObjectUpload?
         upload = ObjectUpload(
@@ -143,11 +141,9 @@ extension UploadCompletion {
 
         /// Notes with the upload that it is being completed, once it is this one's turn.
         func begin(looks: Int = 0, then: @escaping (Outcome) -> Void) {
-            let now = seconds(loop)
             version = VersionID(loop.timestamps.next())
-            note(by: name, looks: looks, then: then) { [name, choice] upload, reply in
-                upload.item(attemptItem) == name
-                    || upload.item(choiceItem) != choice && !isUnderWay(upload, reply, now: now)
+            note(by: name, looks: looks, then: then) { [name] upload in
+                upload.item(attemptItem) == name || upload.item(choiceItem) == nil
             }
         }
 
@@ -155,14 +151,14 @@ extension UploadCompletion {
         private func join(_ upload: ObjectHead, looks: Int, then: @escaping (Outcome) -> Void) {
             let agreed = upload.item(versionItem)
             version = agreed.flatMap { VersionID(parsing: $0) } ?? version
-            note(by: nil, looks: looks, then: then) { [choice] upload, _ in
+            note(by: nil, looks: looks, then: then) { [choice] upload in
                 upload.item(choiceItem) == choice && upload.item(versionItem) == agreed
             }
         }
 
         private func note(
             by attempt: [UInt8]?, looks: Int, then: @escaping (Outcome) -> Void,
-            if allows: @escaping (ObjectHead, ObjectReply) -> Bool
+            if allows: @escaping (ObjectHead) -> Bool
         ) {
             let noted = head.with(choiceItem, choice).with(attemptItem, attempt).with(versionItem, version.text)
             write(loop, place, noted, if: allows) { [self] in
@@ -177,13 +173,10 @@ extension UploadCompletion {
                 case .missing: then(.missing)
                 case .found where looks >= Self.mostLooks: then(.isCompleting)
                 case .found(let reply, let upload):
-                    let now = seconds(loop)
-                    guard upload.item(choiceItem) == choice else {
-                        return isUnderWay(upload, reply, now: now)
-                            ? then(.isCompleting) : begin(looks: looks, then: then)
-                    }
+                    guard let chosen = upload.item(choiceItem) else { return begin(looks: looks, then: then) }
+                    guard chosen == choice else { return then(.isCompleting) }
                     let end = reply.timestamp.ticks / SwiftTimestamp.ticksPerSecond + Self.turn
-                    guard upload.item(attemptItem) != nil, now < end else {
+                    guard upload.item(attemptItem) != nil, seconds(loop) < end else {
                         return join(upload, looks: looks, then: then)
                     }
                     loop.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
@@ -217,8 +210,8 @@ extension UploadCompletion {
             // There two may both believe that they are alone.
             guard !target.isEventual else { return then() }
             let plain = items.reduce(head) { $0.with($1, nil) }
-            write(loop, place, plain, if: { [name] upload, _ in upload.item(attemptItem) == name }) { [self] outcome in
-                // If that fails the note counts until `patience` is over.
+            write(loop, place, plain, if: { [name] in $0.item(attemptItem) == name }) { [self] outcome in
+                // If that fails the note stays, as of one that was cut off.
                 guard case .begun = outcome, hasWritten, target.versioning == .kept else { return then() }
                 ObjectChanges.delete(loop, target.version(version)) { _ in then() }
             }

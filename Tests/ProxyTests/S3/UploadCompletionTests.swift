@@ -18,8 +18,11 @@ struct UploadCompletionTests {
         private var attempt: UploadCompletion.Attempt?
         private var upload: ObjectUpload?
 
-        /// `nil` when the condition does not hold.
-        init?(_ cluster: TestCluster, proxy: Int = 0, keepsVersions: Bool = true, ifAbsent: Bool = false) async {
+        /// `nil` when it can't begin.
+        init?(
+            _ cluster: TestCluster, proxy: Int = 0, keepsVersions: Bool = true, ifAbsent: Bool = false,
+            choice: [UInt8] = [1]
+        ) async {
             (self.cluster, self.proxy) = (cluster, proxy)
             let hasBegun: Bool = await cluster.run(proxy: proxy) { [self] loop, done in
                 var target = cluster.target("o")
@@ -28,8 +31,8 @@ struct UploadCompletionTests {
                     target.beside(UploadName.upload(target.object, id)), etag: BodyDigest.md5([]), size: 0,
                     metadata: ObjectMetadata(contentType: []))
                 let attempt = UploadCompletion.Attempt(
-                    loop, target, id, head, choice: [1], name: [UInt8(proxy)], condition: ifAbsent ? { $0 == nil } : nil
-                )
+                    loop, target, id, head, choice: choice, name: [UInt8(proxy)],
+                    condition: ifAbsent ? { $0 == nil } : nil)
                 self.attempt = attempt
                 attempt.probe { result in
                     guard case .success(true) = result else { return done(false) }
@@ -89,6 +92,14 @@ struct UploadCompletionTests {
         try await cluster.stop()
     }
 
+    @Test("nobody completes it of other parts after one was cut off: that would delete those of its object")
+    func otherParts() async throws {
+        let cluster = try await cluster()
+        #expect(await Request(cluster)?.end().isStored == true)
+        #expect(await Request(cluster, proxy: 2, choice: [2]) == nil)
+        try await cluster.stop()
+    }
+
     @Test("a condition that fails late takes the version, unless a repetition has made it", arguments: [false, true])
     func overtaken(isRepeated: Bool) async throws {
         let cluster = try await cluster()
@@ -97,6 +108,7 @@ struct UploadCompletionTests {
         #expect(await cluster.put("o", [1], proxy: 1).isStored)
         #expect(await slow.end().isStored == false)
         #expect(await versions(cluster) == (isRepeated ? [made?.version] : []))
+        #expect(await (Request(cluster, proxy: 2, choice: [2]) == nil) == isRepeated)
         try await cluster.stop()
     }
 
