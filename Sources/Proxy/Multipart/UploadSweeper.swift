@@ -96,7 +96,7 @@ package final class UploadSweeper: @unchecked Sendable {
             let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
             let marks = rows.compactMap(Mark.init)
             guard let last = marks.last else { return then(true) }
-            unused(marks, in: container, head) { [self] gone in
+            unused(marks, in: container) { [self] gone in
                 guard let gone else { return then(false) }
                 let due = gone.filter { $0.respite ?? now <= now }
                 remove(due, from: container, head) { [self] isDone in
@@ -110,13 +110,11 @@ package final class UploadSweeper: @unchecked Sendable {
     /// Those whose parts no object has, and none is to have.
     ///
     /// Uploads first: one that is completed meanwhile is an object before it ends.
-    private func unused(
-        _ marks: [Mark], in container: TableTarget, _ head: TableHead, then: @escaping ([Mark]?) -> Void
-    ) {
+    private func unused(_ marks: [Mark], in container: TableTarget, then: @escaping ([Mark]?) -> Void) {
         guard let first = marks.first, let last = marks.last else { return then([]) }
         func compare(_ begun: Set<[UInt8]>?) {
             guard let begun else { return then(nil) }
-            uploads(in: container, head, from: first.key, through: last.key) { present in
+            uploads(in: container, from: first.key, through: last.key) { present in
                 guard let present else { return then(nil) }
                 then(marks.filter { !present.contains($0.id) && ($0.respite == nil || !begun.contains($0.id)) })
             }
@@ -130,16 +128,15 @@ package final class UploadSweeper: @unchecked Sendable {
 
     /// The uploads that objects of these names, and their versions, have come from.
     ///
-    /// Names first: an object that becomes a version meanwhile is one before its name leads to it.
+    /// Names first: an object that becomes a version meanwhile is one before its name leads to it. Versions in any container: it may have begun to keep them since the sweep began.
     private func uploads(
-        in container: TableTarget, _ head: TableHead, from first: [UInt8], through last: [UInt8],
-        then: @escaping (Set<[UInt8]>?) -> Void
+        in container: TableTarget, from first: [UInt8], through last: [UInt8], then: @escaping (Set<[UInt8]>?) -> Void
     ) {
         let names = ListTable(
             table: container.address(0), limit: ListTable.maximumLimit, marker: first.predecessor, endMarker: last + [0]
         ).withoutVersions
         gather(container, names, []) { [self] found in
-            guard let found, head.value(of: "X-Versions-Enabled") != nil else { return then(found) }
+            guard let found else { return then(nil) }
             let versions = ListTable(
                 table: container.address(0), limit: ListTable.maximumLimit, marker: VersionName.prefix(of: first),
                 endMarker: VersionName.prefix(of: last) + [255])

@@ -11,12 +11,14 @@ struct UploadSweeperTests {
     /// Sends an object with a storage class.
     ///
     /// - Parameter isCutOff: whether nothing is done any more once its part is on the way to the replicas.
-    private func send(_ cluster: TestCluster, isCutOff: Bool = false) async {
+    private func send(_ cluster: TestCluster, isCutOff: Bool = false, versioning: Versioning = .off) async {
         await cluster.run { (loop, done: @escaping (()) -> Void) in
             var metadata = ObjectMetadata(contentType: Array("a/b".utf8))
             metadata.policy = 0
             let keeper = TestCluster.Keeper<ObjectUpload>()
-            let upload = ObjectUpload.make(loop, cluster.target("o"), metadata, expectedLength: 1) { _, _ in
+            var target = cluster.target("o")
+            target.versioning = versioning
+            let upload = ObjectUpload.make(loop, target, metadata, expectedLength: 1) { _, _ in
                 keeper.value = nil
                 done(())
             }
@@ -72,6 +74,16 @@ struct UploadSweeperTests {
         #expect(await cluster.put("o", [2]).isStored)
         try await cluster.sweepUploads()
         #expect(await cluster.list() == ["o"])
+        try await cluster.stop()
+    }
+
+    @Test("parts of a version stay, though the container kept none when the sweep began")
+    func newlyVersioned() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        await send(cluster, versioning: .kept)
+        try await cluster.sweepUploads()
+        #expect(await parts(cluster)?.count == 1)
         try await cluster.stop()
     }
 
