@@ -237,6 +237,28 @@ class LifecycleTests(unittest.TestCase):
         bucket.delete_object(Key="o", VersionId=versions[2])
         self.assertEqual(bucket.get_object(Key="o")["Body"].read(), b"1" * 300_000)
 
+    def test_what_has_moved_is_archived_and_restored(self):
+        self.start(0)
+        ringfort("policy", "add", "frozen", "--replicas", 2, "--data", self.store.data)
+        client, bucket = self.store.client(), Bucket(self.s3, "moving")
+        client("PUT", "/archive")
+        client("PUT", "/moving", headers={"X-Versions-Location": "archive"})
+        bucket.put_object(Key="whole", Body=b"whole")
+        upload = Upload(bucket, "parts")
+        upload.send(1, b"parts")
+        upload.complete()
+        gone = {"Date": datetime.datetime(2020, 1, 1), "StorageClass": "FROZEN"}
+        bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule("", Transitions=[gone])]})
+        self.until(lambda: [row["StorageClass"] for row in bucket.list_objects_v2()["Contents"]], ["FROZEN"] * 2)
+        bucket.delete_bucket_lifecycle()
+        self.assertEqual(self.keys("archive"), [])
+        for key in ("whole", "parts"):
+            bucket.put_object(Key=key, Body=b"newer")
+            (archived,) = self.s3.list_objects_v2(Bucket="archive")["Contents"]
+            self.assertEqual(archived["StorageClass"], "STANDARD")
+            bucket.delete_object(Key=key)
+            self.assertEqual(bucket.get_object(Key=key)["Body"].read(), key.encode())
+
 
 class AnswerTests(S3TestCase):
     def test_copies_and_completions_tell_what_they_have_made(self):

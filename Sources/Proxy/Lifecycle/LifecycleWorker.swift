@@ -82,9 +82,8 @@ package final class LifecycleWorker: @unchecked Sendable {
             return wanted.index == policy ?? head.policy ? nil : wanted.index
         }
 
-        /// Where versions are copied to another container, those may need the parts of before. And where replicas may differ for long, a move could undo what a client has
-        /// changed meanwhile.
-        func hasMoves(in cluster: Cluster) -> Bool { !Versioning(head).isArchive && !cluster.isEventual(head.policy) }
+        /// Where replicas may differ for long, a move could undo what a client has changed meanwhile.
+        func hasMoves(in cluster: Cluster) -> Bool { !cluster.isEventual(head.policy) }
 
         func target(_ name: [UInt8], in cluster: Cluster) -> ObjectTarget? {
             facts.ownTarget(name, in: cluster, isLifecycle: true)
