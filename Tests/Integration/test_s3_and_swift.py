@@ -9,6 +9,7 @@ import requests
 from swiftclient import ClientException
 
 from s3 import S3TestCase
+from test_s3_uploads import Upload
 
 SEGMENT = 1 << 20
 
@@ -39,6 +40,26 @@ class SameObjectTests(S3TestCase):
         self.assertEqual(answer["ContentDisposition"], "inline")
         row = self.bucket.list_objects_v2()["Contents"][0]
         self.assertEqual((row["Key"], row["Size"], row["ETag"]), ("a b/é+%", 100_000, f'"{etag}"'))
+
+    def test_a_checksum_stays_only_with_its_bytes(self):
+        for key in ("o", "manifest"):
+            self.put(key, b"0123456789")
+        upload = Upload(self.bucket, "parts", ChecksumAlgorithm="CRC32")
+        upload.send(1, b"parts")
+        upload.complete()
+        self.put("segment", b"other")
+        dynamic = {"X-Object-Manifest": f"{self.name}/segment"}
+        self.client("POST", f"{self.container}/manifest", headers=dynamic)
+        for key, source, headers in (("whole", "o", {}), ("range", "o", {"Range": "bytes=2-4"}), ("joined", "parts", {}), ("dynamic", "o", dynamic)):
+            self.client("COPY", f"{self.container}/{source}", headers={"Destination": f"{self.name}/{key}", **headers})
+        bodies = {"whole": b"0123456789", "range": b"234", "joined": b"parts", "dynamic": b"other", "manifest": b"other"}
+        for key, body in bodies.items():
+            with self.subTest(key):
+                # boto3 compares what it reads with the checksum.
+                found = self.bucket.get_object(Key=key)
+                self.assertEqual(found["Body"].read(), body)
+                (row,) = self.bucket.list_objects_v2(Prefix=key)["Contents"]
+                self.assertEqual(["ChecksumCRC32" in found, "ChecksumAlgorithm" in row], [key == "whole"] * 2)
 
     def test_containers_are_buckets(self):
         self.swift_connection.put_container("made-by-swift")

@@ -95,6 +95,14 @@ extension ObjectMetadata {
         type.checksum = checksum.kind
         contentType = type.bytes
     }
+
+    /// For an object whose readers get other bytes than those that its checksum is of.
+    mutating func removeChecksum() {
+        items.removeAll { $0.name == S3Item.checksum }
+        var type = StoredType(contentType)
+        type.checksum = nil
+        contentType = type.bytes
+    }
 }
 
 /// Which checksum an object has, or gets when it is sent in parts (`x-amz-checksum-algorithm`, `x-amz-checksum-type`).

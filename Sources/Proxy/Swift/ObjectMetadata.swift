@@ -48,6 +48,7 @@ package struct ObjectMetadata: Sendable, Equatable {
         for item in items where Self.lasting.contains(item.name) || S3Item.isOne(item.name) {
             result.items.append(item)
         }
+        if result.isDynamicManifest { result.removeChecksum() }
         return result
     }
 
@@ -72,10 +73,17 @@ package struct ObjectMetadata: Sendable, Equatable {
         for item in given.items {
             result.items.set(item)
         }
-        if let checksum = result.checksum { result.set(checksum) }
+        // A copy has no parts, nor the checksum of theirs.
+        if let checksum = result.checksum, checksum.isFullObject, !result.isDynamicManifest {
+            result.set(checksum)
+        } else {
+            result.removeChecksum()
+        }
         try result.check(constraints)
         return result
     }
+
+    private var isDynamicManifest: Bool { items.contains { $0.name == Self.manifest } }
 
     private func check(_ constraints: Constraints) throws(SwiftError) {
         var limits = MetadataLimits(.object, constraints)

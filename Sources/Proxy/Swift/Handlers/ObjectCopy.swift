@@ -230,7 +230,8 @@ class ObjectCopy: ObjectRequest {
             let range = try range(of: view)
             let size = range.map { UInt64($0.count) } ?? view.size
             guard size ?? 0 <= api.constraints.maxFileSize else { throw SwiftError(413, "Your request is too large.") }
-            let metadata = try metadata(of: object, keepsManifest: keepsManifest)
+            var metadata = try metadata(of: object, keepsManifest: keepsManifest)
+            if range != nil { metadata.removeChecksum() }
             admit(Int64(clamping: size ?? 0), to: target) { [self] in
                 upload(view, reply, range, size, metadata, to: target)
             }
