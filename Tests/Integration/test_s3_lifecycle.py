@@ -323,6 +323,15 @@ class LockTests(S3TestCase):
         self.assertRefused("NoSuchKey", self.bucket.get_object, Key="o")
         self.assertRefused("InvalidBucketState", self.bucket.put_bucket_versioning, VersioningConfiguration={"Status": "Suspended"})
 
+    def test_a_copy_has_the_locks_of_its_bucket(self):
+        default = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 30}}}
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration=default)
+        until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
+        self.put("o", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=until, ObjectLockLegalHoldStatus="ON")
+        self.assertEqual(self.client("COPY", f"{self.container}/o", headers={"Destination": f"{self.name}/copy"}).status, 201)
+        head = self.bucket.head_object(Key="copy")
+        self.assertEqual((head["ObjectLockMode"], head.get("ObjectLockLegalHoldStatus")), ("COMPLIANCE", None))
+
     def test_other_buckets_lock_nothing(self):
         other = Bucket(self.s3, "unlocked")
         other.create_bucket()

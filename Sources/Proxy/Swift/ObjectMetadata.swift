@@ -63,10 +63,10 @@ package struct ObjectMetadata: Sendable, Equatable {
         let given = try ObjectHeaders(headers, now: now, constraints: constraints)
         let manifests = Self.lasting + [Self.manifest]
         var result = ObjectMetadata(contentType: given.contentType ?? Array(StoredType(contentType).visible))
-        for item in items {
+        // Whom the source is open to, and how it is locked, says nothing of the copy.
+        let own = [S3Item.accessControlList, S3Item.owner, S3Item.retention, S3Item.legalHold]
+        for item in items where !own.contains(item.name) {
             let isManifest = manifests.contains(item.name)
-            // Whom the source is open to says nothing of the copy.
-            guard item.name != S3Item.accessControlList else { continue }
             if isManifest ? keepsManifest : !given.isFresh { result.items.append(item) }
         }
         result.deleteAt = given.deleteAt ?? (given.isFresh ? nil : deleteAt)
