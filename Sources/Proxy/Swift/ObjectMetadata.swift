@@ -48,6 +48,7 @@ package struct ObjectMetadata: Sendable, Equatable {
         for item in items where Self.lasting.contains(item.name) || S3Item.isOne(item.name) {
             result.items.append(item)
         }
+        if result.isDynamicManifest { result.removeChecksum() }
         return result
     }
 
@@ -62,20 +63,27 @@ package struct ObjectMetadata: Sendable, Equatable {
         let given = try ObjectHeaders(headers, now: now, constraints: constraints)
         let manifests = Self.lasting + [Self.manifest]
         var result = ObjectMetadata(contentType: given.contentType ?? Array(StoredType(contentType).visible))
-        for item in items {
+        // Whom the source is open to, and how it is locked, says nothing of the copy.
+        let own = [S3Item.accessControlList, S3Item.owner, S3Item.retention, S3Item.legalHold]
+        for item in items where !own.contains(item.name) {
             let isManifest = manifests.contains(item.name)
-            // Whom the source is open to says nothing of the copy.
-            guard item.name != S3Item.accessControlList else { continue }
             if isManifest ? keepsManifest : !given.isFresh { result.items.append(item) }
         }
         result.deleteAt = given.deleteAt ?? (given.isFresh ? nil : deleteAt)
         for item in given.items {
             result.items.set(item)
         }
-        if let checksum = result.checksum { result.set(checksum) }
+        // A copy has no parts, nor the checksum of theirs.
+        if let checksum = result.checksum, checksum.isFullObject, !result.isDynamicManifest {
+            result.set(checksum)
+        } else {
+            result.removeChecksum()
+        }
         try result.check(constraints)
         return result
     }
+
+    private var isDynamicManifest: Bool { items.contains { $0.name == Self.manifest } }
 
     private func check(_ constraints: Constraints) throws(SwiftError) {
         var limits = MetadataLimits(.object, constraints)
