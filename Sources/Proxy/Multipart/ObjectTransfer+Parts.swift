@@ -42,8 +42,8 @@ extension PartsCopy {
     ///   - condition: what must hold of the object that is replaced; otherwise that stays, and counts as the copy.
     static func makeObject(
         _ loop: ProxyLoop, _ source: ObjectTarget, changed time: Timestamp, as head: ObjectHead,
-        at target: ObjectTarget,
-        attempt: [UInt8], condition: ObjectUpload.Condition? = nil, completion: @escaping (Outcome) -> Void
+        at target: ObjectTarget, attempt: [UInt8], condition: ObjectUpload.Condition? = nil,
+        completion: @escaping (Outcome) -> Void
     ) {
         let id = ByteText.hex(BodyDigest.md5(attempt + Array("/\(time.rawValue)/".utf8) + target.object))
         CompletedUpload.announce(loop, target.named, id) { failure in

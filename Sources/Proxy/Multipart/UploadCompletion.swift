@@ -102,8 +102,7 @@ extension UploadCompletion {
         ///   - condition: what must hold of the object that is replaced, unless that has come from this upload.
         init(
             _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], _ head: ObjectHead, choice: [UInt8],
-            name: [UInt8],
-            condition: ObjectUpload.Condition? = nil
+            name: [UInt8], condition: ObjectUpload.Condition? = nil
         ) {
             self.loop = loop
             self.target = target
