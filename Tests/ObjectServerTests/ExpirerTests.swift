@@ -71,6 +71,34 @@ struct ExpirerTests {
         try await cluster.close()
     }
 
+    /// The one container replica that the first primary told may lose its disk: no expirer would come back to a deleted object.
+    @Test(arguments: [false, true]) func whoFetchesTheDeletionTellsTheListing(isAlone: Bool) async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 4)
+        let primaries = cluster.primaries(Self.key)
+        try await put(at: 10, deleteAt: 1000, on: primaries, cluster)
+        for device in primaries.dropFirst() { cluster.setAway(device, true) }
+        try await runPasses(at: 1030, cluster, on: [primaries[0]])
+        for device in primaries.dropFirst() { cluster.setAway(device, false) }
+        #expect(try kinds(cluster) == [.tombstone, .live, .live])
+        for device in primaries.dropFirst() where isAlone {
+            let fetcher = cluster.replicators[device]!.fetcher
+            let version = ReplicaVersion(hash: Self.key.hash, timestamp: Timestamp(rawValue: 11), kind: .tombstone)
+            _ = try await cluster.eventLoop.flatSubmit {
+                fetcher.fetch(version, policy: 0, to: device, from: primaries[0])
+            }.get()
+        }
+        if !isAlone { try await cluster.runPasses() }
+        #expect(try kinds(cluster) == [.tombstone, .tombstone, .tombstone])
+        for device in primaries.dropFirst() {
+            let rows = try cluster.logs[device]!.pendingUpdates(limit: 10).map {
+                try PendingUpdate(decoding: $0.payload).putRow
+            }
+            #expect(rows.map(\.table.device) == [device])
+            #expect(rows.map(\.row) == [TableRow(removed: [3], policy: 0, timestamp: Timestamp(rawValue: 11))])
+        }
+        try await cluster.close()
+    }
+
     /// The first primary has missed that the object was written again.
     @Test func whatWasWrittenAgainStays() async throws {
         let cluster = try ReplicaCluster(devices: 4, partPower: 4)

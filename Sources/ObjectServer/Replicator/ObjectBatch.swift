@@ -86,7 +86,9 @@ final class ObjectBatch: @unchecked Sendable {
             end(index, .nothing)
         case .failed(let reason): end(index, .failed(StorageFailure(reason)))
         case .tombstone(let timestamp):
-            submit(.delete(key, timestamp: timestamp.rawValue), index, object: nil)
+            fetcher.storeDeletion(of: key, at: timestamp, on: device, log, isPatient: true) { [self] in
+                written(key, index, $0, object: nil)
+            }
         case .object(let object):
             guard let body = object.body else { return fetchAlone(index) }
             guard Int64(body.readableBytes) == object.bodyLength else {
@@ -96,19 +98,16 @@ final class ObjectBatch: @unchecked Sendable {
             let write = Write.restore(
                 key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
                 metadata: object.head, body: .inline(body))
-            submit(write, index, object: object)
+            server.submit(write, to: log, on: eventLoop, isPatient: true) { [self] in
+                written(key, index, $0, object: object)
+            }
         }
     }
 
     /// - Parameter object: nil for a tombstone.
-    private func submit(_ write: Write, _ index: Int, object: ObjectReply?) {
-        server.submit(write, to: log, on: eventLoop, isPatient: true) { [self] outcome in
-            // Rows have their own replicator.
-            if object == nil, case .stored(let position) = outcome { log.confirm(position) }
-            let key = ObjectKey(policy: policy, hash: versions[index].hash)
-            fetcher.settle(outcome, of: object, key, from: source, on: device, log)
-            end(index, ObjectFetch.Outcome(outcome, bytes: object?.bodyLength ?? 0))
-        }
+    private func written(_ key: ObjectKey, _ index: Int, _ outcome: WriteOutcome, object: ObjectReply?) {
+        fetcher.settle(outcome, of: object, key, from: source, on: device, log)
+        end(index, ObjectFetch.Outcome(outcome, bytes: object?.bodyLength ?? 0))
     }
 
     /// - Parameter isCounted: whether the fetcher has it in its figures.

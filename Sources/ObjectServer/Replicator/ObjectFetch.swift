@@ -24,6 +24,8 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
 
     private let log: DeviceLog
     private let key: ObjectKey
+    private let device: UInt16
+    private let fetcher: ObjectFetcher
     private let server: ObjectServer
     private let workers: WorkerPool
     private let eventLoop: any EventLoop
@@ -34,23 +36,24 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private var object: ObjectReply?
     private var blob: StagedBlob?
     private var asked: Int64 = 0
-    private var isDelete = false
     private var isOver = false
 
     private static let timeout = TimeAmount.seconds(15)
 
     /// - Parameter onWritten: hears what became of the write here, and of what object; nil for a deletion.
     init(
-        _ key: ObjectKey, to log: DeviceLog, server: ObjectServer, renewal: Renewal? = nil, on eventLoop: any EventLoop,
+        _ key: ObjectKey, to device: UInt16, _ log: DeviceLog, fetcher: ObjectFetcher, renewal: Renewal? = nil,
         onWritten: @escaping (WriteOutcome, ObjectReply?) -> Void
     ) {
         self.renewal = renewal
         self.onWritten = onWritten
         self.key = key
         self.log = log
-        self.server = server
+        self.device = device
+        self.fetcher = fetcher
+        server = fetcher.server
         workers = server.workers
-        self.eventLoop = eventLoop
+        eventLoop = fetcher.eventLoop
         promise = eventLoop.makePromise()
     }
 
@@ -70,8 +73,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         switch reply {
         case .absent: end(.nothing)
         case .tombstone(let timestamp):
-            isDelete = true
-            write(.delete(key, timestamp: timestamp.rawValue))
+            fetcher.storeDeletion(of: key, at: timestamp, on: device, log, isPatient: false) { [self] in completed($0) }
         case .object(var object):
             if let renewal, renewal.of == object.timestamp {
                 object.timestamp = renewal.at
@@ -147,19 +149,13 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         guard let object else { return }
         ExpiryIndex.note(
             object.head, of: key, timestamp: object.timestamp.rawValue, in: log, server, on: eventLoop)
-        write(
-            .restore(
-                key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
-                metadata: object.head, body: body))
-    }
-
-    private func write(_ write: Write) {
+        let write = Write.restore(
+            key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
+            metadata: object.head, body: body)
         server.submit(write, to: log, on: eventLoop) { [self] in completed($0) }
     }
 
     private func completed(_ outcome: WriteOutcome) {
-        // Rows have their own replicator.
-        if isDelete, case .stored(let position) = outcome { log.confirm(position) }
         onWritten(outcome, object)
         end(Outcome(outcome, bytes: object?.bodyLength ?? 0))
     }

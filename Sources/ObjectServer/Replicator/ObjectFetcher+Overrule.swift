@@ -198,7 +198,7 @@ extension ObjectFetcher {
                 }
                 guard let node = server.nodes.node(ofDevice: source) else { return eventLoop.makeSucceededVoidFuture() }
                 let renewal = ObjectFetch.Renewal(of: object.timestamp, at: timestamp)
-                return ObjectFetch(key, to: log, server: server, renewal: renewal, on: eventLoop) { _, _ in }
+                return ObjectFetch(key, to: device, log, fetcher: self, renewal: renewal) { _, _ in }
                     .start(from: source, on: node).map { _ in }
             }
         }.flatMapError { [self] _ in eventLoop.makeSucceededVoidFuture() }

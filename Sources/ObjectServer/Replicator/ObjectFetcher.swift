@@ -115,7 +115,7 @@ final class ObjectFetcher: @unchecked Sendable {
         guard let node = server.nodes.node(ofDevice: source) else {
             return failed(.unreachable, "no node has device \(source)")
         }
-        return ObjectFetch(place.key, to: log, server: server, on: eventLoop) { [self] outcome, object in
+        return ObjectFetch(place.key, to: place.device, log, fetcher: self) { [self] outcome, object in
             settle(outcome, of: object, place.key, from: source, on: place.device, log)
         }.start(from: source, on: node)
     }
