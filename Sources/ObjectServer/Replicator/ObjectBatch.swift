@@ -61,7 +61,7 @@ final class ObjectBatch: @unchecked Sendable {
             answered += objects.count
             // The next answer is on its way while this one is written.
             if answered < versions.count { askNext() }
-            for (index, object) in objects.enumerated() { store(object, at: first + index) }
+            store(objects, from: first)
         }
     }
 
@@ -78,35 +78,42 @@ final class ObjectBatch: @unchecked Sendable {
         }
     }
 
-    private func store(_ object: ReplicaObject, at index: Int) {
-        let key = ObjectKey(policy: policy, hash: versions[index].hash)
-        switch object {
-        case .absent:
-            fetcher.overruleGivenUp(key, of: source, on: device, log)
-            end(index, .nothing)
-        case .failed(let reason): end(index, .failed(StorageFailure(reason)))
-        case .tombstone(let timestamp):
-            fetcher.storeDeletion(of: key, at: timestamp, on: device, log, isPatient: true) { [self] in
-                written(key, index, $0, object: nil)
+    private func store(_ objects: [ReplicaObject], from first: Int) {
+        var deletions: [(index: Int, deletion: ObjectFetcher.Deletion)] = []
+        for (index, object) in zip(first..., objects) {
+            switch object {
+            case .absent:
+                fetcher.overruleGivenUp(key(index), of: source, on: device, log)
+                end(index, .nothing)
+            case .failed(let reason): end(index, .failed(StorageFailure(reason)))
+            case .tombstone(let timestamp):
+                deletions.append((index, ObjectFetcher.Deletion(key: key(index), timestamp: timestamp)))
+            case .object(let object): store(object, at: index)
             }
-        case .object(let object):
-            guard let body = object.body else { return fetchAlone(index) }
-            guard Int64(body.readableBytes) == object.bodyLength else {
-                return end(index, .failed(StorageFailure(.malformed, "a body of another length than was said")))
-            }
-            ExpiryIndex.note(object.head, of: key, timestamp: object.timestamp.rawValue, in: log, server, on: eventLoop)
-            let write = Write.restore(
-                key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
-                metadata: object.head, body: .inline(body))
-            server.submit(write, to: log, on: eventLoop, isPatient: true) { [self] in
-                written(key, index, $0, object: object)
-            }
+        }
+        fetcher.store(deletions.map(\.deletion), on: device, log, isPatient: true) { [self, deletions] in
+            written(deletions[$0].index, $1, object: nil)
         }
     }
 
+    private func store(_ object: ObjectReply, at index: Int) {
+        guard let body = object.body else { return fetchAlone(index) }
+        guard Int64(body.readableBytes) == object.bodyLength else {
+            return end(index, .failed(StorageFailure(.malformed, "a body of another length than was said")))
+        }
+        let key = key(index)
+        ExpiryIndex.note(object.head, of: key, timestamp: object.timestamp.rawValue, in: log, server, on: eventLoop)
+        let write = Write.restore(
+            key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
+            metadata: object.head, body: .inline(body))
+        server.submit(write, to: log, on: eventLoop, isPatient: true) { [self] in written(index, $0, object: object) }
+    }
+
+    private func key(_ index: Int) -> ObjectKey { ObjectKey(policy: policy, hash: versions[index].hash) }
+
     /// - Parameter object: nil for a tombstone.
-    private func written(_ key: ObjectKey, _ index: Int, _ outcome: WriteOutcome, object: ObjectReply?) {
-        fetcher.settle(outcome, of: object, key, from: source, on: device, log)
+    private func written(_ index: Int, _ outcome: WriteOutcome, object: ObjectReply?) {
+        fetcher.settle(outcome, of: object, key(index), from: source, on: device, log)
         end(index, ObjectFetch.Outcome(outcome, bytes: object?.bodyLength ?? 0))
     }
 

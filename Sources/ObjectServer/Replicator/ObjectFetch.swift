@@ -73,7 +73,8 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         switch reply {
         case .absent: end(.nothing)
         case .tombstone(let timestamp):
-            fetcher.storeDeletion(of: key, at: timestamp, on: device, log, isPatient: false) { [self] in completed($0) }
+            let deletion = ObjectFetcher.Deletion(key: key, timestamp: timestamp)
+            fetcher.store([deletion], on: device, log, isPatient: false) { [self] in completed($1) }
         case .object(var object):
             if let renewal, renewal.of == object.timestamp {
                 object.timestamp = renewal.at

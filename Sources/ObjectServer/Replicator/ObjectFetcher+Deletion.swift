@@ -4,45 +4,83 @@ import NIOCore
 import StorageWire
 
 extension ObjectFetcher {
-    /// Stores a deletion that another device has. On the event loop.
-    ///
-    /// Where it ends an object, the listing is told as well. The other device may have been the only one to hear of the deletion, and its container
-    /// replica too; once all copies are gone nobody knows the name, and with that one disk the listing would keep the object for good.
-    ///
-    /// - Parameter isPatient: no client waits for it.
-    func storeDeletion(
-        of key: ObjectKey, at timestamp: Timestamp, on device: UInt16, _ log: DeviceLog, isPatient: Bool,
-        whenCompleted: @escaping (WriteOutcome) -> Void
-    ) {
-        let store = { [server, eventLoop] (row: PendingUpdate?) in
-            // In the same batch or an earlier one. What fails it fails the deletion too, unless the device is busy for just that moment.
-            if let row {
-                log.submit(
-                    .pending(payload: row.encoded()), isPatient: isPatient,
-                    completion: IgnoredOutcome(sink: server.sinks.sink(for: eventLoop)))
-            }
-            server.submit(.delete(key, timestamp: timestamp.rawValue), to: log, on: eventLoop, isPatient: isPatient) {
-                if case .stored(let position) = $0 { log.confirm(position) }
-                whenCompleted($0)
-            }
-        }
-        let kind = try? log.version(of: key, mayBlock: false).kind
-        guard kind != .absent, kind != .tombstone else { return store(nil) }
-        server.workers.run(on: eventLoop, inBackground: isPatient) { [rowTarget] () -> PendingUpdate? in
-            guard let head = Self.head(of: key, in: log), let target = rowTarget(head, key.policy, device) else {
-                return nil
-            }
-            return PendingUpdate(
-                PutRow(TableRow(removed: head.object, policy: key.policy, timestamp: timestamp), to: target))
-        }.assumeIsolated().whenComplete { store(try? $0.get()) }
+    /// A tombstone of another device.
+    struct Deletion: Sendable {
+        var key: ObjectKey
+        var timestamp: Timestamp
     }
 
-    /// Of a copy, damaged or not; nil when there is none, or nothing of it can be read. Blocks.
-    private static func head(of key: ObjectKey, in log: DeviceLog) -> ObjectHead? {
-        let metadata =
-            if case .live(let object) = try? log.object(key, body: .none, mayBlock: true) { object.metadata } else {
-                try? log.quarantinedMetadata(key)
+    /// Of records that are asked for at once, before their heads are read one by one.
+    private static let readAheadBytes = 8 << 20
+
+    /// Stores deletions that another device has. On the event loop.
+    ///
+    /// Where one ends an object, the listing is told as well. The other device may have been the only one to hear of the deletion, and its container
+    /// replica too; once all copies are gone nobody knows the name, and with that one disk the listing would keep the object for good.
+    ///
+    /// - Parameters:
+    ///   - isPatient: no client waits for them.
+    ///   - whenCompleted: hears of each, by its place among `deletions`.
+    func store(
+        _ deletions: [Deletion], on device: UInt16, _ log: DeviceLog, isPatient: Bool,
+        whenCompleted: @escaping (Int, WriteOutcome) -> Void
+    ) {
+        rows(of: deletions, on: device, log).assumeIsolated().whenComplete { [self] rows in
+            guard let rows = try? rows.get() else {
+                for index in deletions.indices { whenCompleted(index, .failed(.closed)) }
+                return
             }
-        return metadata.flatMap { try? ObjectHead(decoding: $0) }
+            for (index, deletion) in deletions.enumerated() {
+                tell(rows[index], by: log, isPatient: isPatient) { [self] in
+                    let write = Write.delete(deletion.key, timestamp: deletion.timestamp.rawValue)
+                    server.submit(write, to: log, on: eventLoop, isPatient: isPatient) { outcome in
+                        if case .stored(let position) = outcome { log.confirm(position) }
+                        whenCompleted(index, outcome)
+                    }
+                }
+            }
+        }
+    }
+
+    /// For each deletion its row, where it ends an object whose name can be read.
+    private func rows(of deletions: [Deletion], on device: UInt16, _ log: DeviceLog) -> EventLoopFuture<[PutRow?]> {
+        let endNothing = deletions.allSatisfy {
+            let kind = try? log.version(of: $0.key, mayBlock: false).kind
+            return kind == .absent || kind == .tombstone
+        }
+        if endNothing { return eventLoop.makeSucceededFuture(deletions.map { _ in nil }) }
+        // Many small reads: the one thread of the background would keep the questions of other nodes waiting.
+        return server.workers.run(on: eventLoop, inBackground: false) { [rowTarget] in
+            log.readAhead(deletions.map(\.key), atMost: Self.readAheadBytes)
+            return deletions.map { deletion in
+                let policy = deletion.key.policy
+                guard let head = Self.head(of: deletion.key, in: log), let target = rowTarget(head, policy, device)
+                else { return nil }
+                return PutRow(TableRow(removed: head.object, policy: policy, timestamp: deletion.timestamp), to: target)
+            }
+        }
+    }
+
+    /// Of a copy, damaged or not; nil when there is none, or it can't be read: that is no reason to keep it. Blocks.
+    private static func head(of key: ObjectKey, in log: DeviceLog) -> ObjectHead? {
+        guard case .live(let object) = try? log.object(key, body: .none, mayBlock: true) else {
+            return try? log.quarantinedMetadata(key).map(ObjectHead.init(decoding:))
+        }
+        return try? ObjectHead(decoding: object.metadata)
+    }
+
+    /// Sends a row, or leaves it to the updater: where it is not taken, and where a client would wait for it.
+    private func tell(_ row: PutRow?, by log: DeviceLog, isPatient: Bool, then next: @escaping () -> Void) {
+        guard let row else { return next() }
+        let sent = isPatient ? server.send(patiently: row, on: eventLoop) : eventLoop.makeSucceededFuture(false)
+        sent.assumeIsolated().whenSuccess { [self] isTaken in
+            // What fails this fails the deletion behind it too, unless the device is busy for just that moment.
+            if !isTaken {
+                log.submit(
+                    .pending(payload: PendingUpdate(row).encoded()), isPatient: isPatient,
+                    completion: IgnoredOutcome(sink: server.sinks.sink(for: eventLoop)))
+            }
+            next()
+        }
     }
 }

@@ -136,20 +136,10 @@ package final class Updater: @unchecked Sendable {
             logger.error("A pending update can't be read; it is dropped")
             return note(item)
         }
-        var putRow = retargeted(update.putRow)
-        guard let node = server.nodes.node(ofDevice: putRow.table.device) else {
-            return eventLoop.makeSucceededFuture(false)
-        }
-        let urgent = StorageRequest.putRow(putRow)
-        putRow.isPatient = true
-        let reply = node.ask(.putRow(putRow), orElse: urgent, within: ObjectServer.rowTimeout, on: eventLoop)
-        return reply.flatMap { [self] reply in
-            switch reply {
-            case .stored, .superseded:
-                _ = control.step(1)
-                return note(item)
-            default: return eventLoop.makeSucceededFuture(false)
-            }
+        return server.send(patiently: retargeted(update.putRow), on: eventLoop).flatMap { [self] isTaken in
+            guard isTaken else { return eventLoop.makeSucceededFuture(false) }
+            _ = control.step(1)
+            return note(item)
         }
     }
 
@@ -160,6 +150,21 @@ package final class Updater: @unchecked Sendable {
             if case .stored = outcome { promise.succeed(true) } else { promise.succeed(false) }
         }
         return promise.futureResult
+    }
+}
+
+extension ObjectServer {
+    /// Sends a row that no client waits for. Whether its container replica has it now, or something newer; never fails.
+    func send(patiently row: PutRow, on eventLoop: any EventLoop) -> EventLoopFuture<Bool> {
+        guard let node = nodes.node(ofDevice: row.table.device) else { return eventLoop.makeSucceededFuture(false) }
+        var patient = row
+        patient.isPatient = true
+        return node.ask(.putRow(patient), orElse: .putRow(row), within: Self.rowTimeout, on: eventLoop).map {
+            switch $0 {
+            case .stored, .superseded: true
+            default: false
+            }
+        }
     }
 }
 

@@ -21,7 +21,9 @@ final class ImageReader {
     var room: Int64 = 0
 
     init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format) throws {
-        sha512 = try HashThread(.sha512)
+        do { sha512 = try HashThread(.sha512) } catch {
+            throw Fault(503, "Too many uploads are under way. Try again later.", detail: "no thread: \(error)")
+        }
         self.source = source
         self.format = format
     }
