@@ -124,6 +124,25 @@ struct DamageTests {
         }
     }
 
+    /// A record reaches into a sector that was not written, and that holds the same but for one bit: zeros, or a byte of what the file was before.
+    @Test(arguments: [[1], [1] + [UInt8](repeating: 0, count: 16), [0x61]] as [[UInt8]])
+    func aLostSectorIsNoChangedBit(tail: [UInt8]) throws {
+        let fileSystem = FaultyFileSystem(seed: 1)
+        let log = try Self.open(fileSystem, MemoryIndex())
+        log.put(1, at: 10, "first")
+        let start = Int(log.stream.writer.head.offset) + RecordHeader.size + "meta".utf8.count
+        let sector = (start / 512 + 1) * 512
+        log.put(1, at: 20, String(repeating: "x", count: sector - start) + String(decoding: tail, as: UTF8.self))
+        let segment = try #require(fileSystem.contents().last { $0.path.hasSuffix(".segment") })
+        #expect(fileSystem.byte(segment.path, at: sector) == tail[0])
+        #expect(fileSystem.flipBit(segment.path, at: sector, bit: 0))
+        fileSystem.losePower()
+        let again = try Self.open(fileSystem, MemoryIndex())
+        #expect(again.statistics().unidentifiedLosses == 0)
+        #expect(try again.text(1) == "first")
+        again.close()
+    }
+
     /// Each record of a device that nobody uses would otherwise be followed by another one.
     @Test func aBatchIsConfirmedOnce() throws {
         let log = try Self.open(FaultyFileSystem(seed: 1), MemoryIndex())

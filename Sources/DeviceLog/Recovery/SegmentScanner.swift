@@ -17,6 +17,10 @@ final class SegmentScanner {
     private static let windowSize = 256 << 10
     /// When the whole segment is read from the disk, past the page cache.
     private static let directWindowSize = 1 << 20
+    /// The least that a disk writes as a whole.
+    private static let sector = 512
+    /// So many bytes that are not zero are not in a sector by chance.
+    private static let tellingBytes = 4
 
     let segment: UInt32
     private let window: FileWindow
@@ -100,8 +104,25 @@ final class SegmentScanner {
         guard let bytes = try window.bytes(at: Int(offset) + RecordHeader.size, count: metadata + body) else {
             return false
         }
-        return CRC32C.changedBit(in: bytes.part(0, metadata), checksum: header.metadataChecksum) != nil
-            || CRC32C.changedBit(in: bytes.part(metadata, body), checksum: header.bodyChecksum) != nil
+        let damaged = [(0, metadata, header.metadataChecksum), (metadata, body, header.bodyChecksum)].filter {
+            CRC32C.checksum(bytes.part($0, $1)) != $2
+        }
+        guard damaged.count == 1, let (start, count, checksum) = damaged.first,
+            let bit = CRC32C.changedBit(in: bytes.part(start, count), checksum: checksum), bit < count * 8
+        else { return false }
+        return try isWritten(sectorOf: Int(offset) + RecordHeader.size + start + bit / 8, in: header)
+    }
+
+    /// Whether the sector with a byte of a record has enough of the write in it. Where it has only the record's last bytes, or hardly more than zeros,
+    /// what it held before may be the same but for one bit, and a write that was cut off is the likelier story by far.
+    private func isWritten(sectorOf place: Int, in record: RecordHeader) throws(FileError) -> Bool {
+        let first = place / Self.sector * Self.sector
+        let sector = first..<first + Self.sector
+        if sector.contains(Int(record.end)), try header(at: record.end) != nil { return true }
+        let contentEnd = Int(record.offset) + RecordHeader.size + Int(record.metadataLength) + Int(record.bodyLength)
+        let part = sector.clamped(to: Int(record.offset)..<contentEnd)
+        let bytes = try window.bytes(at: part.lowerBound, count: part.count)
+        return bytes?.count { $0 != 0 } ?? 0 >= Self.tellingBytes
     }
 
     private func header(at offset: UInt32) throws(FileError) -> RecordHeader? {
