@@ -58,7 +58,7 @@ let package = Package(
 
         // Floor 0
         target("Ring", "Ring", ["CCrypto", "CZlib"]),
-        target("Access", "Base/Access", ["CCrypto"]),
+        target("Access", "Base/Access", ["CCrypto", "CDigest"]),
         target("Daemon", "Base/Daemon", ["CKernel", logging]),
         target("AMQP", "Base/AMQP", ["CRabbitMQ", "CSSL"]),
 
@@ -148,7 +148,7 @@ let package = Package(
 
         tests("SimulationTests", ["Simulation"]),
         tests("RingTests", ["Ring"]),
-        tests("AccessTests", ["Access"]),
+        tests("AccessTests", ["Access", "CCrypto"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),

@@ -56,17 +56,6 @@ final class ImageDataTests {
         #expect(found.sha512.hasPrefix("ddaf35a193617abacc417349ae204131"))
     }
 
-    /// More than may wait for it, in pieces that are put together and in those that are not.
-    @Test(arguments: [1000, 1 << 20]) func aThreadFindsTheSameHash(piece: Int) throws {
-        let (own, other) = (BodyHash(.sha512), try HashThread(.sha512))
-        for number in 0..<(8 << 20) / piece {
-            let bytes = ByteBuffer(repeating: UInt8(truncatingIfNeeded: number), count: piece)
-            other.update(bytes)
-            bytes.withUnsafeReadableBytes { own.update($0) }
-        }
-        #expect(other.finish() == own.finish())
-    }
-
     @Test func whatWasSaidOfTheSizeHolds() {
         #expect(throws: Fault.self) {
             try data.take(source([1, 2, 3], by: 1), as: upload("u"), raw, expected: "4")

@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import PlatformKit
 import Ring
@@ -204,7 +205,7 @@ struct ImageStoresTests {
         }
         for id in ["a", "b"] {
             var rest: ByteBuffer? = ByteBuffer(bytes: bytes)
-            try stores["fast"].write("upload-\(id)/0") {
+            try stores["fast"].write("upload-\(id)/0", hashedBy: SeriesMD5()) {
                 defer { rest = nil }
                 return rest
             }

@@ -1,3 +1,4 @@
+import Access
 import NIOConcurrencyHelpers
 import NIOCore
 import PlatformKit
@@ -16,10 +17,12 @@ final class MemoryStore: BulkStore {
 
     private func check() throws { if let fault = fault.withLockedValue({ $0 }) { throw fault } }
 
-    func write(_ name: String, _ next: @escaping () throws -> ByteBuffer?) throws {
+    func write(_ name: String, hashedBy md5: SeriesMD5, _ next: @escaping () throws -> ByteBuffer?) throws {
         try check()
         var bytes: [UInt8] = []
         while let chunk = try next() { bytes += chunk.readableBytesView }
+        bytes.withUnsafeBytes(md5.update)
+        _ = md5.finish()
         objects.withLockedValue { $0[name] = bytes }
     }
 

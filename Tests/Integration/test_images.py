@@ -134,6 +134,23 @@ class ImageTests(unittest.TestCase):
                 subprocess.run(["qemu-img", "compare", "-q", "-f", "raw", "-F", name, disk, back], check=True)
                 back.unlink()
 
+    def test_the_checksum_is_that_of_all_objects(self):
+        """The store makes it with their ETags: of a small one, a large one, and a gibibyte with a small or a large one behind it."""
+        noise, token = os.urandom(MIB), self.cloud.auth_token
+        for mebibytes, rest in [(0, 0), (0, 1001), (3, 7), (1024, 1001), (1025, 7)]:
+            with self.subTest(mebibytes=mebibytes):
+                pieces, md5 = [noise] * mebibytes + [noise[:rest]], hashlib.md5()
+                for piece in pieces:
+                    md5.update(piece)
+                image = self.cloud.image.create_image(f"sum-{mebibytes}-{rest}", disk_format="raw", container_format="bare")
+                connection = http.client.HTTPConnection("127.0.0.1", self.store.cloud_port)
+                headers = {"X-Auth-Token": token, "Content-Type": "application/octet-stream", "Content-Length": mebibytes * MIB + rest}
+                with contextlib.closing(connection):
+                    connection.request("PUT", f"/image/v2/images/{image.id}/file", pieces, headers)
+                    self.assertEqual(connection.getresponse().status, 204)
+                self.assertEqual(self.cloud.image.get_image(image.id).checksum, md5.hexdigest())
+                self.cloud.image.delete_image(image)
+
     def test_a_day_with_images(self):
         back = self.scratch / "saved"
         self.openstack(

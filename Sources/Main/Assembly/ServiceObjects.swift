@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import PlatformKit
 import Proxy
@@ -50,10 +51,11 @@ final class ServiceObjects: BulkStore {
         func end(_ failure: StorageFailure?) { gate.end(failure.map(ServiceObjects.fault)) }
     }
 
-    func write(_ name: String, _ next: @escaping () throws -> ByteBuffer?) throws {
+    func write(_ name: String, hashedBy md5: SeriesMD5, _ next: @escaping () throws -> ByteBuffer?) throws {
         let writing = Writing()
         eventLoop.execute { [objects] in
             objects.value.write(name) {
+                $0.series = md5
                 writing.begin($0)
             } then: {
                 writing.end($0)

@@ -142,7 +142,8 @@ struct ImageData: Sendable {
         _ next: @escaping () throws -> ByteBuffer?, as upload: Upload, _ format: Format, expected: String?
     ) throws -> Found {
         let objects = try backends.objects(upload.store)
-        let reader = try ImageReader(next, format)
+        let reader = ImageReader(next, format)
+        let md5 = SeriesMD5()
         var number = 0
         repeat {
             if number > 0 {
@@ -153,7 +154,7 @@ struct ImageData: Sendable {
                 }
             }
             reader.room = piece
-            try objects.write(Self.name(upload, number)) { try reader.next() }
+            try objects.write(Self.name(upload, number), hashedBy: md5) { try reader.next() }
             number += 1
         } while !reader.isOver
         let size = reader.size
@@ -161,7 +162,7 @@ struct ImageData: Sendable {
             throw Fault.invalid("The image has \(size) bytes, and not \(expected ?? "") as was said.")
         }
         return Found(
-            size: size, md5: reader.md5.finish(), sha512: reader.sha512.finish(),
+            size: size, md5: String(decoding: ByteText.hex(md5.whole), as: UTF8.self), sha512: reader.sha512.finish(),
             virtualSize: reader.inspection.virtualSize ?? (["raw", "gpt", "iso"].contains(format.disk) ? size : nil))
     }
 

@@ -1,10 +1,8 @@
 import Access
 internal import CCrypto
-import Daemon
 import NIOCore
 import PlatformKit
 import Ring
-import Synchronization
 
 /// Gives the bytes of an image piece by piece, and finds out about them on the way. Used by one thread.
 final class ImageReader {
@@ -13,17 +11,13 @@ final class ImageReader {
     private var rest: ByteBuffer?
     private var isChecked = false
     private(set) var inspection = FormatInspection()
-    let md5 = BodyHash(.md5)
-    let sha512: HashThread
+    let sha512 = SHA512Hash()
     private(set) var size: Int64 = 0
     private(set) var isOver = false
     /// Bytes that the piece under way still takes.
     var room: Int64 = 0
 
-    init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format) throws {
-        do { sha512 = try HashThread(.sha512) } catch {
-            throw Fault(503, "Too many uploads are under way. Try again later.", detail: "no thread: \(error)")
-        }
+    init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format) {
         self.source = source
         self.format = format
     }
@@ -42,8 +36,7 @@ final class ImageReader {
         room -= Int64(length)
         size += Int64(length)
         guard size <= format.most else { throw Fault(413, "The image may have \(format.most) bytes, and has more.") }
-        sha512.update(part)
-        part.withUnsafeReadableBytes { md5.update($0) }
+        part.withUnsafeReadableBytes { sha512.update($0) }
         inspection.add(part.readableBytesView)
         // Nobody has to send the rest of what can't be used.
         if !isChecked, inspection.isDone {
@@ -59,13 +52,11 @@ final class ImageReader {
     }
 }
 
-/// A hash over bytes that go by.
-final class BodyHash {
-    enum Kind { case md5, sha512 }
-
+/// SHA-512 (FIPS 180-4) of bytes that go by.
+final class SHA512Hash {
     private let context = EVP_MD_CTX_new()
 
-    init(_ kind: Kind) { EVP_DigestInit_ex(context, kind == .md5 ? EVP_md5() : EVP_sha512(), nil) }
+    init() { EVP_DigestInit_ex(context, EVP_sha512(), nil) }
 
     deinit { EVP_MD_CTX_free(context) }
 
@@ -77,42 +68,5 @@ final class BodyHash {
         var length: UInt32 = 0
         EVP_DigestFinal_ex(context, &digest, &length)
         return String(decoding: ByteText.hex(Array(digest.prefix(Int(length)))), as: UTF8.self)
-    }
-}
-
-/// A hash that a thread of its own takes of bytes that go by: two in a row would have an image come at half the speed of an object. Used by one thread.
-final class HashThread {
-    private final class Digits: Sendable {
-        let text = Mutex("")
-    }
-
-    private let inbox: Inbox
-    private let room = Semaphore()
-    private let digits = Digits()
-    private var thread: ServiceThread?
-
-    /// - Throws: when the process may not have another thread.
-    init(_ kind: BodyHash.Kind) throws {
-        inbox = Inbox { [room] in room.post() }
-        thread = try ServiceThread(named: "hash") { [inbox, digits] in
-            let hash = BodyHash(kind)
-            while let bytes = try? inbox.next() { bytes.withUnsafeReadableBytes { hash.update($0) } }
-            digits.text.withLock { $0 = hash.finish() }
-        }
-    }
-
-    deinit { _ = finish() }
-
-    /// Blocks while the thread is too far behind.
-    func update(_ bytes: ByteBuffer) {
-        if inbox.push(bytes) { room.wait() }
-    }
-
-    /// In hexadecimal digits, once the thread is through with all bytes.
-    func finish() -> String {
-        inbox.end()
-        thread?.join()
-        thread = nil
-        return digits.text.withLock { $0 }
     }
 }

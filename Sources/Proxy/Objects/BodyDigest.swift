@@ -1,9 +1,21 @@
-import Access
+package import Access
 import CCrypto
 package import NIOCore
 
+/// What makes the ETag of a body that comes in pieces.
+package protocol RunningMD5: AnyObject, Sendable {
+    /// The next bytes.
+    func update(_ bytes: ByteBuffer)
+    /// The 16 bytes of the body's MD5. To be called once for it.
+    func finish() -> [UInt8]
+}
+
+extension SeriesMD5: RunningMD5 {
+    package func update(_ bytes: ByteBuffer) { bytes.withUnsafeReadableBytes { update($0) } }
+}
+
 /// A running MD5 over a body: the object's ETag.
-package final class BodyDigest: @unchecked Sendable {
+package final class BodyDigest: RunningMD5, @unchecked Sendable {
     // Unchecked: one user at a time. An upload hands it to one worker after another, never to two at once.
     private let context: OpaquePointer
 

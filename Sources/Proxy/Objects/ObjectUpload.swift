@@ -1,4 +1,4 @@
-import Access
+package import Access
 package import NIOCore
 package import StorageWire
 
@@ -72,6 +72,8 @@ package final class ObjectUpload {
 
     /// Encrypts what goes to the replicas. To be set before the first byte.
     var cipher: BodyCipher?
+    /// Makes the ETag, where the body is one of several that somebody wants the MD5 of. To be set before the first byte.
+    package var series: SeriesMD5?
 
     /// The next bytes of the body.
     package func write(_ chunk: ByteBuffer) {
@@ -94,6 +96,10 @@ package final class ObjectUpload {
         if let stream { return stream.finish() }
         let body = small ?? ByteBuffer()
         small = nil
+        if let series {
+            series.update(body)
+            return hashed(body, etag: series.finish())
+        }
         guard body.readableBytes <= SmallDigests.longest else { return hashed(body, etag: BodyDigest.md5(body)) }
         loop.smallDigests.add(body, for: self)
     }
@@ -170,7 +176,7 @@ package final class ObjectUpload {
                 write?.receive(reply, from: index)
             }
         }
-        stream.open()
+        stream.open(hashedBy: series ?? BodyDigest())
     }
 
     private func commit(_ stream: UploadStream, etag: [UInt8]) {

@@ -12,12 +12,13 @@ final class StreamDigest: Sendable {
     }
 
     private let queue = Mutex(Queue())
-    private let digest = BodyDigest()
+    private let digest: any RunningMD5
     private let workers: WorkerPool
     private let note: @Sendable (Int) -> Void
 
     /// - Parameter note: given the bytes of each piece that is hashed, on a worker.
-    init(by workers: WorkerPool, note: @escaping @Sendable (Int) -> Void) {
+    init(_ digest: any RunningMD5, by workers: WorkerPool, note: @escaping @Sendable (Int) -> Void) {
+        self.digest = digest
         self.workers = workers
         self.note = note
     }

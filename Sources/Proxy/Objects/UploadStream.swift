@@ -64,12 +64,13 @@ package final class UploadStream {
         replicas = Array(repeating: Replica(), count: target.primaries.count)
     }
 
-    package func open() {
+    /// Asks the replicas to take a body.
+    package func open(hashedBy md5: any RunningMD5) {
         let fanOut = FanOut(loop) { [unowned self] reply, index in receive(reply, from: index) }
         self.fanOut = fanOut
         loop.uploads.begin()
         isCounted = true
-        digest = StreamDigest(by: loop.workers) {
+        digest = StreamDigest(md5, by: loop.workers) {
             [loopBound = NIOLoopBound(self, eventLoop: loop.eventLoop), eventLoop = loop.eventLoop] bytes in
             eventLoop.execute { loopBound.value.noteHashed(bytes) }
         }

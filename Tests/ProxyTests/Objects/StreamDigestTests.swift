@@ -17,7 +17,7 @@ struct StreamDigestTests {
 
         let hashed = Mutex(0)
         let (whole, continuation) = AsyncStream.makeStream(of: Void.self)
-        let digest = StreamDigest(by: workers) { bytes in
+        let digest = StreamDigest(BodyDigest(), by: workers) { bytes in
             let sum = hashed.withLock { sum in
                 sum += bytes
                 return sum

@@ -11,6 +11,24 @@ enum { MD5_LANES = 16 };
 /// It takes as long as the longest of them; one alone is faster with any other implementation.
 void md5_many(int count, const uint8_t *const *messages, const size_t *lengths, uint8_t *digests);
 
+/// The MD5 of a message that goes on.
+typedef struct {
+    uint32_t words[4];
+    /// Bytes so far.
+    uint64_t length;
+    /// Those behind the last whole block.
+    uint8_t rest[64];
+} MD5State;
+
+/// Of an empty message.
+MD5State md5_begin(void);
+
+/// Adds the same bytes to two messages, in little more than the time of one.
+void md5_add_to_both(MD5State *first, MD5State *second, const void *bytes, size_t length);
+
+/// The 16 bytes of a message that ends here.
+void md5_end(MD5State state, uint8_t *digest);
+
 /// CRC-64/NVME of a message that goes on: `checksum` is that of its beginning, 0 for nothing.
 ///
 /// Source: NVM Express NVM Command Set Specification 1.0, 5.2.1.3.4.
