@@ -535,6 +535,25 @@ struct ObjectReplicatorTests {
         try await cluster.close()
     }
 
+    /// A reader would count it as the second holder of what a majority by the old rings lacks.
+    @Test func aSuccessorAnswersReadsOnceTheFormerHolderKnows() async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 3)
+        let key = Self.key(1)
+        let (device, partition) = (cluster.primaries(key)[0], UInt32(key.hash.partition(partPower: 3)))
+        let former = try #require(cluster.logs.keys.first { !cluster.primaries(key).contains($0) })
+        try cluster.logs[device]!.place(.objects(0), partPower: 3, new: [partition: former], all: [partition])
+        cluster.logs[cluster.primaries(key)[1]]!.put(key, at: 10, text: "of a write that failed")
+        for knows in [false, true] {
+            try cluster.logs[former]!.place(.objects(0), partPower: 3, new: [:], all: knows ? [] : [partition])
+            switch try await cluster.read(key, on: device, .version) {
+            case .object(let object): #expect(knows && object.timestamp.rawValue == 10)
+            case .failed(let failure): #expect(!knows && failure == .notHandedOver)
+            case let reply: Issue.record("\(reply)")
+            }
+        }
+        try await cluster.close()
+    }
+
     @Test func replicasThatWentApartAgreeInTheEnd() async throws {
         let seed = UInt64.random(in: 0...UInt64.max)
         var generator = SplitMix(seed: seed)

@@ -193,7 +193,8 @@ final class Network {
         let pause = world.microseconds(Self.latency)
         let longest = max(pause, world.chance(0.5) ? min(allowance, 10 * pause) : allowance)
         world.after(UInt64.random(in: pause...longest, using: &world.random), in: life) { [self] in
-            guard isReachable(way), let host = nodes[way.to], request.minimumVersion <= version(of: way) else { return }
+            guard repeats, isReachable(way), let host = nodes[way.to], request.minimumVersion <= version(of: way)
+            else { return }
             let deadline = world.now + allowance
             let end = ServingEnd(host.loop, deadline: .uptimeNanoseconds(deadline), mayContinue: false) { _, _ in }
             world.goOn(in: host.loop.life, on: host.loop) { end.take(request, deadline: deadline, host.handler) }

@@ -223,7 +223,8 @@ package final class Simulation {
                 restart(node, after: Self.second, losesPower: false)
             }
             let agree = underWay == 0 && (try? checkWorkers()) != nil && (try? checkReplicas()) != nil
-            if !agree { lastDifference = world.now }
+            // A write that failed may still come, once more: not between the last reads, which are to be alike.
+            if agree { network.repeats = false } else { lastDifference = world.now }
         }
     }
 

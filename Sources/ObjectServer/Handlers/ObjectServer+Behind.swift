@@ -29,12 +29,8 @@ extension ObjectServer {
         _ address: ObjectAddress, source: UInt16?, on eventLoop: any EventLoop,
         then: @escaping (Result<Timestamp, StorageFailure>) -> Void
     ) {
-        let handover = hasLeft(source, address, on: eventLoop).assumeIsolated()
         askOthers(address, source: source, on: eventLoop) { result in
-            handover.whenSuccess { hasLeft in
-                guard hasLeft else { return then(.failure(.notHandedOver)) }
-                then(result.map { $0.holdings.compactMap(\.version?.timestamp).max() ?? .never })
-            }
+            then(result.map { $0.holdings.compactMap(\.version?.timestamp).max() ?? .never })
         }
     }
 
@@ -61,7 +57,7 @@ extension ObjectServer {
         var desk: FetchDesk
     }
 
-    /// Asks so many others what they have of an object that every acknowledged write is among the answers.
+    /// Asks so many others what they have of an object that every acknowledged write is among the answers. Fails until the former holder has left.
     private func askOthers(
         _ address: ObjectAddress, source: UInt16?, on eventLoop: any EventLoop,
         then: @escaping (Result<Others, StorageFailure>) -> Void
@@ -71,6 +67,7 @@ extension ObjectServer {
         }
         let others = ring.primaries(of: address.hash).deviceIDs.filter { $0 != address.device }
         let sources = source.map { others.contains($0) ? [] : [$0] } ?? []
+        let handover = hasLeft(source, address, on: eventLoop)
         let asked = (others + sources).map { other -> EventLoopFuture<Holding?> in
             guard let node = nodes.node(ofDevice: other) else { return eventLoop.makeSucceededFuture(nil) }
             let place = ObjectAddress(device: other, policy: address.policy, hash: address.hash)
@@ -79,7 +76,9 @@ extension ObjectServer {
                 Holding(reply, of: address.hash, on: other)
             }
         }
-        EventLoopFuture.whenAllSucceed(asked, on: eventLoop).assumeIsolated().whenSuccess { [self] answers in
+        let heard = EventLoopFuture.whenAllSucceed(asked, on: eventLoop).and(handover)
+        heard.assumeIsolated().whenSuccess { [self] answers, hasLeft in
+            guard hasLeft else { return then(.failure(.notHandedOver)) }
             let answers = answers.compactMap { $0 }
             // Whose place it took has what this device would have.
             let isEnough =
