@@ -19,6 +19,7 @@ import Simulation
     @Flag(help: "Print the timeline of the run.") var trace = false
     @Flag(help: "Go on after a broken promise.") var goOn = false
     @Option(help: "Seconds to look for a shorter run that breaks the same promise; 0: none.") var shorten = 60
+    @Option(parsing: .upToNextOption, help: "What every run has, whatever its seed.") var with: [Emphasis] = []
     @Option(help: "With --seed: only these of its steps and faults, by their numbers.") var only: NumberList?
     @Option(help: "With --only: how many nodes, if not as many as the seed wants.") var nodes: Int?
     @Option(help: "With --only: other delays than those of the seed.") var delays: UInt64 = 0
@@ -57,7 +58,7 @@ import Simulation
 
     private func runOne(_ seed: UInt64) throws {
         let excerpt = try excerpt(of: seed)
-        let simulation = try Simulation(seed: seed, excerpt, report: trace ? { print($0) } : nil)
+        let simulation = try Simulation(seed: seed, excerpt, with: Set(with), report: trace ? { print($0) } : nil)
         let failure = simulation.brokenPromise()
         let run = simulation.figures
         print(
@@ -66,14 +67,16 @@ import Simulation
         print("trace \(String(run.trace, radix: 16))")
         guard let failure else { return }
         print("seed \(seed): \(failure)")
-        if !trace, excerpt == nil, shorten > 0 { try ShortestRun(seed: seed, seconds: shorten).show() }
+        if !trace, excerpt == nil, shorten > 0 {
+            try ShortestRun(seed: seed, emphases: Set(with), seconds: shorten).show()
+        }
         throw ExitCode(1)
     }
 
     /// What --only wants of a seed; nil: everything.
     private func excerpt(of seed: UInt64) throws -> Excerpt? {
         guard let only else { return nil }
-        let whole = try Simulation(seed: seed)
+        let whole = try Simulation(seed: seed, with: Set(with))
         _ = whole.brokenPromise()
         return Excerpt(only.numbers, of: whole.decisions, nodes: nodes, delays: delays)
     }
@@ -86,7 +89,7 @@ import Simulation
         while seed < end, time(nil) - soFar[0] < seconds, goOn || broken.isEmpty, parent ?? getppid() == getppid() {
             if seed - first == Self.seedsAtOnce { try beginAnew(from: seed, seeds: end - seed, soFar, broken) }
             do {
-                let run = try Simulation(seed: seed).run()
+                let run = try Simulation(seed: seed, with: Set(with)).run()
                 for (place, count) in [run.steps, run.faults, run.undecided, Int(run.virtualSeconds * 1000)]
                     .enumerated()
                 {
@@ -105,9 +108,12 @@ import Simulation
             "\(soFar[1]) seeds in \(real) s, \(soFar[5] / 1000 / real) times as fast as time: \(soFar[2]) steps, \(soFar[3]) faults, \(soFar[4]) histories undecided, \(broken.count) broken promises"
         )
         guard let first = broken.first else { return }
-        if !goOn, shorten > 0 { try ShortestRun(seed: first, seconds: shorten).show() }
+        if !goOn, shorten > 0 { try ShortestRun(seed: first, emphases: Set(with), seconds: shorten).show() }
         // Last, where the end of a long output is all that is kept.
-        for seed in broken { print("broken with seed \(seed); its timeline: make simulate SEED=\(seed) TRACE=1") }
+        let options = with.isEmpty ? "" : " ARGS=\"\(Set(with).words.joined(separator: " "))\""
+        for seed in broken {
+            print("broken with seed \(seed); its timeline: make simulate SEED=\(seed) TRACE=1\(options)")
+        }
         throw ExitCode(1)
     }
 
@@ -134,7 +140,7 @@ import Simulation
     /// The command line for some seeds one after the other.
     private func words(from first: UInt64, seeds: UInt64) -> [String] {
         ["ringfort-simulate", "--jobs", "1", "--seed", "\(first)", "--seeds", "\(seeds)", "--seconds", "\(seconds)"]
-            + ["--shorten", "\(shorten)"] + (goOn ? ["--go-on"] : [])
+            + ["--shorten", "\(shorten)"] + (goOn ? ["--go-on"] : []) + Set(with).words
     }
 
     /// The order of sets and dictionaries must not differ from run to run.
@@ -144,4 +150,11 @@ import Simulation
         execv("/proc/self/exe", CommandLine.unsafeArgv)
         throw ValidationError("can't start again with hashes that do not differ: errno \(errno)")
     }
+}
+
+extension Emphasis: ExpressibleByArgument {}
+
+extension Set<Emphasis> {
+    /// As on a command line.
+    var words: [String] { isEmpty ? [] : ["--with"] + Emphasis.allCases.filter(contains).map(\.rawValue) }
 }

@@ -59,7 +59,7 @@ extension Simulation {
         }
 
         /// Some kinds of faults each time: what all of them together hide, a few may show.
-        init(using random: inout SeededGenerator) {
+        init(with emphases: Set<Emphasis>, using random: inout SeededGenerator) {
             // Large ones take long.
             nodes = Bool.random(using: &random) ? 3 : Int.random(in: 3...9, using: &random)
             keys = Int.random(in: 1...4, using: &random)
@@ -93,6 +93,7 @@ extension Simulation {
             segmentSize = Bool.random(using: &random) ? 256 << 10 : 16 << 10
             movesOn = Int.random(in: 0..<3, using: &random) == 0
             if movesOn { (keys, eventualKeys) = (2 * keys, 4 * eventualKeys) }
+            for emphasis in Emphasis.allCases where emphases.contains(emphasis) { add(emphasis, using: &random) }
             guard isSparing else { return }
             blackouts = false
             // These don't end by themselves.

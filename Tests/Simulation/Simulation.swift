@@ -85,13 +85,16 @@ package final class Simulation {
 
     /// - Parameters:
     ///   - excerpt: of an earlier run of the seed; nil: everything.
+    ///   - emphases: what it has, whatever the seed.
     ///   - report: hears of each step, to explain what went wrong.
-    package init(seed: UInt64, _ excerpt: Excerpt? = nil, report: ((String) -> Void)? = nil) throws {
+    package init(
+        seed: UInt64, _ excerpt: Excerpt? = nil, with emphases: Set<Emphasis> = [], report: ((String) -> Void)? = nil
+    ) throws {
         self.excerpt = excerpt
         choices = SeededGenerator(seed: ~seed)
         world = World(seed: seed)
         network = Network(world)
-        var shape = Shape(using: &world.random)
+        var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
         keys = (0..<shape.keys + shape.eventualKeys).map { [strong = shape.keys] in

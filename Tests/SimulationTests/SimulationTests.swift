@@ -13,4 +13,11 @@ struct SimulationTests {
         let figures = try Simulation(seed: seed).run()
         #expect(figures.steps > 0)
     }
+
+    /// While a node joins, a read brings a failed write to it; one with the rings of before follows.
+    @Test func aSmallClusterKeepsItsPromises() throws {
+        let simulation = try Simulation(seed: 8_028_681, with: [.small, .short, .upgrades, .unsparing])
+        #expect(simulation.nodeCount == 4)
+        #expect(try simulation.run().steps > 0)
+    }
 }

@@ -1,0 +1,61 @@
+/// What every run is to have, where seeds would choose it now and then: what needs several such things at once is met many times as often.
+package enum Emphasis: String, CaseIterable, Sendable {
+    /// Three or four nodes, so that faults meet the same objects.
+    case small
+    /// Objects expire, and an account is deleted.
+    case removals
+    /// A disk is replaced by an empty one.
+    case wipes
+    /// Bits change on a disk.
+    case rot
+    /// Links are cut, and the cluster is split.
+    case partitions
+    /// It goes on until deletions are forgotten.
+    case forgetting
+    /// It waits neither for that nor for removals, and is over sooner.
+    case short
+    /// Weights change.
+    case rings
+    /// Some nodes have the program of before.
+    case upgrades
+    /// One fault at a time, which nobody may notice.
+    case sparing
+    /// Faults don't wait for each other.
+    case unsparing
+    /// Power fails and syncs fail, with small segments.
+    case crashes
+    /// Disks are full and slow.
+    case disks
+    /// Links are slow, processes stand still, requests arrive twice.
+    case delays
+    /// Containers come and go.
+    case containers
+    /// There are objects whose consistency is eventual.
+    case eventual
+    /// Five clients have one key.
+    case contention
+}
+
+extension Simulation.Shape {
+    mutating func add(_ emphasis: Emphasis, using random: inout SeededGenerator) {
+        switch emphasis {
+        case .small: reduce(to: min(nodes, Int.random(in: 3...4, using: &random)))
+        case .removals: removes = true
+        case .wipes: wiped = wiped ?? rotten ?? Int.random(in: 0..<nodes, using: &random)
+        case .rot: rotten = rotten ?? wiped ?? Int.random(in: 0..<nodes, using: &random)
+        case .partitions: partitions = true
+        case .forgetting: forgets = true
+        case .short: (forgets, removes) = (false, false)
+        case .rings: ringChanges = true
+        case .upgrades: upgrades = !isSparing
+        case .sparing: (isSparing, upgrades) = (true, false)
+        case .unsparing: isSparing = false
+        case .crashes: (crashes, powerLosses, failingSyncs, segmentSize) = (true, true, true, 16 << 10)
+        case .disks: (fullDisks, slowDisks) = (true, true)
+        case .delays: (slowLinks, pauses, repeats) = (true, true, true)
+        case .containers: containers = 2
+        case .eventual: eventualKeys = max(eventualKeys, 2)
+        case .contention: (keys, clients) = (1, 5)
+        }
+    }
+}
