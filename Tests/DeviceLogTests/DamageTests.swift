@@ -143,6 +143,25 @@ struct DamageTests {
         again.close()
     }
 
+    /// A header begins in a sector that was not written, and that has the beginning of another kind of record: of a write that found no room.
+    @Test func aLostSectorIsNoChangedBitOfAHeader() throws {
+        let fileSystem = FaultyFileSystem(seed: 1)
+        let log = try Self.open(fileSystem, MemoryIndex())
+        log.put(1, at: 10, "first")
+        let body = Int(log.stream.writer.head.offset) + RecordHeader.size + "meta".utf8.count
+        let start = (body / 512 + 2) * 512 - 8
+        log.put(2, at: 10, String(repeating: "x", count: start - body))
+        try #require(log.stream.writer.head.offset == UInt32(start))
+        log.put(1, at: 20, "last")
+        let segment = try #require(fileSystem.contents().last { $0.path.hasSuffix(".segment") })
+        #expect(fileSystem.flipBit(segment.path, at: start + 5, bit: 1))
+        fileSystem.losePower()
+        let again = try Self.open(fileSystem, MemoryIndex())
+        #expect(again.statistics().unidentifiedLosses == 0)
+        #expect(try again.text(1) == "first")
+        again.close()
+    }
+
     /// Each record of a device that nobody uses would otherwise be followed by another one.
     @Test func aBatchIsConfirmedOnce() throws {
         let log = try Self.open(FaultyFileSystem(seed: 1), MemoryIndex())

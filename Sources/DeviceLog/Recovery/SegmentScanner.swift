@@ -96,7 +96,9 @@ final class SegmentScanner {
                 guard let header = RecordHeader(block.baseAddress!, segment: segment, offset: offset) else {
                     return false
                 }
-                return header.batch >= minimumBatch
+                // A sector in which a batch only begins may have the beginning of another header for this place.
+                let isApart = (Int(offset) + bit / 8) / Self.sector < (Int(offset) + summed.count) / Self.sector
+                return header.batch >= minimumBatch && !(isApart && header.batchOffset == 0)
             }
         }
         let metadata = Int(header.metadataLength)
