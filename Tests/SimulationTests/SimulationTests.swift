@@ -14,10 +14,13 @@ struct SimulationTests {
         #expect(figures.steps > 0)
     }
 
-    /// While a node joins, a read brings a failed write to it; one with the rings of before follows.
-    @Test func aSmallClusterKeepsItsPromises() throws {
-        let simulation = try Simulation(seed: 8_028_681, with: [.small, .short, .upgrades, .unsparing])
-        #expect(simulation.nodeCount == 4)
+    /// While a node joins, a read brings a failed write to it, and one by the rings of before follows. A device writes an object again, and has no room for its row.
+    @Test(
+        arguments: [(8_028_681, [.upgrades]), (10_024_233, [.wipes, .partitions, .containers])]
+            as [(UInt64, Set<Emphasis>)])
+    func aSmallClusterKeepsItsPromises(seed: UInt64, emphases: Set<Emphasis>) throws {
+        let simulation = try Simulation(seed: seed, with: emphases.union([.small, .short, .unsparing]))
+        #expect(simulation.nodeCount <= 4)
         #expect(try simulation.run().steps > 0)
     }
 }

@@ -87,7 +87,6 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private let timestamp: Timestamp
     private let row: ContainerRow
     private var position: LogPosition?
-    private var isKeeping = false
     private var hasReplied = false
     private var device: UInt16 = 0
     private var reservationWait = ReservationWait()
@@ -135,7 +134,6 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     }
 
     func completed(_ outcome: WriteOutcome) {
-        if isKeeping { return kept(outcome) }
         switch outcome {
         case .stored(let position):
             self.position = position
@@ -189,24 +187,12 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     /// The container replica is away: the update goes into the log, and the updater sends it when the replica is back.
     private func keepForLater() {
         guard case .wanted(let putRow) = row else { return }
-        isKeeping = true
-        log.submit(.pending(payload: PendingUpdate(putRow).encoded()), completion: self)
-    }
-
-    /// To the next try on a device without any room.
-    private static let pause = TimeAmount.seconds(5)
-
-    private func kept(_ outcome: WriteOutcome) {
-        switch outcome {
-        case .stored:
-            confirm()
-            reply(.stored(rowStored: false))
-        case .failed(let error):
-            reply(.failed(StorageFailure(error)))
-            guard error == .full else { return }
-            // The object is stored. Until its row is too, the log gives back nothing that has come since, and the device would stay full.
-            call.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in keepForLater() }
-        default: reply(.failed(StorageFailure(.io, "the update could not be kept")))
+        server.keep(PendingUpdate(putRow), of: position, in: log, on: call.eventLoop) { [self] outcome in
+            switch outcome {
+            case .stored: reply(.stored(rowStored: false))
+            case .failed(let error): reply(.failed(StorageFailure(error)))
+            default: reply(.failed(StorageFailure(.io, "the update could not be kept")))
+            }
         }
     }
 

@@ -102,7 +102,8 @@ extension ObjectFetcher {
             // What was written meanwhile was read by nobody here. Should the process end between the two, the next one tells the row.
             server.submit(newer.write, to: log, on: eventLoop) { [self] outcome in
                 guard case .stored(let position) = outcome else { return }
-                tell(newer.row, by: log).whenSuccess { isTold in if isTold { log.confirm(position) } }
+                guard let row = newer.row else { return log.confirm(position) }
+                server.keep(row, of: position, in: log, on: eventLoop)
             }
         }
     }

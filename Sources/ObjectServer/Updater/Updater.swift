@@ -154,6 +154,33 @@ package final class Updater: @unchecked Sendable {
 }
 
 extension ObjectServer {
+    /// To the next try on a device without any room.
+    private static let roomPause = TimeAmount.seconds(5)
+
+    /// Leaves the row of a write to the updater, and confirms the write.
+    ///
+    /// It is tried until there is room: the log gives back nothing that has come since a write that is not confirmed, so the device would stay full.
+    ///
+    /// - Parameters:
+    ///   - position: of the write, if it has one.
+    ///   - whenTried: hears of the first attempt.
+    func keep(
+        _ row: PendingUpdate, of position: LogPosition?, in log: DeviceLog, on eventLoop: any EventLoop,
+        whenTried: @escaping (WriteOutcome) -> Void = { _ in }
+    ) {
+        submit(.pending(payload: row.encoded()), to: log, on: eventLoop) { [self] outcome in
+            switch outcome {
+            case .stored: if let position { log.confirm(position) }
+            case .failed(.full), .failed(.busy):
+                eventLoop.assumeIsolated().scheduleTask(in: Self.roomPause) { [self] in
+                    keep(row, of: position, in: log, on: eventLoop)
+                }
+            default: break
+            }
+            whenTried(outcome)
+        }
+    }
+
     /// Sends a row that no client waits for. Whether its container replica has it now, or something newer; never fails.
     func send(patiently row: PutRow, on eventLoop: any EventLoop) -> EventLoopFuture<Bool> {
         guard let node = nodes.node(ofDevice: row.table.device) else { return eventLoop.makeSucceededFuture(false) }
