@@ -68,6 +68,31 @@ struct DamageRepairTests {
         try await cluster.close()
     }
 
+    /// The device that took its place waits for that copy, and is asked whether it has it: each would wait for the other one.
+    @Test func theOnlyCopyIsDamagedOnAFormerHolder() async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 4)
+        let primaries = cluster.primaries(Self.key)
+        let former = try #require(cluster.logs.keys.first { !primaries.contains($0) })
+        let partition = UInt32(Self.key.hash.partition(partPower: 4))
+        let successor = cluster.logs[primaries[0]]!
+        try successor.place(.objects(0), partPower: 4, new: [partition: former], all: [partition])
+        let log = cluster.logs[former]!
+        let lost = ByteBuffer(repeating: 2, count: 1000)
+        let put = Write.put(Self.key, timestamp: 1 << 21, metadata: Self.head("lost"), body: .inline(lost))
+        guard case .stored = log.perform(put) else { throw DeviceLogError.closed }
+        let files = cluster.files[former]!
+        let segment = try #require(files.contents().first { $0.path.hasSuffix(".segment") })
+        #expect(files.flipBit(segment.path, at: segment.length - 300, bit: 3))
+        #expect(throws: DeviceLogError.corrupt) { try log.verify(Self.key) }
+        for _ in 0..<50 where try log.version(of: Self.key) != .absent || successor.standing(of: Self.key) != .full {
+            try await cluster.runPasses()
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        #expect(try log.version(of: Self.key) == .absent)
+        #expect(successor.standing(of: Self.key) == .full)
+        try await cluster.close()
+    }
+
     /// Whether it was acknowledged nobody can say then.
     @Test func whileOneOfTheOthersIsAwayNothingIsGivenUp() async throws {
         let cluster = try ReplicaCluster(devices: 3, partPower: 4)

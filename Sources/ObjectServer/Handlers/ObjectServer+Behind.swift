@@ -67,6 +67,7 @@ extension ObjectServer {
         }
         let others = ring.primaries(of: address.hash).deviceIDs.filter { $0 != address.device }
         let sources = source.map { others.contains($0) ? [] : [$0] } ?? []
+        let isAlone = others.isEmpty && sources.allSatisfy { nodes.node(ofDevice: $0) == nil }
         let handover = hasLeft(source, address, on: eventLoop)
         let asked = (others + sources).map { other -> EventLoopFuture<Holding?> in
             guard let node = nodes.node(ofDevice: other) else { return eventLoop.makeSucceededFuture(nil) }
@@ -77,14 +78,13 @@ extension ObjectServer {
             }
         }
         let heard = EventLoopFuture.whenAllSucceed(asked, on: eventLoop).and(handover)
-        heard.assumeIsolated().whenSuccess { [self] answers, hasLeft in
+        heard.assumeIsolated().whenSuccess { answers, hasLeft in
             guard hasLeft else { return then(.failure(.notHandedOver)) }
             let answers = answers.compactMap { $0 }
-            // Whose place it took has what this device would have.
+            // Whose place it took has what this device would have. Its copy may be damaged.
             let isEnough =
-                sources.contains { nodes.node(ofDevice: $0) != nil }
-                ? answers.contains { sources.contains($0.device) }
-                : others.isEmpty || answers.count >= Self.othersNeeded(replicas: others.count + 1)
+                answers.contains { sources.contains($0.device) }
+                || answers.count >= Self.othersNeeded(replicas: others.count + 1) || isAlone
             guard isEnough else {
                 let failure = StorageFailure(.unreachable, "the device is behind and too few others can be asked")
                 return then(.failure(failure))
