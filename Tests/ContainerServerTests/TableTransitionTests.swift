@@ -108,6 +108,18 @@ struct TableTransitionTests {
         }
     }
 
+    /// The only replica that took a deletion may be the only one of a majority that knows when the container was made.
+    @Test func aDeletionOnceMoreIsAboveWhatWasDeleted() throws {
+        let first = try head(update(nil, at: 5))
+        let deleted = try head(TableTransition.delete(first.encoded(), rows: 0, at: Timestamp(ticks: 7))).encoded()
+        guard
+            case .refused(.superseded(first.put)) = try TableTransition.delete(
+                deleted, rows: 0, at: Timestamp(ticks: 4))
+        else { throw Refused() }
+        #expect(
+            try head(TableTransition.delete(deleted, rows: 0, at: Timestamp(ticks: 6))).deleted == Timestamp(ticks: 7))
+    }
+
     @Test func conflictsAreRefused() throws {
         guard case .refused(.absent) = try update(nil, at: 1, creates: false) else { throw Refused() }
         let first = try head(update(nil, at: 1, policy: 3)).encoded()

@@ -14,9 +14,13 @@ struct SimulationTests {
         #expect(figures.steps > 0)
     }
 
-    /// While a node joins, a read brings a failed write to it, and one by the rings of before follows. A device writes an object again, and has no room for its row.
+    /// While a node joins, a read brings a failed write to it, and one by the rings of before follows. A container is deleted twice, by clocks that differ.
+    /// A device writes an object again, and has no room for its row.
     @Test(
-        arguments: [(8_028_681, [.upgrades]), (10_024_233, [.wipes, .partitions, .containers])]
+        arguments: [
+            (8_028_681, [.upgrades]), (10_050_909, [.eventual, .containers, .rings]),
+            (10_024_233, [.wipes, .partitions, .containers]),
+        ]
             as [(UInt64, Set<Emphasis>)])
     func aSmallClusterKeepsItsPromises(seed: UInt64, emphases: Set<Emphasis>) throws {
         let simulation = try Simulation(seed: seed, with: emphases.union([.small, .short, .unsparing]))

@@ -152,16 +152,19 @@ enum TableTransition {
     ) throws(WireError) -> TableTransition {
         guard let info else { return .refused(.absent) }
         var head = try TableHead(decoding: info)
+        // Newer than everything that happened to the container, so that its account can tell.
+        let newest = max(head.put, lastChange)
         guard head.isLive(rows: rows) else {
             guard head.deleted > .never else { return .refused(.absent) }
+            // This replica may have its deletion alone, and others would take one that ends nothing at a third.
+            let ended = min(newest, head.deleted)
+            guard ended < timestamp || timestamp == head.deleted else { return .refused(.superseded(ended)) }
             // The same delete once more, since its answer was lost, or above something newer that another replica has: who hears both has to find
             // that it is gone.
             head.deleted = max(head.deleted, timestamp)
             return .replaced(head, created: false)
         }
         guard rows == 0 else { return .refused(.notEmpty) }
-        // Newer than everything that happened to the container, so that its account can tell.
-        let newest = max(head.put, lastChange)
         guard newest < timestamp else { return .refused(.superseded(newest)) }
         // Its metadata goes when it is made anew: others may still refuse to delete it, and then it is as it was.
         head.deleted = timestamp
