@@ -26,6 +26,8 @@ package final class ObjectServer: StorageHandler {
     let givenUpWrites = Atomic<Int>(0)
     /// Reads and writes of clients since the start.
     let clientRequests = Atomic<Int64>(0)
+    /// Rows that are to be told and have found no room in a log yet.
+    let rowsWithoutRoom = Atomic<Int>(0)
     /// Requests of clients for objects since the start.
     package var clientRequestCount: Int64 { clientRequests.load(ordering: .relaxed) }
 

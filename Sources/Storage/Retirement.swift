@@ -11,7 +11,7 @@ package struct Retirement: Sendable {
     /// Former holders, each with what it refuses until it knows.
     private let questions: [(device: UInt16, question: StorageRequest)]
 
-    /// A device that does not answer holds up nobody for longer. Those that take its place refuse writes until it does.
+    /// A device that does not answer holds up nobody for longer. Those that take its place refuse clients until it does.
     private static let patience = TimeAmount.seconds(3)
     private static let pause = TimeAmount.milliseconds(50)
     private static let timeout = TimeAmount.seconds(1)

@@ -124,6 +124,19 @@ struct DamageTests {
         }
     }
 
+    @Test func aBitThatChangedAmongZerosIsNoTornWrite() throws {
+        let fileSystem = FaultyFileSystem(seed: 1)
+        let log = try Self.open(fileSystem, MemoryIndex())
+        log.put(1, at: 10, String(repeating: "\0", count: 2000))
+        let record = try #require(try log.catalog.object(key(1))).record
+        let segment = try #require(fileSystem.contents().last { $0.path.hasSuffix(".segment") })
+        #expect(fileSystem.flipBit(segment.path, at: Int(record.offset) + 1100, bit: 3))
+        fileSystem.losePower()
+        let again = try Self.open(fileSystem, MemoryIndex())
+        #expect(again.statistics().unidentifiedLosses > 0)
+        again.close()
+    }
+
     /// A record reaches into a sector that was not written, and that holds the same but for one bit: zeros, or a byte of what the file was before.
     @Test(arguments: [[1], [1] + [UInt8](repeating: 0, count: 16), [0x61]] as [[UInt8]])
     func aLostSectorIsNoChangedBit(tail: [UInt8]) throws {

@@ -53,6 +53,46 @@ struct UpdaterTests {
         try await group.shutdownGracefully()
     }
 
+    /// Were the device settled meanwhile, a later deletion's row could be forgotten before this one comes.
+    @Test func aRowWithoutRoomIsSentLaterAndCountsUntilThen() async throws {
+        var configuration = Configuration()
+        configuration.segmentSize = 1 << 20
+        configuration.zeroAhead = 0
+        configuration.reserve = 0
+        let files = FaultyFileSystem(seed: 1)
+        let log = try DeviceLog.open(
+            directory: "/0", identity: DeviceIdentity(clusterID: "test", deviceID: 0), fileSystem: files,
+            configuration: configuration, logger: Self.logger)
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let (loop, workers, rows) = (group.next(), WorkerPool(threads: 1), Rows())
+        try workers.start()
+        let server = ObjectServer(
+            devices: [0: log], nodes: rows, workers: workers, sinks: EventLoopSinks(), logger: Self.logger)
+        let put = PutRow(
+            table: TableAddress(device: 1, kind: .container, hash: PathHash(high: 9, low: 9)),
+            row: TableRow(removed: [111], policy: 0, timestamp: Timestamp(rawValue: 1)))
+        files.plan.capacity = 0
+        let tried = loop.makePromise(of: Bool.self)
+        loop.execute {
+            server.keep(PendingUpdate(put), of: nil, in: log, on: loop) { tried.succeed($0 == .failed(.full)) }
+        }
+        #expect(try await tried.futureResult.get())
+        let updater = Updater(
+            server: server, eventLoop: loop, logger: Self.logger, rowTarget: { _, _, _ in nil },
+            replicas: { _, _, _ in [] })
+        try await updater.start().get()
+        // Its first pass.
+        try await Task.sleep(for: .milliseconds(1300))
+        #expect(updater.settledSince == nil)
+        files.plan.capacity = 1 << 40
+        for _ in 0..<600 where updater.settledSince == nil { try await Task.sleep(for: .milliseconds(50)) }
+        #expect(rows.names.withLock { $0 } == [[111]])
+        updater.stop()
+        log.close()
+        workers.close()
+        try await group.shutdownGracefully()
+    }
+
     /// A node that takes every row.
     private final class Rows: StorageHandler, NodeDirectory {
         let names = Mutex<[[UInt8]]>([])

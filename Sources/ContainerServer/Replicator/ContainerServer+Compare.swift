@@ -16,7 +16,9 @@ extension ContainerServer {
         guard log.areForeign(query.kind.space, query.mustBeForeign) || query.mustBeForeign.isEmpty else {
             return call.reply(.failed(StorageFailure(.busy, "the partitions are still the device's own here")))
         }
-        answer(call) { () throws(DeviceLogError) in .tables(try log.summaries(query)) }
+        // Clients wait for `hasLeft`, just when the background is busy giving partitions away.
+        let isAwaited = !query.mustBeForeign.isEmpty && query.limit == 1
+        answer(call, inBackground: !isAwaited) { () throws(DeviceLogError) in .tables(try log.summaries(query)) }
     }
 
     func rows(_ query: RowDigestQuery, call: ServerCall) {
@@ -25,8 +27,11 @@ extension ContainerServer {
     }
 
     /// Answers from a worker: walks over the index may wait for the disk.
-    func answer(_ call: ServerCall, _ body: @escaping @Sendable () throws(DeviceLogError) -> ReplicationReply) {
-        workers.submit(inBackground: true) { _ in
+    func answer(
+        _ call: ServerCall, inBackground: Bool = true,
+        _ body: @escaping @Sendable () throws(DeviceLogError) -> ReplicationReply
+    ) {
+        workers.submit(inBackground: inBackground) { _ in
             let reply: StorageReply
             do throws(DeviceLogError) { reply = .replication(try body()) } catch {
                 reply = .failed(ContainerServer.failure(error))

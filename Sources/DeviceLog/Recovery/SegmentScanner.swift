@@ -115,7 +115,7 @@ final class SegmentScanner {
         return try isWritten(sectorOf: Int(offset) + RecordHeader.size + start + bit / 8, in: header)
     }
 
-    /// Whether the sector with a byte of a record has enough of the write in it. Where it has only the record's last bytes, or hardly more than zeros,
+    /// Whether the sector with a byte of a record has enough of the write in it. Where it has only the record's last bytes, or nothing but zeros,
     /// what it held before may be the same but for one bit, and a write that was cut off is the likelier story by far.
     private func isWritten(sectorOf place: Int, in record: RecordHeader) throws(FileError) -> Bool {
         let first = place / Self.sector * Self.sector
@@ -124,7 +124,7 @@ final class SegmentScanner {
         let contentEnd = Int(record.offset) + RecordHeader.size + Int(record.metadataLength) + Int(record.bodyLength)
         let part = sector.clamped(to: Int(record.offset)..<contentEnd)
         let bytes = try window.bytes(at: part.lowerBound, count: part.count)
-        return bytes?.count { $0 != 0 } ?? 0 >= Self.tellingBytes
+        return bytes?.count { $0 != 0 } ?? 0 >= (part == sector ? 1 : Self.tellingBytes)
     }
 
     private func header(at offset: UInt32) throws(FileError) -> RecordHeader? {

@@ -31,7 +31,8 @@ extension ObjectFetcher {
                 return
             }
             for (index, deletion) in deletions.enumerated() {
-                tell(rows[index], by: log, isPatient: isPatient) { [self] in
+                tell(rows[index], by: log, isPatient: isPatient) { [self] failure in
+                    if let failure { return whenCompleted(index, .failed(failure)) }
                     let write = Write.delete(deletion.key, timestamp: deletion.timestamp.rawValue)
                     server.submit(write, to: log, on: eventLoop, isPatient: isPatient) { outcome in
                         if case .stored(let position) = outcome { log.confirm(position) }
@@ -70,17 +71,17 @@ extension ObjectFetcher {
     }
 
     /// Sends a row, or leaves it to the updater: where it is not taken, and where a client would wait for it.
-    private func tell(_ row: PutRow?, by log: DeviceLog, isPatient: Bool, then next: @escaping () -> Void) {
-        guard let row else { return next() }
+    private func tell(
+        _ row: PutRow?, by log: DeviceLog, isPatient: Bool, then next: @escaping (DeviceLogError?) -> Void
+    ) {
+        guard let row else { return next(nil) }
         let sent = isPatient ? server.send(patiently: row, on: eventLoop) : eventLoop.makeSucceededFuture(false)
         sent.assumeIsolated().whenSuccess { [self] isTaken in
-            // What fails this fails the deletion behind it too, unless the device is busy for just that moment.
-            if !isTaken {
-                log.submit(
-                    .pending(payload: PendingUpdate(row).encoded()), isPatient: isPatient,
-                    completion: IgnoredOutcome(sink: server.sinks.sink(for: eventLoop)))
+            guard !isTaken else { return next(nil) }
+            server.submit(.pending(payload: PendingUpdate(row).encoded()), to: log, on: eventLoop, isPatient: isPatient)
+            {
+                if case .failed(let error) = $0 { next(error) } else { next(nil) }
             }
-            next()
         }
     }
 }

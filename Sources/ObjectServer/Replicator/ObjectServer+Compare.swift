@@ -12,7 +12,9 @@ extension ObjectServer {
         guard !query.mustBeForeign || log.areForeign(.objects(query.policy), query.partitions) else {
             return call.reply(.failed(StorageFailure(.busy, "the partitions are still the device's own here")))
         }
-        answer(call) { () throws(DeviceLogError) in .digests(try log.digests(query)) }
+        // Clients wait for `hasLeft`, just when the background is busy giving partitions away.
+        let isAwaited = query.mustBeForeign && query.partitions.count == 1
+        answer(call, inBackground: !isAwaited) { () throws(DeviceLogError) in .digests(try log.digests(query)) }
     }
 
     func versions(_ query: VersionQuery, call: ServerCall) {

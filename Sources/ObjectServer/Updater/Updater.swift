@@ -90,7 +90,7 @@ package final class Updater: @unchecked Sendable {
         guard !isSending, task != nil else { return }
         var items: [Item] = []
         var hasMore = false
-        let began = isRepaired ? eventLoop.now : nil
+        let began = isRepaired && server.rowsWithoutRoom.load(ordering: .acquiring) == 0 ? eventLoop.now : nil
         var isEverythingTaken = true
         for (_, log) in server.devices.sorted(by: { $0.key < $1.key }) {
             guard let pending = try? log.pendingUpdates(limit: Self.batch) else {
@@ -172,8 +172,11 @@ extension ObjectServer {
             switch outcome {
             case .stored: if let position { log.confirm(position) }
             case .failed(.full), .failed(.busy):
+                rowsWithoutRoom.add(1, ordering: .releasing)
                 eventLoop.assumeIsolated().scheduleTask(in: Self.roomPause) { [self] in
-                    keep(row, of: position, in: log, on: eventLoop)
+                    keep(row, of: position, in: log, on: eventLoop) { [self] _ in
+                        rowsWithoutRoom.subtract(1, ordering: .releasing)
+                    }
                 }
             default: break
             }

@@ -21,7 +21,7 @@ extension StorageRequest {
 }
 
 extension StorageFailure {
-    /// What a device says of a write while such a question is refused, or not answered, by the one whose place it takes.
+    /// What a device says to a client while such a question is refused, or not answered, by the one whose place it takes.
     package static var notHandedOver: StorageFailure {
         StorageFailure(.unreachable, "the device whose place this one takes may not know of it yet")
     }
