@@ -4,10 +4,11 @@ import Testing
 
 struct SimulationTests {
     /// In 23949 and 63752 a POST waits for a replica for longer than it is tried again. Then: void metadata is later than a write that was given up; twice, the
-    /// one replica of a listing that knows of an object's end loses its disk.
+    /// one replica of a listing that knows of an object's end loses its disk; a device has lost a row of a container that changed a moment ago.
     @Test(
         arguments: [
             1, 2, 3, 4, 5, 23949, 63752, 17_982_348_890_005_609, 17_982_430_320_000_064, 17_982_475_780_003_346,
+            17_982_550_650_006_870,
         ] as [UInt64])
     func aClusterKeepsItsPromises(seed: UInt64) throws {
         let figures = try Simulation(seed: seed).run()

@@ -368,8 +368,8 @@ package final class TableReplicator: @unchecked Sendable {
                 return false
             }
             pair.differing += 1
-            // Who is behind waits for nothing, and neither does who has nothing.
-            if mine == nil || pair.isBehind(table.hash) { return true }
+            // Who is behind or has lost records waits for nothing, and neither does who has nothing.
+            if mine == nil || pair.isBehind(table.hash) || pair.log.mayLackRows { return true }
             return isDue(place, lastChange: max(mine?.lastChange ?? .never, table.lastChange))
         }
         return BoundedTasks.run(wanted.count, width: 4, on: eventLoop, pause: control.timeToNextStep) { [self] index in
