@@ -57,8 +57,11 @@ let package = Package(
         .target(name: "CDigest", path: "Sources/CSystem/CDigest"),
 
         // Floor 0
-        target("Ring", "Ring", ["CCrypto", "CZlib"]),
-        target("Access", "Base/Access", ["CCrypto", "CDigest"]),
+        target("JSON", "Base/JSON", []),
+        target("Encoding", "Base/Encoding", []),
+        target("Cryptography", "Base/Cryptography", ["Encoding", "CCrypto", "CDigest"]),
+        target("Ring", "Ring", ["JSON", "CCrypto", "CZlib"]),
+        target("Access", "Base/Access", ["Encoding", "Cryptography", "CCrypto", "CDigest"]),
         target("Daemon", "Base/Daemon", ["CKernel", logging]),
         target("AMQP", "Base/AMQP", ["CRabbitMQ", "CSSL"]),
 
@@ -70,13 +73,13 @@ let package = Package(
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "CExpat", "CZlib", nioCore]),
 
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
-        target("Messaging", "Base/Messaging", ["Ring", "Daemon", "AMQP", logging]),
+        target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
         // Floor 2
         target(
             "PlatformKit", "Platform/Kit",
             [
-                "Ring", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
+                "JSON", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
         target(
@@ -102,10 +105,10 @@ let package = Package(
             ]),
 
         target(
-            "Identity", "Platform/Identity", ["Ring", "Access", "Daemon", "SQL", "PlatformKit", "CCrypto", nioCore]),
+            "Identity", "Platform/Identity", ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "CCrypto", nioCore]),
         target(
             "Images", "Platform/Images",
-            ["Ring", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "CCrypto", nioCore, logging]),
+            ["JSON", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "CCrypto", nioCore, logging]),
 
         // Floor 4
         .executableTarget(

@@ -1,7 +1,7 @@
 package import AMQP
 import Daemon
+package import JSON
 package import Logging
-package import Ring
 import Synchronization
 
 /// Services of several machines speak to each other through a message broker, as those of OpenStack do: in the format of oslo.messaging.

@@ -1,7 +1,7 @@
 import AMQP
 import Daemon
+import JSON
 import Logging
-import Ring
 import Synchronization
 
 /// Works on the messages of some queues, each once.

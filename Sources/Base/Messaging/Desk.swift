@@ -1,5 +1,5 @@
+import JSON
 import Logging
-import Ring
 
 /// Finds who does what a message asks for, and says what has become of it.
 struct Desk: Sendable {

@@ -1,7 +1,7 @@
 package import AMQP
 import Daemon
+package import JSON
 package import Logging
-package import Ring
 import Synchronization
 
 /// Brings events to a message broker: to the exchange of their service, and a queue where they wait for listeners. What can't be delivered waits here.

@@ -1,6 +1,6 @@
 import AMQP
 import Daemon
-import Ring
+import JSON
 import Synchronization
 
 /// Tells those who wait for long work that it goes on, when they have asked for it (`_timeout` in oslo.messaging).

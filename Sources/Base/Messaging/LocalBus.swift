@@ -1,6 +1,6 @@
 import Daemon
+package import JSON
 package import Logging
-package import Ring
 import Synchronization
 
 /// The services of one process speak to each other: what waits is in memory.

@@ -1,4 +1,4 @@
-package import Ring
+package import JSON
 
 /// How services of the cloud speak to each other: in one process (`LocalBus`), or through a message broker (`BrokerBus`).
 ///

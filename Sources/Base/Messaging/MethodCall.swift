@@ -1,4 +1,4 @@
-package import Ring
+package import JSON
 
 /// What a server is asked to do.
 package struct MethodCall: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Ring
+import JSON
 
 /// The messages of oslo.messaging: version 2.0 of its envelope, with a JSON text inside of a JSON text.
 enum OsloMessage {

@@ -1,5 +1,5 @@
 import Daemon
-import Ring
+import JSON
 import Synchronization
 
 /// Calls whose answers have not come. Each is a thread that waits.

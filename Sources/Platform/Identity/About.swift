@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// What the service says of itself, which clients ask first.
 struct About: Sendable {

@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// What credentials of programs are good for, where their owner does not want them to do all that he may.

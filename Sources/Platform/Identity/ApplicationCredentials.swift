@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Secrets with which a program signs in for its owner, with some of his roles in one project.

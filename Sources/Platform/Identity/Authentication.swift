@@ -1,7 +1,7 @@
 import Access
 import Glibc
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Makes tokens, tells what they say, and takes them back.

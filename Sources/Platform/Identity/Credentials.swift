@@ -1,7 +1,7 @@
 import Access
 internal import CCrypto
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Secrets that users keep here, among them the key pairs that sign requests of the S3 API (`ec2`).

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// What an operator says of one domain, in groups of options (`/v3/domains/{domain}/config`). It is kept and shown as Keystone does, and secrets are never shown. Nothing here goes by it: users come from this database, whatever `driver` says.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// What managers and readers of a domain may do in it, with a token for the domain: look after its users, groups and projects, and give the roles below their own.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Which endpoints the catalog of a project shows: those that were given to it, one by one or in groups, or all of them as long as it was given none.

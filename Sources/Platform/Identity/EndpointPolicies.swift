@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Which policy document is for which endpoint: that of the endpoint itself, of its service in its region (or one above it), or of its service.

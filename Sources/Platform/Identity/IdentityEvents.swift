@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// What the service tells of its changes: an audit event for each (CADF), as Keystone does.
 ///

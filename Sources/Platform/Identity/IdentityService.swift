@@ -1,5 +1,5 @@
+import JSON
 package import PlatformKit
-import Ring
 import SQL
 
 /// The identity API of OpenStack (Keystone v3): users, projects, roles, tokens, the catalog.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// The option of roles, projects and domains that nobody changes or deletes them by accident (Keystone's `immutable`): it has to be taken back first.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// A kind of thing that the API manages in the same five ways: list, create, show, update, delete. What of it is kept in columns, and how the API names it.

@@ -1,4 +1,4 @@
-import Ring
+import JSON
 import Synchronization
 
 /// What was found out about tokens a moment ago. It counts until somebody changes users, projects or roles, and for a second at most: another process may have changed something.

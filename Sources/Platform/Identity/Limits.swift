@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// How much of something projects may have. Services register what they count, with what everybody may have of it; a limit gives one project or domain more, or less. The services ask

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// What operators want of passwords, and of those who try them. Nothing, unless they say so.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Projects below others: what is shown of them with one, and what disabling one means for the rest.

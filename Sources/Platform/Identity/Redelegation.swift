@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// What may be passed on of a trust: no more than was lent, for no longer, and only so often.
 enum Redelegation {

@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// The things of one kind: what every kind does in the same way, with what is special about some.

@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Tokens for requests that somebody has signed with his key pair. Whoever was sent such a request, like an S3 API elsewhere, can't check the signature, since the secret stays here.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Rights that a user has lent to another one: some of his roles in a project, for a while. Services go on working for somebody with them.

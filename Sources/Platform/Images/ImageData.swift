@@ -1,7 +1,7 @@
 import Access
+import JSON
 import NIOCore
 import PlatformKit
-import Ring
 import SQL
 import Synchronization
 

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// What the service tells of its changes, in Glance's words.

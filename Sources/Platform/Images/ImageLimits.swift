@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// How much a project may have of images, where administrators have set a limit in the identity service (Keystone's unified limits).

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// `GET /v2/images` with its filters, its order and its pages.

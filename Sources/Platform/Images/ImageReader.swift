@@ -1,8 +1,8 @@
 import Access
 internal import CCrypto
+import JSON
 import NIOCore
 import PlatformKit
-import Ring
 
 /// Gives the bytes of an image piece by piece, and finds out about them on the way. Used by one thread.
 final class ImageReader {

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// Which versions of the API there are.
 struct ImageVersions: Sendable {

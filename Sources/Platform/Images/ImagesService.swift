@@ -1,7 +1,7 @@
 import Access
+import JSON
 package import Logging
 package import PlatformKit
-import Ring
 import SQL
 
 /// The images API of OpenStack (Glance v2): disks to boot from, with their bytes in the store.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import Synchronization
 
 /// Who may make, see, change and remove which properties of images, by roles. The file is Glance's `property_protection_file`:

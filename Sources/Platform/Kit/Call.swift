@@ -1,6 +1,6 @@
 package import HTTPServer
+package import JSON
 package import NIOCore
-package import Ring
 
 /// A request to a service, taken apart.
 package struct Call: Sendable {

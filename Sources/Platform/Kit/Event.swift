@@ -1,4 +1,4 @@
-package import Ring
+package import JSON
 
 /// Something that a service has done, for others to hear: metering, audits, caches.
 package struct Event: Sendable {

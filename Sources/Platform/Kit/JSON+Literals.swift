@@ -1,4 +1,4 @@
-package import Ring
+package import JSON
 
 // Answers are written down as they look.
 extension JSONValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByBooleanLiteral,

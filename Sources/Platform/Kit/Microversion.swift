@@ -1,5 +1,5 @@
 import HTTPServer
-package import Ring
+package import JSON
 
 /// A small step of a service's API, which a client names in a header of each request: `3.59`.
 package struct Microversion: Comparable, Hashable, Sendable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-package import Ring
+package import JSON
 package import SQL
 
 /// The part of a list that a request asks for: `limit`, `marker`, and `sort_key` with `sort_dir`, or `sort=name:asc,size`.

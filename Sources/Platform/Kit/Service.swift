@@ -1,9 +1,9 @@
 import Access
 package import Daemon
 package import HTTPServer
+package import JSON
 package import Logging
 import NIOCore
-package import Ring
 import SQL
 
 /// A service of the cloud behind a listener: finds the route, asks who is calling, has a worker thread do it, answers.

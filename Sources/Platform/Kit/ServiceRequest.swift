@@ -1,6 +1,6 @@
 import HTTPServer
+import JSON
 import NIOCore
-import Ring
 import Synchronization
 
 /// Calls that worker threads have not answered yet.

@@ -1,4 +1,4 @@
-package import Ring
+package import JSON
 package import SQL
 
 /// Long work as named steps that are all done, or undone from the last to the first: a saga (Garcia-Molina and Salem, 1987).

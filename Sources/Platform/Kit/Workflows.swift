@@ -1,5 +1,5 @@
+package import JSON
 package import Logging
-package import Ring
 package import SQL
 import Synchronization
 

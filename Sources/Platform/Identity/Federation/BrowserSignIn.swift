@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Signs in users of an identity provider who come with a browser, for a dashboard: sends them to the provider, takes what it answers, and hands the dashboard a token.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Whom identity providers mean with a user here: `federated` of a user.

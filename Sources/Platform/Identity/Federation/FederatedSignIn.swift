@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Signs in whom a provider of OpenID Connect knows: looks at the token that he brings, and finds out who he is here.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// The users here of an identity provider. Each has an account, made when he comes for the first time, which roles can be given to.

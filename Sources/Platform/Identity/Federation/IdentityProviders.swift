@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Who else may say who somebody is: identity providers, the protocols that they speak, and what their claims stand for here.

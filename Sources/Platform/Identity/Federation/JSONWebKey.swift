@@ -1,6 +1,6 @@
 import Access
 internal import CCrypto
-import Ring
+import JSON
 
 /// A public key with which an identity provider signs (RFC 7517).
 struct JSONWebKey: Sendable, Equatable {

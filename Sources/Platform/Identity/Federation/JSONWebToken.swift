@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 
 /// What an identity provider says of somebody, with its signature (RFC 7519).
 struct JSONWebToken {

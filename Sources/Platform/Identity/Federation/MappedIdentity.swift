@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// Who somebody is here whom an identity provider knows, and where he belongs.
 struct MappedIdentity: Equatable, Sendable {

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// Which user, groups and projects here the claims of an identity provider stand for: the rules of Keystone's mappings.
 ///

@@ -1,5 +1,5 @@
 import Access
-package import Ring
+package import JSON
 import SQL
 
 /// What a provider of OpenID Connect knows this service as, for one protocol of an identity provider.

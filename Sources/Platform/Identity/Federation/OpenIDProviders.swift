@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import Synchronization
 
 /// What the providers of OpenID Connect publish about themselves: their addresses and keys. Both are kept for a while.

@@ -1,6 +1,6 @@
 import Access
+import JSON
 import PlatformKit
-import Ring
 import SQL
 import Synchronization
 

@@ -1,6 +1,6 @@
+import JSON
 import NIOCore
 import PlatformKit
-import Ring
 
 /// What is fetched for an image.
 struct ImageOrigin: Sendable {

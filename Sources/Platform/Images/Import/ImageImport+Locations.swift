@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Where the bytes of images are, as other services ask for it. An address that one of them adds is fetched: images are always in a store of ours.

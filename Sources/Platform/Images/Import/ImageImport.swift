@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Images whose bytes were staged before, are on another web server, or in one store and wanted in others.

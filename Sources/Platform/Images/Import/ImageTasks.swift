@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// What imports have come to. Each is a task, which can be looked at for two days when it is over.

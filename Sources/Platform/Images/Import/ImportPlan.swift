@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// What an import is to do: all that another process needs to go on with it.
 struct ImportPlan: Equatable, Sendable {

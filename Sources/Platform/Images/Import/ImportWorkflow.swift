@@ -1,6 +1,6 @@
+import JSON
 import NIOCore
 import PlatformKit
-import Ring
 import SQL
 
 /// The steps of an import: one store gets the bytes, the others get copies, the image can be used.

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// One of the kinds of things that a namespace defines.
 struct DefinitionKind: Sendable {

@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 
 /// The members of a kind of document: what clients are told of them (JSON Schema), and what is checked.
 struct DocumentSchema: Sendable {

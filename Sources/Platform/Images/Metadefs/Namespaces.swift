@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// Namespaces of metadata definitions: which properties images, volumes or servers may have, and what they mean. Dashboards offer them.

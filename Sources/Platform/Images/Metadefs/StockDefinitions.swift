@@ -1,5 +1,5 @@
+import JSON
 import PlatformKit
-import Ring
 import SQL
 
 /// The definitions of metadata that every installation begins with: what compute services understand of images, flavors and volumes, and what images have in them.

@@ -10,7 +10,7 @@ extension JSONValue {
     /// Containers inside containers, at most, where nobody says otherwise.
     package static let depthLimit = 16
     /// Values in one text, at most: a device has about eleven.
-    static let valueLimit = 2 << 20
+    package static let valueLimit = 2 << 20
 
     /// Reads one JSON text (RFC 8259). The caller bounds its length; depth and number of values are bounded here.
     package init(parsing bytes: some Collection<UInt8>, depthLimit: Int = Self.depthLimit) throws(JSONError) {

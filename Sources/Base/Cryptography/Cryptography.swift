@@ -1,4 +1,5 @@
 internal import CCrypto
+import Encoding
 
 /// A cipher or the random source of libcrypto failed, sealed bytes were altered, or a certificate can't be made.
 package enum CryptographyError: Error, Equatable {
@@ -36,15 +37,15 @@ package enum RandomBytes {
 }
 
 /// HMAC-SHA256 (RFC 2104) with a fixed key.
-struct MessageAuthenticator: Sendable {
-    static let length = 32
+package struct MessageAuthenticator: Sendable {
+    package static let length = 32
     private let key: [UInt8]
 
-    init(key: [UInt8]) {
+    package init(key: [UInt8]) {
         self.key = key
     }
 
-    func code(_ message: UnsafeRawBufferPointer) -> [UInt8] {
+    package func code(_ message: UnsafeRawBufferPointer) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: Self.length) { output, count in
             var length: UInt32 = 0
             let base = message.baseAddress?.assumingMemoryBound(to: UInt8.self)
@@ -54,7 +55,7 @@ struct MessageAuthenticator: Sendable {
         }
     }
 
-    func code(_ message: [UInt8]) -> [UInt8] {
+    package func code(_ message: [UInt8]) -> [UInt8] {
         message.withUnsafeBytes { code($0) }
     }
 
@@ -87,18 +88,18 @@ package struct ClusterKey: Sendable {
 }
 
 /// AES-256-GCM with a random nonce for each message: nonce (12 bytes), ciphertext, tag (16 bytes).
-struct SealedBox: Sendable {
+package struct SealedBox: Sendable {
     private static let nonceLength = 12
     private static let tagLength = 16
     private let key: [UInt8]
 
     /// - Parameter key: 32 bytes.
-    init(key: [UInt8]) {
+    package init(key: [UInt8]) {
         precondition(key.count == 32, "AES-256 needs a key of 32 bytes")
         self.key = key
     }
 
-    func seal(_ message: [UInt8], context: [UInt8]) throws(CryptographyError) -> [UInt8] {
+    package func seal(_ message: [UInt8], context: [UInt8]) throws(CryptographyError) -> [UInt8] {
         let nonce = try RandomBytes.make(Self.nonceLength)
         guard let cipher = EVP_CIPHER_CTX_new() else { throw .sealingFailed }
         defer { EVP_CIPHER_CTX_free(cipher) }
@@ -114,7 +115,7 @@ struct SealedBox: Sendable {
         return nonce + output + tag
     }
 
-    func open(_ sealed: [UInt8], context: [UInt8]) throws(CryptographyError) -> [UInt8] {
+    package func open(_ sealed: [UInt8], context: [UInt8]) throws(CryptographyError) -> [UInt8] {
         let overhead = Self.nonceLength + Self.tagLength
         guard sealed.count >= overhead, let cipher = EVP_CIPHER_CTX_new() else { throw .openingFailed }
         defer { EVP_CIPHER_CTX_free(cipher) }

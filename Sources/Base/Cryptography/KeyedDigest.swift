@@ -1,4 +1,5 @@
 internal import CCrypto
+import Encoding
 
 /// HMAC (RFC 2104) with keys that users choose, for URLs and forms that they sign.
 package enum KeyedDigest: String, CaseIterable, Sendable {
