@@ -111,10 +111,12 @@ upgrade:
 		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest test_upgrade
 
 format:
-	swift format format -i -r Sources Tests benchmarks Package.swift
+	scripts/install-dependencies test
+	scripts/lint --fix
 
 lint:
-	swift format lint --strict -r Sources Tests benchmarks Package.swift
+	scripts/install-dependencies test
+	scripts/lint
 	scripts/tidy
 
 # Micro-benchmarks against benchmarks/Thresholds. `make bench ARGS="--filter ring,device.commit"`.
