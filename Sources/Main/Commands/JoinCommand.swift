@@ -34,6 +34,7 @@ struct JoinCommand: ServingCommand {
     @OptionGroup var server: ServerOptions
     @OptionGroup var replication: ReplicationOptions
     @OptionGroup var places: MemberOptions
+    @OptionGroup var cloud: CloudOptions
     @Option(name: .customLong("device"), help: "A folder on a disk; may be given more than once (DIR/devices/d1).")
     var devices: [String] = []
     @Option(help: "The region of the node, a number.") var region = 1
@@ -57,6 +58,7 @@ struct JoinCommand: ServingCommand {
         let process = try ServerProcess(directory: directory, log: try server.makeLog())
         var file = try MemberFile.openOrCreate(directory)
         let places = places.settle(&file, listen: server.givenListen)
+        let database = try cloud.settle(&file)
         let member: Member
         if let identity = try directory.load() {
             member = try Member(
@@ -82,7 +84,8 @@ struct JoinCommand: ServingCommand {
         file.storagePort = member.storagePort
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, replication: replication.times
+            member: member, places: places, process: process, replication: replication.times, cloudPort: file.cloudPort,
+            cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
         ).run(
             isFounding: false, firstKey: nil, data: data, json: server.json)
     }

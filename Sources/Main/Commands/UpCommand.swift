@@ -55,37 +55,12 @@ struct UpCommand: ServingCommand {
             discussion: "Of one that is there, `ringfort encryption` changes that."))
     var encrypt = false
 
-    @Option(
-        help: ArgumentHelp(
-            "Also run OpenStack's identity service, on this port (5000 is usual); 0 takes any that is free.",
-            discussion: """
-                How to sign in is written to DIR/clouds.yaml and DIR/openrc, and the store accepts its tokens. The port is that of the \
-                last start if it is not given again.
-                """))
-    var cloudPort: Int?
-
-    @Option(
-        help: ArgumentHelp(
-            "Keep the tables of these services on a PostgreSQL server: postgresql://user:password@host/name.",
-            discussion: """
-                The password can also be in a file (postgresql://user@host/name?passfile=/etc/ringfort/pgpass) or in PGPASSWORD. The address is \
-                that of the last start if it is not given again. What the files in DIR/cloud have is taken over once; "sqlite" goes back to them \
-                as they were.
-                """))
-    var cloudDatabase: String?
+    @OptionGroup var cloud: CloudOptions
 
     @Option(help: "The name of the node in a new store (that of the machine).")
     var name: String?
 
     func validate() throws {
-        if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
-        if let cloudDatabase, cloudDatabase != Self.files {
-            let isAddress = ["postgresql://", "postgres://"].contains { cloudDatabase.hasPrefix($0) }
-            guard isAddress, !cloudDatabase.contains("#") else {
-                throw ValidationError(
-                    "--cloud-database is sqlite, or postgresql://user:password@host/name with %23 for a # in it")
-            }
-        }
         if let name, !MapNode.isName(name) {
             throw ValidationError("--name has 1 to 64 letters, digits, dots, dashes and underscores")
         }
@@ -102,9 +77,6 @@ struct UpCommand: ServingCommand {
         }
     }
 
-    /// What `--cloud-database` calls files.
-    private static let files = "sqlite"
-
     func run() throws {
         let directory = ClusterDirectory(data)
         let process = try ServerProcess(directory: directory, log: try server.makeLog())
@@ -114,11 +86,7 @@ struct UpCommand: ServingCommand {
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
         file.storagePort = member.storagePort
-        file.cloudPort = cloudPort ?? file.cloudPort
-        let database = cloudDatabase.map { $0 == Self.files ? nil : $0 } ?? file.cloudDatabase
-        guard file.cloudPort != nil || cloudDatabase == nil else {
-            throw CommandError("--cloud-database is for the services that --cloud-port starts: give that too")
-        }
+        let database = try cloud.settle(&file)
         let isFounding = member.map.map == nil
         if isFounding { try found(member, places) }
         try checkShape(member)

@@ -1,0 +1,46 @@
+import ArgumentParser
+
+/// The options of `up` and `join` that start the OpenStack services.
+struct CloudOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Also run the OpenStack services on this port (5000 is usual; 0 picks a free port).",
+            discussion: """
+                Client settings are written to DIR/clouds.yaml and DIR/openrc, and the object store accepts the \
+                identity service's tokens. Remembered for later starts.
+                """, valueName: "port"))
+    var cloudPort: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "Keep the services' data in PostgreSQL: postgresql://user:password@host/name.",
+            discussion: """
+                The password can also come from a file (postgresql://user@host/name?passfile=/etc/ringfort/pgpass) or \
+                from PGPASSWORD. The SQLite databases in DIR/cloud are imported once; "sqlite" switches back to them \
+                as they were before the import. Remembered for later starts.
+                """, valueName: "url"))
+    var cloudDatabase: String?
+
+    private var choosesSQLite: Bool { cloudDatabase?.lowercased() == "sqlite" }
+
+    func validate() throws {
+        if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
+        guard let cloudDatabase, !choosesSQLite else { return }
+        let isURL = ["postgresql://", "postgres://"].contains { cloudDatabase.hasPrefix($0) }
+        guard isURL, !cloudDatabase.contains("#") else {
+            throw ValidationError(
+                "--cloud-database is sqlite, or postgresql://user:password@host/name with %23 for a # in it")
+        }
+    }
+
+    /// Records the port in `file`, and returns the PostgreSQL URL for this start; `nil` means SQLite.
+    ///
+    /// The URL is recorded only after the services have reached the server.
+    func settle(_ file: inout MemberFile) throws -> String? {
+        file.cloudPort = cloudPort ?? file.cloudPort
+        guard file.cloudPort != nil || cloudDatabase == nil else {
+            throw CommandError("--cloud-database is for the services that --cloud-port starts: give that too")
+        }
+        return choosesSQLite ? nil : cloudDatabase ?? file.cloudDatabase
+    }
+}
