@@ -159,7 +159,7 @@ let package = Package(
         tests("MessagingTests", ["Messaging", "AMQP", "Ring", "Daemon", logging]),
         tests(
             "PlatformKitTests",
-            ["PlatformKit", "HTTPServer", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
+            ["PlatformKit", "HTTPServer", "JSON", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
         tests(
             "ImagesTests",
             ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore, logging]),

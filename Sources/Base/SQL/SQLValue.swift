@@ -24,7 +24,7 @@ extension SQLValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Exp
 /// A row of an answer.
 package struct SQLRow: Sendable {
     /// Of the columns; where two have the same the last one counts.
-    let names: [String]
+    package let names: [String]
     let values: [SQLValue]
 
     /// The value of a column; NULL for one that is not there.

@@ -20,7 +20,7 @@ package struct Call: Sendable {
     /// What the client is told that this request is called.
     package let id: String
     /// What the answer is to be turned into; handlers know the newest version alone.
-    let version: Microversion?
+    package let version: Microversion?
     /// Whether a service makes the request for the caller (`X-Service-Token`).
     package internal(set) var isByService = false
     /// Of the client.

@@ -54,7 +54,7 @@ package struct Page {
             self.values += values
         }
 
-        fileprivate var sql: String { conditions.joined(separator: " AND ") }
+        package var sql: String { conditions.joined(separator: " AND ") }
     }
 
     private let call: Call
@@ -110,10 +110,12 @@ package struct Page {
     ///   - columns: as after `SELECT`.
     ///   - filter: which rows are listed.
     ///   - visible: which may be the marker, if more than those: its place tells what is in it.
+    ///   - offset: rows to skip, for APIs that have such a parameter.
     ///   - rows: the database.
     /// - Throws: 400 for a marker whose place is not known.
     package func rows(
-        _ columns: String = "*", where filter: Filter, markers visible: Filter? = nil, in rows: SQLConnection
+        _ columns: String = "*", where filter: Filter, markers visible: Filter? = nil, offset: Int = 0,
+        in rows: SQLConnection
     ) throws -> [SQLRow] {
         var filter = filter
         if let marker = call.query("marker") {
@@ -127,8 +129,8 @@ package struct Page {
         }
         let sort = order.map { "\($0.key) \($0.isDescending ? "DESC" : "ASC")" }.joined(separator: ", ")
         return try rows.rows(
-            "SELECT \(columns) FROM \(listing.table) WHERE \(filter.sql) ORDER BY \(sort) LIMIT \(limit)", filter.values
-        )
+            "SELECT \(columns) FROM \(listing.table) WHERE \(filter.sql) ORDER BY \(sort) LIMIT \(limit)"
+                + (offset > 0 ? " OFFSET \(offset)" : ""), filter.values)
     }
 
     private func place(of marker: String, among visible: Filter, _ rows: SQLConnection) throws -> [SQLValue] {

@@ -59,6 +59,6 @@ package struct Workflow: Sendable {
     /// Whether an error only puts a step off, and does not fail it.
     package static func isInterruption(_ error: any Error) -> Bool {
         if let failure = error as? SQLFailure { return failure.kind == .unreachable || failure.kind == .busy }
-        return error as? Fault == .ending
+        return error as? Fault == .ending || error is Wait || error is Lease.Lost
     }
 }

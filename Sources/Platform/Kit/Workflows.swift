@@ -1,3 +1,4 @@
+import Daemon
 package import JSON
 package import Logging
 package import SQL
@@ -5,7 +6,7 @@ import Synchronization
 
 /// Runs the workflows of a service. Each has a row until it is over, and that row alone says what comes next.
 ///
-/// One process at a time works on a database. The service limits how many workflows there are.
+/// With `Leases`, any number of nodes share a database; without, one process at a time works on it. The service limits how many workflows there are.
 package final class Workflows: Sendable {
     /// One of the migrations of a service that has workflows.
     package static let migration = """
@@ -27,8 +28,12 @@ package final class Workflows: Sendable {
     private let logger: Logger
     /// Those that run here, or wait for their turn.
     private let claimed = Mutex<Set<String>>([])
+    private let leases: Leases?
+    /// Workflows whose step has thrown `Wait` on this node.
+    private let waiting = Mutex<[String: Workflow.Backoff]>([:])
 
-    package init(database: Database, work: @escaping LongWork, logger: Logger) {
+    package init(database: Database, work: @escaping LongWork, leases: Leases? = nil, logger: Logger) {
+        self.leases = leases
         self.database = database
         self.work = work
         self.logger = logger
@@ -62,8 +67,12 @@ package final class Workflows: Sendable {
     /// - Parameter make: gives the workflow of an input. What it throws keeps none of the others waiting, and is thrown at the end.
     package func resume(_ make: (_ input: JSONValue) throws -> Workflow) throws {
         var failure: (any Error)?
-        for row in try database.read({ try $0.rows("SELECT id, input FROM workflow") }) {
-            guard let id = row.text("id"), claim(id) else { continue }
+        let stored = try database.read { try $0.rows("SELECT id, input FROM workflow") }
+        let ids = Set(stored.compactMap { $0.text("id") })
+        waiting.withLock { $0 = $0.filter { ids.contains($0.key) } }
+        let now = MonotonicClock.system.nanoseconds
+        for row in stored {
+            guard let id = row.text("id"), waiting.withLock({ $0[id]?.due ?? 0 }) <= now, claim(id) else { continue }
             do { submit(try make(JSONValue(parsing: Array((row.text("input") ?? "").utf8)))) } catch {
                 release(id)
                 failure = failure ?? error
@@ -80,11 +89,25 @@ package final class Workflows: Sendable {
         work(workflow.project) { [self] goesOn in
             defer { release(workflow.id) }
             do {
-                while goesOn(), try advance(workflow, goesOn) {}
+                let lease = try leases?.acquire("workflow \(workflow.id)")
+                guard leases == nil || lease != nil else { return }
+                defer { lease?.release() }
+                let goesOn = { goesOn() && lease?.isHeld ?? true }
+                while goesOn(), try advance(workflow, lease, goesOn) {}
+            } catch let wait as Workflow.Wait {
+                postpone(workflow.id, wait)
             } catch {
                 logger.warning("A workflow goes on later", metadata: ["id": "\(workflow.id)", "reason": "\(error)"])
             }
         }
+    }
+
+    private func postpone(_ id: String, _ wait: Workflow.Wait) {
+        let previous = waiting.withLock { waiting in
+            waiting.updateValue(Workflow.Backoff(after: waiting[id], now: MonotonicClock.system.nanoseconds), forKey: id)
+        }
+        if previous == nil { logger.info("A workflow is waiting", metadata: ["id": "\(id)", "for": "\(wait.reason)"]) }
+        _ = try? database.write { try $0.run("UPDATE workflow SET attempts = 0 WHERE id = ?", [.text(id)]) }
     }
 
     // MARK: One step
@@ -97,23 +120,24 @@ package final class Workflows: Sendable {
     }
 
     /// Does what is next; false when the workflow is over.
-    private func advance(_ workflow: Workflow, _ goesOn: @escaping () -> Bool) throws -> Bool {
+    private func advance(_ workflow: Workflow, _ lease: Lease?, _ goesOn: @escaping () -> Bool) throws -> Bool {
         let (id, steps) = (SQLValue.text(workflow.id), workflow.steps)
         // As a write, this also waits for an earlier one whose answer was lost.
         let row = try database.write { rows in
+            try lease?.check(in: rows)
             try rows.run("UPDATE workflow SET attempts = attempts + 1 WHERE id = ?", [id])
             return try rows.row("SELECT step, attempts, problem FROM workflow WHERE id = ?", [id])
         }
         guard let row else { return false }
         guard let name = row.text("step") else {
-            try perform({ try workflow.fail(row.text("problem") ?? "", $0) }, id, then: .over, goesOn)
+            try perform({ try workflow.fail(row.text("problem") ?? "", $0) }, id, then: .over, lease, goesOn)
             return false
         }
         guard let index = steps.firstIndex(where: { $0.name == name }) else {
             throw Fault(500, "The step \(name) is of another version of Ringfort.")
         }
         guard row.text("problem") == nil else {
-            try perform(steps[index].undo, id, then: index > 0 ? .step(steps[index - 1].name) : .undone, goesOn)
+            try perform(steps[index].undo, id, then: index > 0 ? .step(steps[index - 1].name) : .undone, lease, goesOn)
             return true
         }
         do {
@@ -121,19 +145,20 @@ package final class Workflows: Sendable {
                 throw Fault(500, "The work was interrupted \(Self.mostAttempts) times, and is given up.")
             }
             let next: Place = index + 1 < steps.count ? .step(steps[index + 1].name) : .over
-            try perform(steps[index].act, id, then: next, goesOn)
+            try perform(steps[index].act, id, then: next, lease, goesOn)
         } catch  where !Workflow.isInterruption(error) {
-            try turnBack(workflow, at: name, because: error)
+            try turnBack(workflow, at: name, lease, because: error)
         }
         return true
     }
 
     private func perform(
-        _ action: Workflow.Action, _ id: SQLValue, then next: Place, _ goesOn: @escaping () -> Bool
+        _ action: Workflow.Action, _ id: SQLValue, then next: Place, _ lease: Lease?, _ goesOn: @escaping () -> Bool
     ) throws {
         var isComplete = false
         let attempt = Workflow.Attempt(goesOn: goesOn) { [database] change in
             try database.write { rows in
+                try lease?.check(in: rows)
                 try change(rows)
                 let move = "UPDATE workflow SET step = ?, attempts = 0 WHERE id = ?"
                 switch next {
@@ -148,14 +173,15 @@ package final class Workflows: Sendable {
         if !isComplete { try attempt.complete { _ in } }
     }
 
-    private func turnBack(_ workflow: Workflow, at step: String, because error: any Error) throws {
+    private func turnBack(_ workflow: Workflow, at step: String, _ lease: Lease?, because error: any Error) throws {
         let fault = error as? Fault ?? Fault(500, "An unexpected error has ended the work.", detail: "\(error)")
         if let detail = fault.detail {
             logger.error(
                 "A workflow has failed", metadata: ["id": "\(workflow.id)", "step": "\(step)", "reason": "\(detail)"])
         }
         try database.write {
-            try $0.run("UPDATE workflow SET problem = ? WHERE id = ?", [.text(fault.message), .text(workflow.id)])
+            try lease?.check(in: $0)
+            return try $0.run("UPDATE workflow SET problem = ? WHERE id = ?", [.text(fault.message), .text(workflow.id)])
         }
     }
 }

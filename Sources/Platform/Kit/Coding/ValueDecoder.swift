@@ -1,0 +1,175 @@
+package import JSON
+
+/// Decodes `Decodable` types from request bodies and table rows. Property `volumeID` is read from `volume_id`.
+///
+/// As in OpenStack's services, an integer or a boolean may be sent as a string (`"10"`, `"True"`).
+package enum ValueDecoder {
+    /// Where a value comes from, which decides how strictly it is read.
+    package enum Source: Sendable {
+        /// Members that the type does not have are refused.
+        case request
+        /// Members that the type does not have are ignored.
+        case lenientRequest
+        /// A missing column is an error, even for an optional. Nested values are JSON text.
+        case row
+    }
+
+    /// - Throws: a 400 `Fault` that names the field.
+    package static func decode<Value: Decodable>(
+        _ type: Value.Type, from value: JSONValue, named name: String, source: Source = .request
+    ) throws -> Value {
+        try Node(value: value, path: name, source: source).decode(type)
+    }
+
+    /// `volumeID` becomes `volume_id`.
+    static func snakeCase(_ name: String) -> String {
+        var result = ""
+        var followsLowercase = false
+        for character in name {
+            if character.isUppercase, followsLowercase { result += "_" }
+            result += character.lowercased()
+            followsLowercase = character.isLowercase
+        }
+        return result
+    }
+
+    /// The boolean that OpenStack's services read from a string.
+    package static func boolean(_ text: String) -> Bool? {
+        if ["1", "t", "true", "on", "y", "yes"].contains(text.lowercased()) { return true }
+        return ["0", "f", "false", "off", "n", "no"].contains(text.lowercased()) ? false : nil
+    }
+}
+
+private final class Node: Decoder, SingleValueDecodingContainer {
+    let value: JSONValue
+    let path: String
+    let source: ValueDecoder.Source
+    /// The members that the type has asked for.
+    var used: Set<String> = []
+    var isObject = false
+
+    var codingPath: [any CodingKey] { [] }
+    var userInfo: [CodingUserInfoKey: Any] { [:] }
+
+    init(value: JSONValue, path: String, source: ValueDecoder.Source) {
+        self.value = value
+        self.path = path
+        self.source = source
+    }
+
+    func invalid(_ reason: String) -> Fault { .invalid("Invalid input for field/attribute \(path). \(reason)") }
+
+    func child(_ value: JSONValue, _ name: String) -> Node {
+        Node(value: value, path: String(name.prefix(100)), source: source == .row ? .lenientRequest : source)
+    }
+
+    func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
+        guard value.members != nil else { throw invalid("It is not of type 'object'.") }
+        isObject = true
+        return KeyedDecodingContainer(Members(node: self))
+    }
+
+    func unkeyedContainer() throws -> any UnkeyedDecodingContainer { throw invalid("Only lists of strings are read.") }
+    func singleValueContainer() -> any SingleValueDecodingContainer { self }
+    func decodeNil() -> Bool { value == .null }
+
+    func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        if let result = try builtIn(type) as? Value { return result }
+        let result: Value
+        do { result = try Value(from: self) } catch is DecodingError {
+            throw invalid("\(value.text.prefix(100)) is not one of the allowed values.")
+        }
+        if source == .request, isObject, let extra = value.members?.first(where: { !used.contains($0.name) }) {
+            throw invalid("Additional properties are not allowed ('\(extra.name.prefix(100))' was unexpected).")
+        }
+        return result
+    }
+
+    private func builtIn(_ type: Any.Type) throws -> Any? {
+        func required<Value>(_ result: Value?, _ kind: String) throws -> Value {
+            guard let result else { throw invalid("\(value.text.prefix(100)) is not of type '\(kind)'.") }
+            return result
+        }
+        if type == JSONValue.self { return value }
+        if type == String.self { return try required(value.string, "string") }
+        if type == Int.self || type == Int64.self {
+            let number = try required(value.integer ?? value.string.flatMap { Int($0) }, "integer")
+            return type == Int.self ? number as Any : Int64(number) as Any
+        }
+        if type == Bool.self {
+            return try required(value.bool ?? ValueDecoder.boolean(value.string ?? value.text), "boolean")
+        }
+        if type == [String].self {
+            return try required(value.array, "array").map { try child($0, path).decode(String.self) }
+        }
+        guard type == [String: String].self else { return nil }
+        let pairs = try required(value.members, "object").map {
+            ($0.name, try child($0.value, $0.name).decode(String.self))
+        }
+        return Dictionary(pairs) { $1 }
+    }
+}
+
+private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
+    let node: Node
+
+    var codingPath: [any CodingKey] { [] }
+    var allKeys: [Key] { (node.value.members ?? []).compactMap { Key(stringValue: $0.name) } }
+
+    /// The member under the key's own spelling (`imageRef`), or else in snake case.
+    private func member(_ key: Key) -> (name: String, value: JSONValue?) {
+        let name = node.value[key.stringValue] != nil ? key.stringValue : ValueDecoder.snakeCase(key.stringValue)
+        node.used.insert(name)
+        return (name, node.value[name])
+    }
+
+    private func child(_ key: Key) throws -> Node {
+        let (name, value) = member(key)
+        guard let value else { throw node.invalid("'\(name)' is a required property.") }
+        return node.child(value, name)
+    }
+
+    func contains(_ key: Key) -> Bool { member(key).value != nil || node.source == .row }
+    func decodeNil(forKey key: Key) throws -> Bool { try child(key).decodeNil() }
+
+    func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
+        let child = try child(key)
+        guard node.source == .row, type != String.self, let text = child.value.string,
+            text.hasPrefix("{") || text.hasPrefix("[")
+        else { return try child.decode(type) }
+        return try node.child(JSONValue(parsing: Array(text.utf8)), child.path).decode(type)
+    }
+
+    func nestedContainer<Nested: CodingKey>(
+        keyedBy type: Nested.Type, forKey key: Key
+    ) throws -> KeyedDecodingContainer<Nested> {
+        try child(key).container(keyedBy: type)
+    }
+
+    func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
+        try child(key).unkeyedContainer()
+    }
+
+    func superDecoder() -> any Decoder { node }
+    func superDecoder(forKey key: Key) throws -> any Decoder { try child(key) }
+}
+
+extension JSONValue: Decodable {
+    /// A part of a request that is taken as it is. Only `ValueDecoder` can produce it.
+    package init(from decoder: any Decoder) throws {
+        guard let node = decoder as? Node else {
+            throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: "not a ValueDecoder"))
+        }
+        self = node.value
+    }
+}
+
+extension Call {
+    /// The object that the body has under `name`, as a typed request.
+    package func decode<Request: Decodable>(
+        _ name: String, as type: Request.Type = Request.self, source: ValueDecoder.Source = .request
+    ) throws -> Request {
+        guard let value = body[name] else { throw Fault.invalid("Invalid input: '\(name)' is a required property.") }
+        return try ValueDecoder.decode(type, from: value, named: name, source: source)
+    }
+}

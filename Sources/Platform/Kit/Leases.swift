@@ -1,0 +1,144 @@
+package import Daemon
+package import SQL
+import Synchronization
+
+/// Decides which of the API nodes that share a database does a piece of work.
+///
+/// A lease expires unless its holder renews it, which a background thread does. Clocks only decide when another node
+/// may take over. Safety comes from the fencing number: `Lease.check(in:)` fails once the lease has changed hands.
+package final class Leases: Sendable {
+    /// One of the migrations of a service that uses leases. The row with the empty name counts the fencing numbers.
+    package static let migration = """
+        CREATE TABLE lease (
+            name TEXT PRIMARY KEY, node TEXT NOT NULL, process TEXT NOT NULL, fence INTEGER NOT NULL,
+            expires_at INTEGER NOT NULL);
+        INSERT INTO lease VALUES ('', '', '', 0, 0);
+        """
+
+    /// Seconds after the last renewal at which another node may take a lease over.
+    package static let lifetime: Int64 = 15
+    private static let renewalNanoseconds: UInt64 = 3_000_000_000
+
+    private struct State {
+        /// Fencing numbers by the name of the lease.
+        var held: [String: Int64] = [:]
+        var isClosed = false
+    }
+
+    private let database: Database
+    private let node: String
+    private let process = UUIDText.make()
+    private let clock: WallClock
+    private let state = Mutex(State())
+    private let wakeup = Wakeup()
+
+    /// `node` identifies the data directory. Only one process runs on it at a time, so after a restart the leases of
+    /// the previous process are free at once.
+    package init(database: Database, node: String, clock: WallClock = .system) throws {
+        self.database = database
+        self.node = node
+        self.clock = clock
+        _ = try ServiceThread(named: "leases") { [self] in renewUntilClosed() }
+    }
+
+    /// Takes a lease, or returns `nil` while a live process (this one included) holds it.
+    package func acquire(_ name: String) throws -> Lease? {
+        guard try !database.read({ try isTaken(name, in: $0) }) else { return nil }
+        var lease: Lease?
+        do {
+            try database.write { lease = try acquire(name, in: $0) }
+        } catch {
+            lease?.release()
+            throw error
+        }
+        return lease
+    }
+
+    /// The same as part of a write transaction. If that does not commit, release the lease after it has ended.
+    package func acquire(_ name: String, in rows: SQLConnection) throws -> Lease? {
+        guard try !isTaken(name, in: rows) else { return nil }
+        try rows.run("UPDATE lease SET fence = fence + 1 WHERE name = ''")
+        let fence = try rows.row("SELECT fence FROM lease WHERE name = ''")?.integer("fence") ?? 0
+        try rows.run("DELETE FROM lease WHERE name = ?", [.text(name)])
+        try rows.run(
+            "INSERT INTO lease VALUES (?, ?, ?, ?, ?)",
+            [.text(name), .text(node), .text(process), .integer(fence), .integer(clock.seconds + Self.lifetime)])
+        state.withLock { $0.held[name] = fence }
+        return Lease(name: name, fence: fence, leases: self)
+    }
+
+    /// Whether a live process holds the lease.
+    package func isTaken(_ name: String, in rows: SQLConnection) throws -> Bool {
+        guard let row = try rows.row("SELECT * FROM lease WHERE name = ?", [.text(name)]) else { return false }
+        if row.text("process") == process { return state.withLock { $0.held[name] != nil } }
+        return row.text("node") != node && row.integer("expires_at") ?? 0 > clock.seconds
+    }
+
+    /// Stops renewing. Leases that were not released expire.
+    package func close() {
+        state.withLock { $0 = State(isClosed: true) }
+        wakeup.change()
+    }
+
+    /// Extends all leases of this process, and forgets those that another node has taken.
+    func renew() throws {
+        guard !state.withLock({ $0.held.isEmpty }) else { return }
+        try database.write { rows in
+            for (name, fence) in state.withLock({ $0.held }) {
+                let changed = try rows.run(
+                    "UPDATE lease SET expires_at = ? WHERE name = ? AND fence = ?",
+                    [.integer(clock.seconds + Self.lifetime), .text(name), .integer(fence)])
+                if changed == 0 { forget(name, fence) }
+            }
+        }
+    }
+
+    private func renewUntilClosed() {
+        while true {
+            let seen = wakeup.changes
+            if state.withLock({ $0.isClosed }) { return }
+            wakeup.wait(after: seen, nanoseconds: Self.renewalNanoseconds)
+            // While the database is unreachable, no other node can take a lease over either.
+            try? renew()
+        }
+    }
+
+    fileprivate func holds(_ lease: Lease) -> Bool { state.withLock { $0.held[lease.name] == lease.fence } }
+
+    fileprivate func release(_ lease: Lease) {
+        forget(lease.name, lease.fence)
+        // If this fails, the lease expires.
+        _ = try? database.write {
+            try $0.run(
+                "DELETE FROM lease WHERE name = ? AND fence = ? AND process = ?",
+                [.text(lease.name), .integer(lease.fence), .text(process)])
+        }
+    }
+
+    private func forget(_ name: String, _ fence: Int64) {
+        state.withLock { if $0.held[name] == fence { $0.held[name] = nil } }
+    }
+}
+
+/// The right to do one piece of work.
+package struct Lease: Sendable {
+    /// Another node has taken the work over.
+    package struct Lost: Error {}
+
+    package let name: String
+    /// Higher than that of every earlier lease in the database.
+    package let fence: Int64
+    fileprivate let leases: Leases
+
+    /// False once this process knows that the lease is gone. Cheap: ask often during long work.
+    package var isHeld: Bool { leases.holds(self) }
+
+    /// Throws `Lost` unless the lease is still held. Call it in each transaction that records the work.
+    package func check(in rows: SQLConnection) throws {
+        let row = try rows.row("SELECT 1 FROM lease WHERE name = ? AND fence = ?", [.text(name), .integer(fence)])
+        guard row != nil else { throw Lost() }
+    }
+
+    /// Frees the lease. Must not be called inside a transaction.
+    package func release() { leases.release(self) }
+}
