@@ -51,6 +51,7 @@ let package = Package(
         systemLibrary("CBzip2", nil, "libbz2-dev"),
         systemLibrary("CExpat", "expat", "libexpat1-dev"),
         systemLibrary("CRabbitMQ", "librabbitmq", "librabbitmq-dev"),
+        systemLibrary("CCurl", "libcurl", "libcurl4-openssl-dev"),
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
@@ -70,6 +71,7 @@ let package = Package(
             "StorageWire", "StorageWire", ["Ring", "Daemon", "CCrypto", "CSSL", "CISAL", nioCore, nioPosix, logging]),
         target("DeviceLog", "DeviceLog", ["Ring", "CISAL", "CKernel", nioCore, logging]),
         target("HTTPServer", "HTTPServer", [nioCore, nioPosix, logging]),
+        target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "CCurl"]),
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "CExpat", "CZlib", nioCore]),
 
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
