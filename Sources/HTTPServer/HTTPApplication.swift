@@ -15,6 +15,8 @@ package protocol HTTPApplication: AnyObject, Sendable {
 package struct ErrorResponse: Sendable {
     package var headers: ResponseHeaders
     package var body: ByteBuffer?
+    /// Replaces the error's own status, for an API that reports the same condition with another one.
+    package var status: HTTPStatus?
 
     package init(headers: ResponseHeaders, body: ByteBuffer?) {
         self.headers = headers

@@ -182,7 +182,8 @@ extension HTTPConnection {
     private func sendError(_ error: HTTPRequestError, head: RequestHead?) {
         let answer = loop.application.errorResponse(error, head: head)
         response.isStarted = true
-        writeHead(error.status, headers: answer.headers, contentLength: Int64(answer.body?.readableBytes ?? 0))
+        let status = answer.status ?? error.status
+        writeHead(status, headers: answer.headers, contentLength: Int64(answer.body?.readableBytes ?? 0))
         if let body = answer.body, response.encoder.piece(body.readableBytes) == .plain { send(body) }
     }
 

@@ -190,8 +190,7 @@ extension HeadParser {
     static func splitField(
         _ bytes: UnsafeRawBufferPointer, lineStart: Int, lineEnd: Int
     ) -> Result<RequestHead.Field, HTTPRequestError> {
-        var colon = lineStart
-        while colon < lineEnd, CharacterClass.isToken(bytes[colon]) { colon += 1 }
+        let colon = lineStart + FieldName.length(in: UnsafeRawBufferPointer(rebasing: bytes[lineStart..<lineEnd]))
         guard colon > lineStart, colon < lineEnd, bytes[colon] == UInt8(ascii: ":") else {
             let isFolded = bytes[lineStart] == UInt8(ascii: " ") || bytes[lineStart] == UInt8(ascii: "\t")
             let reason: StaticString = isFolded ? "A header line is folded." : "The name of a header is malformed."

@@ -58,7 +58,7 @@ package struct ResponseHeaders: Sendable {
 
     /// Whether a header can have this name.
     package static func isName(_ name: UnsafeRawBufferPointer) -> Bool {
-        !name.isEmpty && name.allSatisfy { CharacterClass.isToken($0) }
+        !name.isEmpty && FieldName.length(in: name) == name.count
     }
 
     /// Puts the value of a line into quotes, where there is such a line and it has none.

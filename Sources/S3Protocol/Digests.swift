@@ -5,9 +5,18 @@ internal import CCrypto
 enum DigestAlgorithm {
     case sha1
     case sha256
+    case sha512
+    case md5
 
     /// Bytes of a digest.
-    var length: Int { self == .sha1 ? 20 : 32 }
+    var length: Int {
+        switch self {
+        case .sha1: 20
+        case .sha256: 32
+        case .sha512: 64
+        case .md5: 16
+        }
+    }
 
     /// Of a whole message.
     func digest(of message: [UInt8]) -> [UInt8] { message.withUnsafeBytes { digest(of: $0) } }
@@ -20,10 +29,19 @@ enum DigestAlgorithm {
     }
 
     /// Fetched once: an implicit fetch costs more than the digest of a short message.
-    fileprivate var algorithm: OpaquePointer? { self == .sha1 ? Self.sha1Algorithm : Self.sha256Algorithm }
+    fileprivate var algorithm: OpaquePointer? {
+        switch self {
+        case .sha1: Self.sha1Algorithm
+        case .sha256: Self.sha256Algorithm
+        case .sha512: Self.sha512Algorithm
+        case .md5: Self.md5Algorithm
+        }
+    }
 
     nonisolated(unsafe) private static let sha1Algorithm = EVP_MD_fetch(nil, "SHA1", nil)
     nonisolated(unsafe) private static let sha256Algorithm = EVP_MD_fetch(nil, "SHA256", nil)
+    nonisolated(unsafe) private static let sha512Algorithm = EVP_MD_fetch(nil, "SHA512", nil)
+    nonisolated(unsafe) private static let md5Algorithm = EVP_MD_fetch(nil, "MD5", nil)
 }
 
 /// A digest over bytes that go by.

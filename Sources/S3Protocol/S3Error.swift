@@ -96,6 +96,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
     case ownershipControlsNotFoundError = "OwnershipControlsNotFoundError"
     case preconditionFailed = "PreconditionFailed"
     case replicationConfigurationNotFoundError = "ReplicationConfigurationNotFoundError"
+    case requestTimeout = "RequestTimeout"
     case requestTimeTooSkewed = "RequestTimeTooSkewed"
     case serverSideEncryptionConfigurationNotFoundError = "ServerSideEncryptionConfigurationNotFoundError"
     case serviceUnavailable = "ServiceUnavailable"
@@ -210,6 +211,7 @@ package enum S3ErrorCode: String, CaseIterable, Sendable {
         case .notImplemented: "A header or query you provided implies functionality that is not implemented."
         case .operationAborted: "A conflicting operation is in progress against this resource. Please try again."
         case .preconditionFailed: "At least one of the preconditions you specified did not hold."
+        case .requestTimeout: "No data arrived on the connection within the timeout period."
         case .requestTimeTooSkewed: "The difference between the request time and the server's time is too large."
         case .serviceUnavailable: "Service is unable to handle the request. Please try again."
         case .signatureDoesNotMatch:

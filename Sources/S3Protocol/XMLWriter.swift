@@ -9,6 +9,9 @@ package struct XMLWriter {
     private var buffer = ByteBuffer()
     private let root: String
 
+    /// What every document begins with.
+    package static let declaration = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+
     private static let namespace: StaticString = "http://s3.amazonaws.com/doc/2006-03-01/"
 
     /// - Parameter hasNamespace: left out for errors only, as Amazon does.
@@ -25,7 +28,8 @@ package struct XMLWriter {
     package init(root: String, namespace: StaticString?, capacity: Int = 512) {
         self.root = root
         buffer.reserveCapacity(capacity)
-        buffer.writeString("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<\(root)")
+        buffer.writeString(Self.declaration)
+        buffer.writeString("<\(root)")
         buffer.writeString(namespace.map { " xmlns=\"\($0)\">" } ?? ">")
     }
 

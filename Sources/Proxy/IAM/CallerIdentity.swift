@@ -24,6 +24,7 @@ extension S3Call {
     ///
     /// - Parameter token: of the session whose key it was made with, if it is one's.
     func identify(by signature: S3Signature, token: [UInt8]?, _ api: SwiftAPI) throws(S3Error) {
+        let token = token?.isEmpty == true ? nil : token
         let signer: Signer
         do { signer = try api.users.signer(signature.accessKey, token: token, now: api.now()) } catch {
             throw switch error {

@@ -27,7 +27,7 @@ struct InventoryTable {
             case _ where isMark: columns.append([])
             case .size: columns.append(Array("\(type.link?.size ?? type.size(of: row.bytes))".utf8))
             case .etag: columns.append(row.visibleETag)
-            case .storageClass: columns.append(cluster.storageClass(type.policy))
+            case .storageClass: columns.append(cluster.storageClass(of: type))
             case .isMultipart:
                 // The name of a version only has the ETag of that.
                 let isParts = type.version?.largeETag?.contains(UInt8(ascii: "-")) ?? (type.whole?.upload != nil)

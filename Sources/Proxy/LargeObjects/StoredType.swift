@@ -91,6 +91,8 @@ package struct StoredType: Equatable, Sendable {
     var uploader: [UInt8]?
     /// The storage policy that its bytes are in, where they have left that of its container (`ObjectMove`).
     var policy: UInt8?
+    /// The S3 storage class that it was written with, where no storage policy has that name.
+    var storageClass: NominalStorageClass?
     /// The upload whose only part has its bytes: it has none of its own then, though its head says how many there are.
     var body: [UInt8]?
     /// What the S3 API calls the time of its last change, where it was written since: with other tags, or as a version.
@@ -132,6 +134,7 @@ package struct StoredType: Equatable, Sendable {
         uploader = values.first { $0.name.equals("swift_uploader") }.map { PercentEncoding.decoded($0.value) }
         func value(_ name: StaticString) -> [UInt8]? { values.first { $0.name.equals(name) }.map { Array($0.value) } }
         policy = value("swift_policy")?.decimal.flatMap { UInt8(exactly: $0) }
+        storageClass = value("swift_class").flatMap { NominalStorageClass(name: $0) }
         body = value("swift_body")
         modified = value("swift_modified")?.decimal.map { Timestamp(ticks: $0) }
         if let size = value("swift_bytes")?.decimal {
@@ -178,6 +181,7 @@ package struct StoredType: Equatable, Sendable {
         add("swift_version_slo_etag", version?.largeETag)
         add("swift_uploader", uploader.map { PercentEncoding.encoded($0) })
         add("swift_policy", digits(policy.map { Int64($0) }))
+        add("swift_class", storageClass?.name)
         add("swift_body", body)
         add("swift_modified", digits(modified.map { Int64($0.ticks) }))
         checksum?.append(to: &text)
@@ -194,6 +198,7 @@ package struct StoredType: Equatable, Sendable {
     package func with(visible type: [UInt8]) -> StoredType {
         var other = StoredType(visible: type[...], whole: whole, link: link, version: version)
         (other.policy, other.body, other.checksum) = (policy, body, checksum)
+        other.storageClass = storageClass
         return other
     }
 }

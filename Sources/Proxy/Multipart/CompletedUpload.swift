@@ -9,10 +9,13 @@ enum CompletedUpload {
         var checksum: ObjectChecksum?
         /// `VersionID` as text, where versions are kept.
         var version: [UInt8]?
+        /// Digest of the numbers and ETags of its parts; `nil` where that was not recorded.
+        var choice: [UInt8]?
     }
 
     private static let etag = Array("Etag".utf8)
     private static let version = Array("Version".utf8)
+    private static let choice = Array("Parts".utf8)
 
     /// Of parts that stay for a while without an object: it has others by now and they may still be read, or it is yet to be made.
     private static let left = Array("application/x-upload-left".utf8)
@@ -25,13 +28,15 @@ enum CompletedUpload {
     ///   - isLeft: whether the object is about to have other parts.
     static func write(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], etag whole: [UInt8], _ checksum: ObjectChecksum?,
-        version: [UInt8]? = nil, isLeft: Bool = false, then: @escaping (StorageFailure?) -> Void
+        version: [UInt8]? = nil, choice: [UInt8]? = nil, isLeft: Bool = false,
+        then: @escaping (StorageFailure?) -> Void
     ) {
         var metadata = ObjectMetadata(
             contentType: isLeft ? left : Array("application/x-upload".utf8),
             items: [MetadataItem(name: Self.etag, value: whole)])
         if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
         if let version { metadata.items.append(MetadataItem(name: Self.version, value: version)) }
+        if let choice { metadata.items.append(MetadataItem(name: Self.choice, value: choice)) }
         EmptyObject.write(loop, target.beside(UploadName.completed(target.object, id)), metadata, then: then)
     }
 
@@ -59,10 +64,33 @@ enum CompletedUpload {
             case .missing: then(.success(nil))
             case .found(_, let object):
                 let checksum = object.item(S3Item.checksum).flatMap { ObjectChecksum(stored: $0) }
-                then(
-                    .success(
-                        object.item(etag).map { Object(etag: $0, checksum: checksum, version: object.item(version)) }))
+                guard let whole = object.item(etag) else { return then(.success(nil)) }
+                let made = Object(
+                    etag: whole, checksum: checksum, version: object.item(version), choice: object.item(choice))
+                exists(made, loop, target) { result in then(result.map { $0 ? made : nil }) }
             }
+        }
+    }
+
+    /// The note of a completed upload outlives its object until the parts are swept.
+    private static func exists(
+        _ made: Object, _ loop: ProxyLoop, _ target: ObjectTarget,
+        then: @escaping (Result<Bool, StorageFailure>) -> Void
+    ) {
+        func look(at place: ObjectTarget, found: @escaping (ObjectHead) -> Void) {
+            ObjectRemoval.find(loop, place) { outcome in
+                switch outcome {
+                case .unavailable(let failure): then(.failure(failure))
+                case .missing: then(.success(false))
+                case .found(_, let object): found(object)
+                }
+            }
+        }
+        look(at: target) { current in
+            guard let version = made.version.flatMap({ VersionID(parsing: $0) }) else {
+                return then(.success(current.visibleETag == made.etag))
+            }
+            look(at: target.version(version)) { _ in then(.success(true)) }
         }
     }
 }

@@ -40,6 +40,8 @@ package final class ObjectUpload {
     var repeated: Timestamp?
     /// When its container was known to keep no versions, if that matters.
     var unversionedSince: NIODeadline?
+    /// The version that it makes, where its container keeps versions.
+    var version: VersionID?
     /// What has to be done when the body is whole, before any replica keeps it.
     var preparation: ((_ then: @escaping (StorageFailure?) -> Void) -> Void)?
     /// Told to stop and go on reading the client.

@@ -155,6 +155,7 @@ struct DeleteCondition {
         guard tags.allowsWrite(over: object.visibleETag) else { return false }
         if let size, size.decimal.map({ Int64(clamping: $0) }) != type.size(of: object.size) { return false }
         guard let modified else { return true }
-        return HTTPDate.parse(modified) == SwiftTimestamp.ceilingSeconds((type.modified ?? reply.timestamp).ticks)
+        let wanted = HTTPDate.parse(modified) ?? Moment.seconds(modified)
+        return wanted == SwiftTimestamp.ceilingSeconds((type.modified ?? reply.timestamp).ticks)
     }
 }

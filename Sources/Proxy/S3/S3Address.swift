@@ -34,6 +34,11 @@ struct S3Address: Equatable {
             || ["-s3alias", "--ol-s3"].contains { text.hasSuffix($0) }
     }
 
+    /// Whether the store's own pages would hide a bucket of this name from unsigned requests.
+    static func isPage(_ name: [UInt8]) -> Bool { pages.contains { name.equals($0) } }
+
+    private static let pages: [StaticString] = ["endpoints", "healthcheck", "info", "recon", "ringfort", "v1.0"]
+
     /// Whether a bucket may have this name.
     ///
     /// Source: Amazon S3 User Guide, "General purpose bucket naming rules".

@@ -168,7 +168,17 @@ final class S3BucketPut: S3DocumentRequest {
         guard S3Address.isBucketName(container ?? []), !S3Address.isReserved(container ?? []) else {
             return fail(S3Error(.invalidBucketName, details: [S3Error.Detail("BucketName", container ?? [])]))
         }
-        readBody()
+        guard let account, let container, S3Address.isPage(container) else { return readBody() }
+        // Clients that create their bucket before each upload keep working with one that exists.
+        find(account: account, container: container) { [self] result in
+            switch result {
+            case .failure(let failure): fail(failure)
+            case .success(_?): readBody()
+            case .success(nil):
+                let details = [S3Error.Detail("BucketName", container)]
+                fail(S3Error(.invalidBucketName, "The name is reserved for a page of this server.", details: details))
+            }
+        }
     }
 
     override func received(_ document: XMLElement?) throws(S3Error) {

@@ -40,6 +40,12 @@ final class S3Call {
     /// Of the object that is copied.
     var sourceVersion: VersionChoice?
 
+    /// The bucket of a request that was refused before it entered it; only its CORS rules are used.
+    var refusedBucket: ContainerFacts?
+
+    /// Of an operation that may take longer than clients wait for a response.
+    var keepAlive: S3KeepAlive?
+
     init(address: S3Address = S3Address(), parameters: QueryParameters = QueryParameters()) {
         self.address = address
         self.parameters = parameters
@@ -71,12 +77,15 @@ final class S3Call {
         case 401, 403: S3Error(.accessDenied)
         case 404: missing(knowsBucket: request.facts != nil)
         case 405: S3Error(.methodNotAllowed)
+        case 408: S3Error(.requestTimeout)
         case 409: S3Error(.operationAborted, message)
         case 411: S3Error(.missingContentLength)
         case 412: S3Error(.preconditionFailed)
         case 413: S3Error(.entityTooLarge, message)
         case 416: S3Error(.invalidRange)
         case 422: S3Error(.badDigest)
+        case 429, 498: S3Error(.slowDown)
+        case 497: S3Error(.accessDenied, message)
         case 500: S3Error(.internalError)
         case 501...: S3Error(.serviceUnavailable)
         default: S3Error(.invalidArgument, message)

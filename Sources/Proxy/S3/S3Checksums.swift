@@ -64,7 +64,7 @@ struct ObjectChecksum: Equatable {
     /// Whether elements such as `ChecksumCRC32` say the same, those of other kinds left out.
     func agrees(with elements: [XMLElement]) -> Bool {
         let name = Array("Checksum\(algorithm.rawValue)".utf8)
-        return elements.allSatisfy { $0.name != name || $0.trimmedText == text }
+        return elements.allSatisfy { $0.name != name || $0.trimmedText.isEmpty || $0.trimmedText == text }
     }
 
     func add(to headers: inout ResponseHeaders) {
@@ -133,7 +133,7 @@ struct ChecksumKind: Equatable {
         let isPossible =
             switch algorithm {
             case .crc64nvme: isFullObject
-            case .sha1, .sha256: !isFullObject
+            case .sha1, .sha256, .sha512, .md5: !isFullObject
             case .crc32, .crc32c: true
             }
         guard isPossible, type.isEmpty || isFullObject || type.equals("COMPOSITE") else {
@@ -213,7 +213,7 @@ final class S3ObjectAttributes: ObjectRequest {
             }
         }
         if wants("ObjectParts"), let parts { add(parts, listsThem: checksum != nil, to: &xml) }
-        if wants("StorageClass") { xml.add("StorageClass", loop.cluster.storageClass(type.policy)) }
+        if wants("StorageClass") { xml.add("StorageClass", loop.cluster.storageClass(of: type)) }
         if wants("ObjectSize") { xml.add("ObjectSize", type.size(of: object.size)) }
         respond(xml.finish())
     }

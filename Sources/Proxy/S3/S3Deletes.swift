@@ -227,7 +227,8 @@ final class S3ObjectsDelete: S3DocumentRequest {
         var condition: DeleteCondition
     }
 
-    override var longestBody: Int { 4 << 20 }
+    /// 1,000 keys of 1,024 bytes, each of which may be escaped in six (`&quot;`), with versions and conditions.
+    override var longestBody: Int { 7 << 20 }
     override var needsChecksum: Bool { true }
 
     /// Whether the sender may delete objects of which the policy says nothing.
@@ -259,6 +260,7 @@ final class S3ObjectsDelete: S3DocumentRequest {
             guard let key = object.value(of: "Key"), !key.isEmpty else { throw S3Error(.malformedXML) }
             items.append(Item(key: key, version: object.value(of: "VersionId"), condition: try DeleteCondition(object)))
         }
+        s3?.keepAlive = S3KeepAlive(self) { [weak self] in self.map { ($0.headers(), true) } }
         delete(items, isQuiet: document.child("Quiet")?.trimmedText.equalsIgnoringCase("true") ?? false)
     }
 

@@ -69,7 +69,7 @@ extension CustomerKey {
         guard let key, let bytes = ByteText.bytes(base64: key), bytes.count == ObjectKeys.length else {
             throw S3Error(.invalidArgument, "The secret key was invalid for the specified algorithm.")
         }
-        guard let digest, ByteText.bytes(base64: digest) == BodyDigest.md5(bytes) else {
+        guard let digest, digest == ByteText.base64(BodyDigest.md5(bytes)) else {
             throw S3Error(
                 .invalidArgument, "The calculated MD5 hash of the key did not match the hash that was provided.")
         }

@@ -31,6 +31,14 @@ struct S3Entry {
         return path.count == 1 || S3Address.isBucketName(Array(name))
     }
 
+    /// Whether a request is a form upload to a bucket, which may have the name of one of the store's own pages.
+    static func isFormUpload(_ head: RequestHead) -> Bool {
+        guard head.method == .post, head.first(.contentType)?.hasPrefixIgnoringCase("multipart/form-data") ?? false
+        else { return false }
+        let path = head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }
+        return mayName(path) && !path.dropFirst().dropLast().contains(UInt8(ascii: "/"))
+    }
+
     /// - Parameter bucket: that the host names; the path is the key then.
     func accept(
         _ received: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, bucket: [UInt8]? = nil
@@ -60,7 +68,8 @@ struct S3Entry {
                 // Whoever has the URL may have added it.
                 throw S3Error(.accessDenied, "A URL with ?\(part) needs a signature of version 4")
             }
-            let head = isPresigned ? try Self.withSignedHeaders(received, call.parameters) : received
+            let signed = isPresigned ? try received.withPresignedHeaders(call.parameters) : received
+            let head = signed.withoutEmptyS3Headers
             // Such as from a variable that was not set: the object would go whatever it is.
             if head.method != .get, head.method != .head, head.first("if-match") != nil, !Preconditions(head).hasTags {
                 throw S3Error(.invalidArgument, "If-Match is empty")
@@ -71,7 +80,7 @@ struct S3Entry {
             return request
         } catch {
             let request = make(SwiftRequest.self, received, named ?? S3Call())
-            request.fail(error)
+            request.failWithCORS(error)
             return request
         }
     }
@@ -109,25 +118,6 @@ struct S3Entry {
             request.fail(error)
         }
         return request
-    }
-
-    /// What a signed URL says in its query counts as a header: that is how clients sign what whoever uses it has to send.
-    private static func withSignedHeaders(
-        _ head: RequestHead, _ parameters: QueryParameters
-    ) throws(S3Error) -> RequestHead {
-        let signature = [
-            "algorithm", "credential", "date", "expires", "signedheaders", "signature", "security-token",
-            "content-sha256",
-        ].map { Array(("x-amz-" + $0).utf8) }
-        let fields = parameters.all(from: "x-amz-").filter { !signature.contains($0.name.map(ASCII.lower)) }
-        guard !fields.isEmpty else { return head }
-        for (name, value) in fields {
-            let isTwice = name.withUnsafeBytes { head.first(name: $0) } != nil
-            guard !isTwice, value.allSatisfy({ $0 >= 32 && $0 != 127 || $0 == 9 }) else {
-                throw S3Error(.invalidArgument, details: [S3Error.Detail("ArgumentName", name)])
-            }
-        }
-        return head.with(fields: fields)
     }
 
     private func identify(
@@ -238,11 +228,13 @@ extension SwiftRequest {
     private func accepts(_ bucket: ContainerFacts) -> Bool {
         let expected = head.value(of: "x-amz-expected-bucket-owner")
         guard expected == nil || expected == bucket.head.account else {
+            s3?.refusedBucket = bucket
             fail(S3Error(.accessDenied))
             return false
         }
         // Who has sent a form is known only with its fields.
         guard self is S3FormPost || paysAsWanted(bucket) else {
+            s3?.refusedBucket = bucket
             fail(Self.unpaid)
             return false
         }

@@ -138,7 +138,8 @@ final class S3FormPost: ObjectRequest {
             throw S3Error(.keyTooLongError)
         }
         self.key = key
-        let fields = form.fields.map { MetadataItem(name: $0.name, value: $0.value) }
+        let fields = form.fields.filter { !$0.value.isEmpty || $0.name.hasPrefixIgnoringCase("x-amz-meta-") }
+            .map { MetadataItem(name: $0.name, value: $0.value) }
         guard (try? fields.checkFields()) != nil else { throw S3Error(.invalidArgument) }
         s3?.fields = fields
         try store(fields)
@@ -250,7 +251,7 @@ final class S3FormPost: ObjectRequest {
         let bucket = s3?.address.bucket ?? []
         let location = url(ofBucket: bucket, key: key)
         var headers = headers()
-        headers.append("Etag", bytes: etag)
+        headers.append("ETag", bytes: ManifestStore.quoted(etag))
         headers.append("Location", bytes: location)
         checksum?.add(to: &headers)
         if let redirect = redirect(bucket, etag) {

@@ -176,7 +176,7 @@ extension XMLWriter {
         add("ETag", ManifestStore.quoted(row.visibleETag))
         if let kind = type.checksum { add(kind) }
         add("Size", type.link?.size ?? type.size(of: row.bytes))
-        add("StorageClass", cluster.storageClass(type.policy))
+        add("StorageClass", cluster.storageClass(of: type))
     }
 }
 

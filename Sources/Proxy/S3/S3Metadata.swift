@@ -32,13 +32,15 @@ extension ObjectMetadata {
         var size = 0
         var isTagged = false
         var hasClass = false
+        var nominalClass: NominalStorageClass?
         headers.forEachField { name, value in
             guard failure == nil, let first = name.first, Self.mayMatter(first) else { return }
             if name.hasPrefixIgnoringCase(Self.prefix) {
                 let own = name.dropFirst(Self.prefix.utf8CodeUnitCount)
-                size += own.count + value.count
+                let text = EncodedWords.decoded(Array(value))
+                size += own.count + text.count
                 let stored = Array("X-Object-Meta-".utf8) + MetadataName.canonical(own)
-                items.merge(MetadataItem(name: stored, value: Array(value)))
+                items.merge(MetadataItem(name: stored, value: text))
             } else if name.equalsIgnoringCase("Content-Type") {
                 if !value.isEmpty { contentType = Array(value) }
             } else if let plain = Self.plain.first(where: { name.equalsIgnoringCase($0) }) {
@@ -69,7 +71,8 @@ extension ObjectMetadata {
                 hasClass = true
                 guard !value.equals("STANDARD") else { return }
                 policy = policyOfClass(value)
-                if policy == nil { failure = S3Error(.invalidStorageClass) }
+                if policy == nil { nominalClass = NominalStorageClass(name: value) }
+                if policy == nil, nominalClass == nil { failure = S3Error(.invalidStorageClass) }
             }
         }
         if let failure { throw failure }
@@ -85,6 +88,7 @@ extension ObjectMetadata {
                     $0.trimmed.hasPrefixIgnoringCase(StoredType.reserved)
                 })
         else { throw S3Error(.invalidArgument, "Invalid Content-Type") }
+        label(nominalClass)
     }
 
     /// All names that matter begin with one of these letters, and many others don't.
@@ -130,7 +134,7 @@ extension MetadataItem {
         let prefix = MetadataTarget.object.prefix
         if name.hasPrefixIgnoringCase(prefix) {
             let own = name.dropFirst(prefix.utf8CodeUnitCount).map(ASCII.lower)
-            return MetadataItem(name: Array("x-amz-meta-".utf8) + own, value: value)
+            return MetadataItem(name: Array("x-amz-meta-".utf8) + own, value: EncodedWords.encoded(value))
         }
         return name.hasPrefixIgnoringCase("X-") || S3Item.isOne(name) ? nil : self
     }

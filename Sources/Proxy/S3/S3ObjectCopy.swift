@@ -51,6 +51,11 @@ class S3ObjectCopy: ObjectCopy {
         guard let s3 else { return }
         do throws(S3Error) {
             let source = try CopySource(head, constraints: api.constraints)
+            if !isPart, let range = head.value(of: "range") {
+                throw S3Error(
+                    .invalidArgument, "RANGE is not supported in Copy!",
+                    details: [S3Error.Detail("ArgumentName", "Range".utf8), S3Error.Detail("ArgumentValue", range)])
+            }
             given = try metadata(source, s3.address)
             owner = newOwner(inBucketOf: destinationName.account)
             grants = try givenGrants(owner: owner, bucketOwner: destinationName.account)
@@ -60,6 +65,12 @@ class S3ObjectCopy: ObjectCopy {
                 algorithm: head.value(of: "x-amz-copy-source-server-side-encryption-customer-algorithm"),
                 key: head.value(of: "x-amz-copy-source-server-side-encryption-customer-key"),
                 digest: head.value(of: "x-amz-copy-source-server-side-encryption-customer-key-MD5"))
+            s3.keepAlive = S3KeepAlive(self) { [weak self] in
+                guard let self else { return nil }
+                var early = earlyHeaders(pending: upload?.version)
+                addCopyHeaders(to: &early.headers)
+                return (early.headers, early.isComplete || isPart)
+            }
             begin(source)
         } catch {
             fail(error)
@@ -146,6 +157,7 @@ class S3ObjectCopy: ObjectCopy {
         let said = try? givenMetadata(head)
         let redirect = said?.items.first { $0.name == S3Item.redirect }
         metadata.policy = said?.policy
+        if given == nil, let said { metadata.label(StoredType(said.contentType).storageClass) }
         metadata.items.removeAll { S3Item.isOne($0.name) }
         if let redirect { metadata.items.append(redirect) }
         storedTags = newTags?.query ?? object.item(S3Item.tags) ?? []
@@ -212,15 +224,20 @@ class S3ObjectCopy: ObjectCopy {
         }
         var headers = headers()
         headers.append("Content-Type", "application/xml")
-        headers.add(encryption, nil)
-        if case .version(let id)? = s3?.sourceVersion {
-            headers.append("x-amz-copy-source-version-id", bytes: id.s3Text)
-        }
+        addCopyHeaders(to: &headers)
         if !isPart, let rules = facts?.lifecycle, let tags = try? TagSet(query: storedTags) {
             let item = LifecycleRules.Item(key: destinationName.object, size: size, modified: timestamp.seconds)
             rules.announce(item, tags: tags, in: &headers)
         }
         respond(.ok, headers, body: xml.finish())
+    }
+
+    private func addCopyHeaders(to headers: inout ResponseHeaders) {
+        headers.add(encryption, nil)
+        // A version is stored under a name that has its ID, whether or not the request named it.
+        if let id = source.flatMap({ VersionName.decode($0.object.object)?.id }) {
+            headers.append("x-amz-copy-source-version-id", bytes: id.s3Text)
+        }
     }
 }
 
@@ -237,7 +254,10 @@ struct CopySource {
             details: [S3Error.Detail("ArgumentName", "x-amz-copy-source".utf8), S3Error.Detail("ArgumentValue", text)])
         var path = text[...]
         let query = Array("?versionId=".utf8)
-        if let mark = text.indices.last(where: { text[$0...].starts(with: query) }) {
+        if let mark = text.firstIndex(of: UInt8(ascii: "?")) {
+            guard text[mark...].starts(with: query) else {
+                throw S3Error(.invalidArgument, "Unsupported copy source parameter.", details: invalid.details)
+            }
             path = text[..<mark]
             let id = text[(mark + query.count)...]
             if id.equals("null") {
@@ -248,7 +268,7 @@ struct CopySource {
             }
         }
         let slash = UInt8(ascii: "/")
-        let decoded = PercentEncoding.decoded(path)
+        let decoded = Self.decoded(path)
         let names = (decoded.first == slash ? decoded.dropFirst() : decoded[...]).split(
             separator: slash, maxSplits: 1, omittingEmptySubsequences: false)
         guard names.count == 2, !names[0].isEmpty, !names[1].isEmpty, decoded.isUTF8, !decoded.contains(0) else {
@@ -257,5 +277,12 @@ struct CopySource {
         guard names[1].count <= constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }
         bucket = Array(names[0])
         key = Array(names[1])
+    }
+
+    /// As at Amazon, and unlike in the path of a URL, a bare `+` is a space here.
+    static func decoded(_ text: some Collection<UInt8>) -> [UInt8] {
+        var decoded: [UInt8] = []
+        PercentEncoding.decode(text, plusIsBlank: true, into: &decoded)
+        return decoded
     }
 }

@@ -29,10 +29,8 @@ class S3ObjectGet: ObjectGet {
                 throw S3Error(
                     .invalidRequest, "Request specific response headers cannot be used for anonymous GET requests.")
             }
-            if let number = s3.parameters.value(of: "partNumber") {
-                guard let number = number.decimal, 1...10_000 ~= number else {
-                    throw S3Error(.invalidArgument, "Part number must be an integer between 1 and 10000, inclusive")
-                }
+            if s3.parameters.contains("partNumber") {
+                _ = try s3.partNumber
                 guard !head.contains(.range) else {
                     throw S3Error(.invalidRequest, "Cannot specify both Range header and partNumber query parameter")
                 }
@@ -136,7 +134,13 @@ class S3ObjectGet: ObjectGet {
             return finish()
         }
         guard !isSentAway(object) else { return }
-        if let part = view.part, part.range == nil { return declinePart(headers()) }
+        if let part = view.part, part.range == nil {
+            guard let number = try? s3?.partNumber, number <= part.count else { return declinePart(headers()) }
+            // The part is there, and empty.
+            var view = view
+            view.part?.range = 0..<0
+            return super.answer(view, object, reply)
+        }
         guard let number = s3?.parameters.value(of: "partNumber"), view.part == nil, let size = view.size else {
             return super.answer(view, object, reply)
         }
@@ -164,7 +168,12 @@ class S3ObjectGet: ObjectGet {
     /// Only what RFC 9110 15.4.5 wants: of a checksum clients would look for the body.
     override func unchanged(_ headers: ResponseHeaders, _ view: ObjectView, _ timestamp: Timestamp) {
         var short = self.headers()
-        short.append("Etag", bytes: ManifestStore.quoted(view.etag))
+        short.append("ETag", bytes: ManifestStore.quoted(view.etag))
+        for line in headers.bytes.readableBytesView.split(separator: UInt8(ascii: "\n")) {
+            let name = line.prefix { $0 != UInt8(ascii: ":") }
+            guard name.equals("Cache-Control") || name.equals("Expires") else { continue }
+            short.append(MetadataItem(name: Array(name), value: Array(line.dropFirst(name.count + 1).trimmed)))
+        }
         short.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         super.unchanged(short, view, timestamp)
     }
@@ -198,15 +207,13 @@ class S3ObjectGet: ObjectGet {
         if parameters.isEmpty || !parameters.contains("response-content-type") {
             view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         }
-        if !view.etag.isEmpty {
-            headers.append("Etag", bytes: ManifestStore.quoted(view.etag))
-            hasQuotedETag = true
-        }
+        if !view.etag.isEmpty { headers.append("ETag", bytes: ManifestStore.quoted(view.etag)) }
         headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         headers.append("Accept-Ranges", "bytes")
         add(object, view, parameters, to: &headers)
-        if let policy = StoredType(object.contentType).policy {
-            headers.append("x-amz-storage-class", bytes: loop.cluster.storageClass(policy))
+        let type = StoredType(object.contentType)
+        if type.policy != nil || type.storageClass != nil {
+            headers.append("x-amz-storage-class", bytes: loop.cluster.storageClass(of: type))
         }
         if choice == nil, let rules = facts?.lifecycle, let key = s3?.address.key, let tags = object.tagSet {
             let item = LifecycleRules.Item(
@@ -228,6 +235,7 @@ class S3ObjectGet: ObjectGet {
         _ object: ObjectHead, _ view: ObjectView, _ parameters: QueryParameters, to headers: inout ResponseHeaders
     ) {
         var isLocked = false
+        var missing = 0
         for item in object.headers {
             switch item.name {
             case S3Item.checksum: addChecksum(item.value, view, to: &headers)
@@ -239,6 +247,11 @@ class S3ObjectGet: ObjectGet {
             case S3Item.retention, S3Item.legalHold: isLocked = true
             default:
                 guard let item = MetadataItem(name: item.name, value: item.value).s3 else { continue }
+                // Only the Swift API has names outside ASCII.
+                guard item.name.allSatisfy({ $0 < 128 }) else {
+                    missing += 1
+                    continue
+                }
                 let isOverridden =
                     !parameters.isEmpty
                     && Self.overrides.contains {
@@ -247,6 +260,7 @@ class S3ObjectGet: ObjectGet {
                 if !isOverridden { headers.append(item) }
             }
         }
+        if missing > 0 { headers.append("x-amz-missing-meta", missing) }
         if isLocked { object.addLock(to: &headers) }
     }
 

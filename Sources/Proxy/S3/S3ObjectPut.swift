@@ -114,7 +114,7 @@ class S3ObjectPut: ObjectPut {
     override func stored(_ timestamp: Timestamp, _ etag: [UInt8], _ size: Int64) {
         objectSize = UInt64(clamping: size)
         var headers = headers()
-        headers.append("Etag", bytes: ByteText.hex(etag))
+        headers.append("ETag", bytes: ManifestStore.quoted(ByteText.hex(etag)))
         if let encryption { headers.add(encryption, askedBy: head) }
         shown?.add(to: &headers)
         if let rules = facts?.lifecycle, let key = s3?.address.key,
@@ -153,6 +153,7 @@ extension ObjectHead {
 /// A request whose body is a document, or one that has none.
 class S3DocumentRequest: WholeBodyRequest {
     override var longestBody: Int { 1 << 20 }
+    override var tooLong: SwiftError { SwiftError(413, "The request body is longer than \(longestBody) bytes.") }
 
     /// Whether the body has to be protected by a checksum, as with everything that replaces or deletes much.
     var needsChecksum: Bool { false }
@@ -168,7 +169,7 @@ class S3DocumentRequest: WholeBodyRequest {
             var document: [UInt8] = []
             try payload.take(body) { document += $0.readableBytesView }
             try payload.finish()
-            try payload.description.check(md5: BodyDigest.md5(document))
+            try payload.description.check(md5: BodyDigest.md5(document), isPost: head.method == .post)
             guard !needsChecksum || payload.hasChecksum else {
                 throw S3Error(
                     .invalidRequest, "Missing required header for this request: Content-MD5 OR x-amz-checksum-*")

@@ -262,7 +262,7 @@ extension SwiftRequest {
             return s3?.signed.map { one(($0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS").utf8) }
         case "s3:x-amz-copy-source":
             return head.value(of: "x-amz-copy-source").map { source in
-                let decoded = PercentEncoding.decoded(source)
+                let decoded = CopySource.decoded(source)
                 return [decoded.first == UInt8(ascii: "/") ? Array(decoded.dropFirst()) : decoded]
             }
         case "s3:requestobjecttagkeys": return requestedTags.map { $0.tags.map(\.key) }

@@ -24,7 +24,19 @@ final class S3UploadComplete: S3DocumentRequest {
         var checksums: [XMLElement]
     }
 
+    /// Older SDKs for JavaScript, Rust and PHP use the last two, and Amazon accepts them.
+    private static let rootNames: [StaticString] = [
+        "CompleteMultipartUpload", "CompletedMultipartUpload", "MultipartUpload",
+    ]
+
+    /// Digest of the numbers and ETags of the wanted parts.
+    private var choice: [UInt8] = []
+    /// Of the object that the wanted parts make.
+    private var wantedETag: [UInt8] = []
+
     override var describesBody: Bool { false }
+    /// A part with a SHA-512 checksum takes 220 bytes; the rest is for indentation and escapes.
+    override var longestBody: Int { S3Call.mostParts * 512 }
 
     override func disconnected(_ reason: DisconnectReason) {
         super.disconnected(reason)
@@ -33,7 +45,7 @@ final class S3UploadComplete: S3DocumentRequest {
     }
 
     override func received(_ document: XMLElement?) throws(S3Error) {
-        guard let document, document.has("CompleteMultipartUpload") else { throw S3Error(.malformedXML) }
+        guard let document, Self.rootNames.contains(where: document.has) else { throw S3Error(.malformedXML) }
         let parts = try document.all("Part").map { part throws(S3Error) in
             guard let number = part.child("PartNumber")?.trimmedText.decimal,
                 let etag = part.child("ETag")?.trimmedText
@@ -47,13 +59,22 @@ final class S3UploadComplete: S3DocumentRequest {
             throw S3Error(.invalidPartOrder)
         }
         wanted = Dictionary(uniqueKeysWithValues: parts.map { ($0.number, $0) })
+        choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
+        let digests = parts.flatMap { ByteText.bytes(hex: $0.etag) ?? [] }
+        wantedETag = ByteText.hex(BodyDigest.md5(digests)) + Array("-\(parts.count)".utf8)
+        s3?.keepAlive = S3KeepAlive(self) { [weak self] in
+            guard let self else { return nil }
+            var early = earlyHeaders(pending: upload?.version)
+            early.headers.add(encryption, customerKeyShown)
+            return early
+        }
         findUpload(otherwise: { [self] in answerAgain($0, $1) }) { [self] id, metadata, target in
             listParts(id, by: { [self] row, _ in isWanted(row) }) { [self] rows in
                 do throws(S3Error) {
-                    try checkKey(of: metadata, rows)
+                    try checkKey(of: metadata)
                     let segments = try segments(parts, rows, id, target)
                     try check(rows.filter(isWanted), metadata)
-                    begin(id, metadata, parts, target) { [self] in store(segments, rows, id, metadata, target) }
+                    begin(id, metadata, target) { [self] in store(segments, rows, id, metadata, target) }
                 } catch {
                     guard error.code == .invalidPart else { return fail(error) }
                     // Parts that are not there may have gone with the upload.
@@ -68,10 +89,7 @@ final class S3UploadComplete: S3DocumentRequest {
         UploadName.number(ofPart: row.name).flatMap { wanted[$0] }?.etag == row.etag
     }
 
-    private func begin(
-        _ id: [UInt8], _ upload: ObjectHead, _ parts: [Part], _ target: ObjectTarget, then: @escaping () -> Void
-    ) {
-        let choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
+    private func begin(_ id: [UInt8], _ upload: ObjectHead, _ target: ObjectTarget, then: @escaping () -> Void) {
         let conditions = Preconditions(head)
         let attempt = UploadCompletion.Attempt(
             loop, target, id, upload, choice: choice, name: transactionID,
@@ -129,17 +147,23 @@ final class S3UploadComplete: S3DocumentRequest {
         }
         checksum = ObjectChecksum(of: used, upload.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) })
         guard let expected = expectedChecksum else { return }
-        guard let checksum, checksum.algorithm == expected.algorithm, checksum.text == expected.text else {
+        let computed = checksum.flatMap { $0.algorithm == expected.algorithm ? $0 : nil }
+        // Amazon ignores the header for an upload that names no algorithm. It is checked here where it can be.
+        let isComposite = expected.text.contains(UInt8(ascii: "-"))
+        guard upload.checksumKind != nil || computed?.isFullObject == !isComposite else { return }
+        // The number of parts behind a composite checksum is optional.
+        let text = computed.map { isComposite ? $0.text : Array($0.text.prefix { $0 != UInt8(ascii: "-") }) }
+        guard text == expected.text else {
             throw S3Error(
                 .badDigest, "The \(expected.algorithm.rawValue) you specified did not match the calculated checksum.")
         }
     }
 
-    /// Who encrypts with a key of his own shows it once more where the parts have checksums.
-    private func checkKey(of upload: ObjectHead, _ parts: [TableRow]) throws(S3Error) {
+    /// An SSE-C key is needed once more only if the upload was created with a checksum algorithm.
+    private func checkKey(of upload: ObjectHead) throws(S3Error) {
         guard case .customer? = upload.bodyLock?.method else { return }
         let given = try Encryption(head)
-        guard given != nil || parts.contains(where: { $0.checksum != nil }) else { return }
+        guard given != nil || upload.checksumKind != nil else { return }
         if case .customer(let key)? = try partEncryption(of: upload, given) { customerKeyShown = key }
     }
 
@@ -187,8 +211,7 @@ final class S3UploadComplete: S3DocumentRequest {
         guard let (text, sum) = StaticManifest.encode(Self.entries(segments, rows)) else {
             return refuse(S3Error(.entityTooLarge))
         }
-        let digests = segments.flatMap { ByteText.bytes(hex: $0.etag ?? []) ?? [] }
-        let etag = ByteText.hex(BodyDigest.md5(digests)) + Array("-\(segments.count)".utf8)
+        let etag = wantedETag
         encryption = given.bodyLock?.method
         var metadata = given.metadata
         let ofUpload = [S3Item.checksum, S3Item.initiator] + UploadCompletion.items
@@ -243,7 +266,8 @@ final class S3UploadComplete: S3DocumentRequest {
 
     /// The object is there: what the upload leaves behind goes.
     private func complete(_ id: [UInt8], _ etag: [UInt8], _ target: ObjectTarget) {
-        CompletedUpload.write(loop, target, id, etag: etag, checksum, version: versionID) { [self] failure in
+        CompletedUpload.write(loop, target, id, etag: etag, checksum, version: versionID, choice: choice) {
+            [self] failure in
             if let failure {
                 // It stays as an upload, which can be completed again and not be aborted.
                 log(failure)
@@ -261,13 +285,14 @@ final class S3UploadComplete: S3DocumentRequest {
         }
     }
 
-    /// The client may not have heard that the upload is complete.
+    /// The client may not have heard that the upload is complete. Only the same list of parts succeeds again.
     private func answerAgain(_ id: [UInt8], _ target: ObjectTarget) {
         CompletedUpload.find(loop, target, id) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
             case .success(nil): failWithoutUpload(id)
             case .success(let object?):
+                guard object.etag == wantedETag, object.choice ?? choice == choice else { return failWithoutUpload(id) }
                 checksum = object.checksum
                 versionID = object.version
                 answer(object.etag, target)
@@ -352,7 +377,7 @@ final class S3UploadList: SwiftRequest {
                         xml.add("DisplayName", owner)
                     }
                     xml.addOwner(owner)
-                    xml.add("StorageClass", loop.cluster.storageClass(type?.policy))
+                    xml.add("StorageClass", loop.cluster.storageClass(of: type))
                     xml.add("Initiated", SwiftTimestamp.s3(row.timestamp.ticks))
                 }
                 if isPartial, entry == shown.last {

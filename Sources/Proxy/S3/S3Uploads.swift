@@ -122,7 +122,10 @@ extension S3Call {
             guard let number = parameters.value(of: "partNumber")?.decimal, 1...UInt64(Self.mostParts) ~= number else {
                 throw S3Error(
                     .invalidArgument, "Part number must be an integer between 1 and \(Self.mostParts), inclusive",
-                    details: [S3Error.Detail("ArgumentName", "partNumber".utf8)])
+                    details: [
+                        S3Error.Detail("ArgumentName", "partNumber".utf8),
+                        S3Error.Detail("ArgumentValue", parameters.value(of: "partNumber") ?? []),
+                    ])
             }
             return Int(number)
         }
@@ -314,7 +317,7 @@ final class S3PartList: ObjectRequest {
             xml.add("DisplayName", owner)
         }
         xml.addOwner(owner)
-        xml.add("StorageClass", loop.cluster.storageClass(StoredType(upload.contentType).policy))
+        xml.add("StorageClass", loop.cluster.storageClass(of: StoredType(upload.contentType)))
         if let kind = upload.checksumKind { xml.add(kind) }
         xml.add("PartNumberMarker", marker)
         xml.add("NextPartNumberMarker", shown.last?.number ?? 0)

@@ -40,7 +40,7 @@ package struct Preconditions: Sendable {
             if name.equalsIgnoringCase("If-Match") {
                 ifMatch = Self.parse(Array(value))
             } else if name.equalsIgnoringCase("If-None-Match") {
-                ifNoneMatch = Self.parse(Array(value))
+                ifNoneMatch = Self.parse(Array(value), isWeak: true)
             } else if name.equalsIgnoringCase("If-Modified-Since") {
                 ifModifiedSince = HTTPDate.parse(value)
             } else if name.equalsIgnoringCase("If-Unmodified-Since") {
@@ -123,11 +123,13 @@ package struct Preconditions: Sendable {
         return Array(etag.dropFirst().dropLast())
     }
 
-    private static func parse(_ value: [UInt8]) -> Tags? {
+    /// - Parameter isWeak: whether `W/"x"` matches `"x"` (RFC 9110 8.8.3.2).
+    private static func parse(_ value: [UInt8], isWeak: Bool = false) -> Tags? {
         guard !value.isEmpty else { return nil }
         var tags = Tags()
         for part in value.split(separator: UInt8(ascii: ",")).prefix(maximumTags) {
-            let tag = unquoted(Array(part.trimmed))
+            let text = part.trimmed
+            let tag = unquoted(Array(isWeak && text.starts(with: "W/".utf8) ? text.dropFirst(2) : text))
             if tag.equals("*") {
                 tags.includesAny = true
             } else if !tag.isEmpty {

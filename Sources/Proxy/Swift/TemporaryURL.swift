@@ -1,5 +1,6 @@
 internal import Access
 internal import HTTPServer
+internal import S3Protocol
 
 /// What makes a URL let whoever has it do one thing with one object, or with all below a prefix, for a while.
 ///
@@ -42,18 +43,11 @@ struct TemporaryURL: Equatable {
         }
     }
 
-    /// Seconds, or `2017-12-05T21:16:03Z`.
+    /// Seconds, or `2017-12-05T21:16:03Z` in any zone.
     private static func moment(_ text: ArraySlice<UInt8>) -> UInt64? {
         if let seconds = text.decimal { return seconds }
-        let form = Array("0000-00-00T00:00:00Z".utf8)
-        guard text.count == form.count,
-            zip(text, form).allSatisfy({ $1 == UInt8(ascii: "0") ? ASCII.isDigit($0) : $0 == $1 })
-        else { return nil }
-        let numbers = text.split { !ASCII.isDigit($0) }.map { Int($0.decimal ?? 0) }
-        let date = CivilDate(
-            year: numbers[0], month: numbers[1], day: numbers[2], hour: numbers[3], minute: numbers[4],
-            second: numbers[5])
-        return date.map { UInt64(clamping: $0.epochSeconds) }
+        // A day alone does not say when in it the URL expires.
+        return text.count > 10 ? Moment.seconds(Array(text)).map { UInt64(clamping: $0) } : nil
     }
 
     /// Whether somebody who has `key` lets this be done. What may be read, written or changed may be looked at too.

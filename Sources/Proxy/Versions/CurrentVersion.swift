@@ -30,6 +30,7 @@ struct CurrentVersion: Equatable {
         var stored = StoredType(visible: type.visible, version: version)
         stored.modified = modified
         stored.policy = type.policy
+        stored.storageClass = type.storageClass
         stored.checksum = type.checksum
         return ObjectHead(
             account: target.account, container: target.container, object: target.object, size: 0, etag: emptyETag,

@@ -133,7 +133,7 @@ extension ObjectUpload {
             present = reply
             return reply == nil
         }
-        return ObjectUpload(
+        let upload = ObjectUpload(
             loop, target: place, condition: shared == nil ? nil : isNew, expectedLength: expectedLength,
             seal: { etag, size in
                 guard accepts(etag, size) else { return nil }
@@ -161,5 +161,7 @@ extension ObjectUpload {
                     }
                 }
             })
+        upload.version = id
+        return upload
     }
 }

@@ -40,13 +40,16 @@ package struct PostForm: Sendable {
         fields.append(Field(name: name, value: value))
     }
 
+    /// An empty field counts as absent: a browser sends every input of a form.
+    ///
     /// - Parameter name: in lower case.
     package func value(of name: StaticString) -> [UInt8]? {
-        fields.first { $0.name.elementsEqual(name) }?.value
+        fields.first { $0.name.elementsEqual(name) && !$0.value.isEmpty }?.value
     }
 
-    /// Puts the name of the file where the key says `${filename}`.
-    package mutating func substitute(filename: [UInt8]) {
+    /// Puts the name of the file, without its directories, where the key says `${filename}`.
+    package mutating func substitute(filename path: [UInt8]) {
+        let filename = Self.lastComponent(of: path)
         let variable = Array("${filename}".utf8)
         guard let index = fields.firstIndex(where: { $0.name.elementsEqual("key") }) else { return }
         var (key, rest) = ([UInt8](), fields[index].value[...])
@@ -61,6 +64,19 @@ package struct PostForm: Sendable {
             }
         }
         fields[index].value = key + rest
+    }
+
+    /// What follows the last slash or backslash. A backslash before a quote escapes it and separates nothing.
+    private static func lastComponent(of path: [UInt8]) -> [UInt8] {
+        var name: [UInt8] = []
+        for (index, byte) in path.enumerated() {
+            if byte != UInt8(ascii: "/"), byte != UInt8(ascii: "\\") {
+                name.append(byte)
+            } else if byte == UInt8(ascii: "/") || path[(index + 1)...].first != UInt8(ascii: "\"") {
+                name.removeAll()
+            }
+        }
+        return name
     }
 
     /// Who signed the policy; nil if there is none.

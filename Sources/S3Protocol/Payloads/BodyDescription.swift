@@ -39,13 +39,15 @@ package struct BodyDescription: Sendable {
     }
 
     /// Compares the MD5 of the body, which is computed for its ETag, with `Content-MD5`.
+    /// - Parameter isPost: Amazon reports the expected digest in base64 for a POST, and in hexadecimal otherwise.
     /// - Throws: `BadDigest`
-    package func check(md5 computed: [UInt8]) throws(S3Error) {
+    package func check(md5 computed: [UInt8], isPost: Bool = false) throws(S3Error) {
         guard let md5, md5 != computed else { return }
         throw S3Error(
             .badDigest,
             details: [
-                .init("ExpectedDigest", ByteText.hex(md5)), .init("CalculatedDigest", ByteText.base64(computed)),
+                .init("ExpectedDigest", isPost ? ByteText.base64(md5) : ByteText.hex(md5)),
+                .init("CalculatedDigest", ByteText.base64(computed)),
             ])
     }
 

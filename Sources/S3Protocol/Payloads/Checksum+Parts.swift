@@ -38,7 +38,7 @@ private struct CRCPolynomial {
         case .crc32: (polynomial, one) = (0xEDB8_8320, 1 << 31)
         case .crc32c: (polynomial, one) = (0x82F6_3B78, 1 << 31)
         case .crc64nvme: (polynomial, one) = (0x9A6C_9329_AC4B_C9B5, 1 << 63)
-        case .sha1, .sha256: return nil
+        case .sha1, .sha256, .sha512, .md5: return nil
         }
     }
 

@@ -8,6 +8,8 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
     case crc64nvme = "CRC64NVME"
     case sha1 = "SHA1"
     case sha256 = "SHA256"
+    case sha512 = "SHA512"
+    case md5 = "MD5"
 
     /// Source of the names: the fields `ChecksumAlgorithm` and `x-amz-sdk-checksum-algorithm`. Case does not matter.
     package init?(name: ArraySlice<UInt8>) {
@@ -41,6 +43,8 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
         case .crc64nvme: "x-amz-checksum-crc64nvme"
         case .sha1: "x-amz-checksum-sha1"
         case .sha256: "x-amz-checksum-sha256"
+        case .sha512: "x-amz-checksum-sha512"
+        case .md5: "x-amz-checksum-md5"
         }
     }
 
@@ -51,6 +55,8 @@ package enum ChecksumAlgorithm: String, CaseIterable, Sendable {
         case .crc64nvme: 8
         case .sha1: 20
         case .sha256: 32
+        case .sha512: 64
+        case .md5: 16
         }
     }
 }
@@ -72,6 +78,11 @@ package struct Checksum: Equatable, Sendable {
         guard let value = Self.bytes(base64: text), value.count == algorithm.length else { return nil }
         self.algorithm = algorithm
         self.value = value
+    }
+
+    /// The checksum of an empty body.
+    package static func ofEmptyBody(_ algorithm: ChecksumAlgorithm) -> Checksum {
+        Checksum(algorithm, RunningChecksum(algorithm).finish())
     }
 
     /// As it stands in headers and documents.

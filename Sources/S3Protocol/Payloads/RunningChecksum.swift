@@ -21,6 +21,8 @@ package struct RunningChecksum {
             case .crc64nvme: .crc64(0)
             case .sha1: .digest(RunningDigest(.sha1))
             case .sha256: .digest(RunningDigest(.sha256))
+            case .sha512: .digest(RunningDigest(.sha512))
+            case .md5: .digest(RunningDigest(.md5))
             }
     }
 

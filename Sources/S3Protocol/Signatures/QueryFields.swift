@@ -30,6 +30,15 @@ struct QueryFields: Sendable {
         guard let field = fields.first(where: { $0.name.elementsEqual(name) }) else { return nil }
         return PercentText.decoded(field.value ?? [])
     }
+
+    /// The value that a presigned URL gives an `x-amz-*` header.
+    /// - Parameter name: in lower case.
+    func header(_ name: ArraySlice<UInt8>) -> [UInt8]? {
+        guard name.starts(with: "x-amz-"),
+            let field = fields.first(where: { PercentText.decoded($0.name).lowercased[...] == name })
+        else { return nil }
+        return PercentText.decoded(PercentText.normalized(field.value ?? []))
+    }
 }
 
 /// Percent encoding as the S3 API signs it: everything but letters, digits and `-._~`, in upper-case digits.

@@ -70,7 +70,15 @@ extension S3Signature {
         isPresigned: Bool
     ) throws(S3Error) {
         let names = signedHeaders.parts(separatedBy: UInt8(ascii: ";"))
-        try Self.check(names, of: request, isPresigned: isPresigned)
+        try Self.check(names, of: request, query, isPresigned: isPresigned)
+        var request = request
+        if isPresigned {
+            // Some SDKs move a header into the query and still list it as signed; the sender may then leave it out.
+            for name in names where !request.fields.contains(where: { request.isNamed($0, name) }) {
+                guard let value = query.header(name) else { continue }
+                name.withUnsafeBytes { name in value.withUnsafeBytes { request.append(name: name, value: $0) } }
+            }
+        }
         let canonical = CanonicalRequest(request, query, signedHeaders: names, payload: payload)
         self.init(
             accessKey: accessKey, isPresigned: isPresigned, payload: promise, scope: scope, provided: signature,
@@ -147,7 +155,7 @@ extension S3Signature {
 
     /// Whoever has a signature must not add to it what changes the request.
     private static func check(
-        _ signed: [ArraySlice<UInt8>], of request: SignableRequest, isPresigned: Bool
+        _ signed: [ArraySlice<UInt8>], of request: SignableRequest, _ query: QueryFields, isPresigned: Bool
     ) throws(S3Error) {
         // More than a request may have; and line ends would be lines of their own in what is signed.
         guard signed.count <= 256, signed.allSatisfy({ $0.allSatisfy { $0 > 32 } }),
@@ -160,7 +168,9 @@ extension S3Signature {
         for field in request.fields {
             let name = request.bytes[field.name]
             guard name.starts(with: "x-amz-") || name.elementsEqual("host") else { continue }
-            guard signed.contains(where: { request.isNamed(field, $0) }) || harmless.contains(name) else {
+            if signed.contains(where: { request.isNamed(field, $0) }) || harmless.contains(name) { continue }
+            // The query is signed, so a header that only repeats it changes nothing.
+            guard isPresigned, query.header(name)?[...] == request.bytes[field.value] else {
                 throw S3Error(
                     .accessDenied, "There were headers present in the request which were not signed",
                     details: [.init("HeadersNotSigned", name)])

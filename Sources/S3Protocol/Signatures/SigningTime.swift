@@ -15,12 +15,12 @@ struct SigningTime: Equatable, Sendable {
 
     init(seconds: Int64, text: [UInt8]) { (self.seconds, self.text) = (seconds, text) }
 
-    /// `20130524T000000Z`, or `Fri, 24 May 2013 00:00:00 GMT`, whose zone may be `+0000` too. Nil for anything else.
+    /// `20130524T000000Z`, or an `InternetDate` such as `Fri, 24 May 2013 02:00:00 +0200`. Nil for anything else.
     init?(_ text: ArraySlice<UInt8>) {
         if let date = Self.basic(text) {
             (seconds, self.text) = (date.epochSeconds, Array(text))
-        } else if let date = Self.internet(text) {
-            (seconds, self.text) = (date.epochSeconds, Self.basicText(date))
+        } else if let moment = InternetDate.seconds(text) {
+            (seconds, self.text) = (moment, Self.basicText(CivilDate(epochSeconds: moment)))
         } else {
             return nil
         }
@@ -53,25 +53,6 @@ struct SigningTime: Equatable, Sendable {
             year: date / 10_000, month: date / 100 % 100, day: date % 100, hour: time / 10_000,
             minute: time / 100 % 100, second: time % 100)
     }
-
-    /// RFC 9110 5.6.7, IMF-fixdate.
-    private static func internet(_ text: ArraySlice<UInt8>) -> CivilDate? {
-        guard text.count <= 40 else { return nil }
-        let words = text.split(separator: 32)
-        guard words.count == 6, words[0].count == 4, words[0].last == UInt8(ascii: ","),
-            ["GMT", "UTC", "+0000", "-0000"].contains(where: { words[5].elementsEqual($0.utf8) }),
-            let day = number(words[1]), words[3].count == 4, let year = number(words[3]),
-            let month = months.firstIndex(where: { words[2].elementsEqual($0) })
-        else { return nil }
-        let clock = words[4].split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
-        guard clock.count == 3, let hour = number(clock[0]), let minute = number(clock[1]),
-            let second = number(clock[2])
-        else { return nil }
-        return CivilDate(year: year, month: month + 1, day: day, hour: hour, minute: minute, second: second)
-    }
-
-    private static let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-        .map { Array($0.utf8) }
 
     /// Up to eight decimal digits.
     private static func number(_ text: ArraySlice<UInt8>) -> Int? {

@@ -46,9 +46,9 @@ import Testing
     }
 
     @Test(arguments: [
-        "", "yesterday", "Sun, 06 Nov 1994 08:49:37", "Sun, 06 Nov 1994 08:49:37 EST", "Sun, 31 Feb 1994 08:49:37 GMT",
-        "Sun, 06 Foo 1994 08:49:37 GMT", "Sun, 06 Nov 1994 24:00:00 GMT", "Sun, 06 Nov 1994 08:49 GMT",
-        "Sun, 06 Nov 94 08:49:37 GMT", "784111777", "Sun, 29 Feb 1900 00:00:00 GMT", "a b c d e", "a b-c d e",
+        "", "yesterday", "Sun, 06 Nov 1994 08:49:37", "Sun, 06 Nov 1994 08:49:37 XST", "Sun, 31 Feb 1994 08:49:37 GMT",
+        "Sun, 06 Foo 1994 08:49:37 GMT", "Sun, 06 Nov 1994 24:00:00 GMT", "Sun, 06 Nov 1994 08 GMT",
+        "Sun, 06 Nov 4 08:49:37 GMT", "784111777", "Sun, 29 Feb 1900 00:00:00 GMT", "a b c d e", "a b-c d e",
         "Sun, 06 Nov 99999999999999999999 08:49:37 GMT",
     ])
     func refuses(_ text: String) {

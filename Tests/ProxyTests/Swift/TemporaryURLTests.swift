@@ -18,6 +18,7 @@ import Testing
     @Test(arguments: [
         ("GET\n2000\n/v1/AUTH_a/c/pre/x y", "temp_url_expires=2000"),
         ("GET\n1512507963\n/v1/AUTH_a/c/pre/x y", "temp_url_expires=2017-12-05T21:06:03Z"),
+        ("GET\n1512507963\n/v1/AUTH_a/c/pre/x y", "temp_url_expires=2017-12-05T22:06:03%2B01:00"),
         ("GET\n2000\nprefix:/v1/AUTH_a/c/pre/", "temp_url_expires=2000&temp_url_prefix=pre/"),
         ("GET\n2000\nprefix:/v1/AUTH_a/c/", "temp_url_expires=2000&temp_url_prefix="),
         ("ip=1.2.0.0/16\nGET\n2000\n/v1/AUTH_a/c/pre/x y", "temp_url_expires=2000&temp_url_ip_range=1.2.0.0/16"),

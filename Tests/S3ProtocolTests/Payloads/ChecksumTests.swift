@@ -18,6 +18,7 @@ import Testing
         (.crc64nvme, "ae8b14860a799888"),
         (.sha1, "f7c3bc1d808e04732adf679965ccc34ca7ae3441"),
         (.sha256, "15e2b0d3c33891ebb0f1ef609ec419420c20e320ce94c65fbc8c3312448eb225"),
+        (.md5, "25f9e794323b453885f5181f1b624d0b"),
     ])
     func checkValues(algorithm: ChecksumAlgorithm, digits: String) {
         let message = Array("123456789".utf8)
@@ -38,7 +39,7 @@ import Testing
             #expect(Checksum(algorithm, base64: checksum.base64.dropLast()) == nil)
             #expect(Checksum(algorithm, base64: checksum.base64 + [UInt8(ascii: "=")]) == nil)
         }
-        #expect(ChecksumAlgorithm(header: "x-amz-checksum-md5".utf8) == nil)
+        #expect(ChecksumAlgorithm(header: "x-amz-checksum-md4".utf8) == nil)
     }
 
     /// As zlib's `crc32` and Python's `hashlib` have it.

@@ -10,7 +10,7 @@ import StorageWire
 /// account that it goes to. Of a symbolic link the copy has what it leads to; with `symlink=get` it is such a link itself.
 class ObjectCopy: ObjectRequest {
     private var read: ObjectRead?
-    private var upload: ObjectUpload?
+    private(set) var upload: ObjectUpload?
     private var stream: (any BodyStream)?
     private var store: ManifestStore?
     private var linkStore: SymlinkStore?

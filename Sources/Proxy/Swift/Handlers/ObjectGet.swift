@@ -206,6 +206,8 @@ class ObjectGet: ObjectRequest {
             headers.append("Content-Range", bytes: RangeHeader.unsatisfiedContentRange(size: size))
             return declinePart(headers)
         }
+        // No Content-Range can describe an empty part.
+        guard !range.isEmpty else { return send(view, reply, .ok, headers, range) }
         headers.append("Content-Range", bytes: RangeHeader.contentRange(range, size: size))
         send(view, reply, .partialContent, headers, range)
     }

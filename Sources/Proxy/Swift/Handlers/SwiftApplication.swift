@@ -37,11 +37,26 @@ package final class SwiftApplication: HTTPApplication {
             exchange.respond(.internalServerError, headers: ResponseHeaders(capacity: 0))
             return DiscardingRequestHandler.shared
         }
-        if let internalHandler, head.withPathAndQuery({ $0.starts(with: Self.internalPath) }) {
+        if let internalHandler, head.withPathAndQuery({ $0.starts(with: Self.internalPath) }),
+            !isAboutBucket(head, loop)
+        {
             return internalHandler(head, exchange)
         }
         if let question = api.question(of: head) { return ask(question, head, loop, exchange) }
         return begin(head, loop, exchange)
+    }
+
+    /// Whether the signature or the host makes this an S3 request, whatever its path.
+    private func isAboutBucket(_ head: RequestHead, _ loop: ProxyLoop) -> Bool {
+        guard !S3Entry.isMeant(by: head), !S3Entry.isFormUpload(head) else { return true }
+        guard let host = head.host, let settings = loop.settings else { return false }
+        return (settings.websiteDomains?.place(of: host) ?? settings.bucketDomains?.place(of: host))?.bucket != nil
+    }
+
+    /// Load balancers ask under any host name. Other requests for this path are about an object of that name.
+    private func isHealthCheck(_ head: RequestHead) -> Bool {
+        head.withPathAndQuery { $0.equals("/healthcheck") } && (head.method == .get || head.method == .head)
+            && !S3Entry.isMeant(by: head)
     }
 
     /// Begins the request when it is known whose token or access key it has.
@@ -72,14 +87,14 @@ package final class SwiftApplication: HTTPApplication {
             return S3Entry(api: api).acceptSite(head, loop, exchange, bucket: bucket)
         }
         if let domains = loop.settings?.bucketDomains, let host = head.host, let place = domains.place(of: host),
-            !head.withPathAndQuery({ $0.equals("/healthcheck") })
+            !isHealthCheck(head)
         {
             return S3Entry(api: api).accept(head, loop, exchange, bucket: place.bucket)
         }
         if S3Entry.isMeant(by: head) { return S3Entry(api: api).accept(head, loop, exchange) }
         // What watches the proxies asks by any name.
         if let names = loop.settings?.hostNames, let host = head.host, head.targetForm != .asterisk,
-            !head.withPathAndQuery({ $0.equals("/healthcheck") })
+            !isHealthCheck(head)
         {
             return accept(head, of: host, names, loop, exchange)
         }
@@ -88,8 +103,10 @@ package final class SwiftApplication: HTTPApplication {
 
     /// - Parameter requestedPath: as the client knows it, where that is another one than in the head.
     private func accept(
-        _ head: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, requestedPath: [UInt8]? = nil
+        _ received: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, requestedPath: [UInt8]? = nil
     ) -> SwiftRequest {
+        if S3Entry.isFormUpload(received) { return S3Entry(api: api).accept(received, loop, exchange) }
+        let head = received.withoutEmptySwiftHeaders
         let transactionID = api.transactionID(extra: head.value(of: "x-trans-id-extra"))
         do throws(SwiftError) {
             let endpoint = try SwiftPath.parse(head.pathAndQuery, constraints: api.constraints)
@@ -132,7 +149,7 @@ package final class SwiftApplication: HTTPApplication {
         if head.method == .get, path == "/crossdomain.xml", let policy = loop.settings?.crossDomainPolicy {
             return ("application/xml", policy)
         }
-        return publicPage(path)
+        return head.method == .get || head.method == .head ? publicPage(path) : nil
     }
 
     /// Where hosts may name accounts and containers.
@@ -172,6 +189,7 @@ package final class SwiftApplication: HTTPApplication {
     }
 
     package func errorResponse(_ error: HTTPRequestError, head: RequestHead?) -> ErrorResponse {
+        if let head, let response = S3Entry(api: api).errorResponse(error, head: head) { return response }
         let transactionID = api.transactionID(extra: nil)
         var headers = ResponseHeaders()
         headers.append("X-Trans-Id", bytes: transactionID)

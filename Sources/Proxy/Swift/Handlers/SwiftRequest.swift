@@ -113,7 +113,7 @@ class SwiftRequest: HTTPRequestHandler {
         // The server leaves it out, as RFC 9110 8.6 has it; clients of OpenStack Swift have always seen it.
         if status == .noContent { headers.append("Content-Length", "0") }
         noteAccess(status: status.rawValue, bytes: head.method == .head ? 0 : Int64(body?.readableBytes ?? 0))
-        exchange.respond(status, headers: headers, body: body)
+        if s3?.keepAlive?.finish(with: body) != true { exchange.respond(status, headers: headers, body: body) }
         note(status: status.rawValue)
     }
 
@@ -178,12 +178,10 @@ class SwiftRequest: HTTPRequestHandler {
         }
     }
 
-    /// The headers have the ETag as it is to be sent.
-    var hasQuotedETag = false
-
+    /// Handlers of the S3 API write their `ETag` with quotes themselves.
     private var quotesETags: Bool {
-        guard !hasQuotedETag else { return false }
-        return s3 != nil || (destination ?? facts)?.quotesETags ?? loop.settings?.quotesETags ?? false
+        guard s3 == nil else { return false }
+        return (destination ?? facts)?.quotesETags ?? loop.settings?.quotesETags ?? false
     }
 
     private func addCORS(to headers: inout ResponseHeaders) {
