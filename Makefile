@@ -3,14 +3,19 @@ DATA ?= ./data
 # Every target may import only what Package.swift says, which keeps the floors apart.
 CHECKS := --explicit-target-dependency-import-check error
 
+# Debug information and the index for editors make a build slower, and no test needs them.
+FAST := -debug-info-format none --disable-index-store
+
+# One release build serves `run`, `test` and `package`. The Swift runtime is linked in, so the program needs no toolchain.
 # Exclusive access to memory is checked in the builds that the tests are of; here that would cost a tenth of the time of a request.
-RELEASE := -c release -Xswiftc -enforce-exclusivity=unchecked
+RELEASE := -c release --static-swift-stdlib $(FAST) -Xswiftc -enforce-exclusivity=unchecked
 
 # For the programs behind `bench` and the other benchmarks.
 ARGS ?=
 
 .PHONY: run test build build-tests unit integration races torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
 .PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
+.PHONY: test-all release release-programs
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
 run:
@@ -18,13 +23,22 @@ run:
 	swift build $(RELEASE) --product ringfort
 	.build/release/ringfort up --data "$(DATA)"
 
-# Everything that has to pass, and five minutes of simulated clusters that nobody has seen before.
-# The unit tests leave a core idle most of the time, which the build for the other tests gets, and nothing more than that.
-test: build-tests
-	chrt --idle 0 swift build $(RELEASE) --product ringfort $(CHECKS) >.build/release.log 2>&1 & build=$$!; \
-		scripts/test-units; units=$$?; wait $$build || { cat .build/release.log; exit 1; }; exit $$units
-	$(MAKE) integration
-	$(MAKE) simulate SECONDS=300
+# Everything that has to pass: lint, unit tests, integration tests, simulated clusters. The same commit gets the same verdict.
+test:
+	@scripts/test
+
+# The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
+SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync
+test-all:
+	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
+
+release:
+	scripts/install-dependencies build
+	swift build $(RELEASE) --product ringfort $(CHECKS)
+
+release-programs: release
+	swift build $(RELEASE) --product ringfort-simulate $(CHECKS)
+	swift build $(RELEASE) --product ringfort-messaging-peer $(CHECKS)
 
 build:
 	scripts/install-dependencies build
@@ -35,18 +49,17 @@ build:
 unit: build-tests
 	scripts/test-units
 
+# In a directory of its own, so that it can run beside the release build.
+DEBUG := --scratch-path .build/tests $(FAST) --disable-xctest -Xswiftc -use-ld=lld
 build-tests:
 	scripts/install-dependencies test
-	swift build --build-tests $(CHECKS)
+	swift build $(DEBUG) --build-tests $(CHECKS)
 
 # Real processes, real clients: uploads, hostile bytes, SIGKILL. `make integration TESTS=test_durability` runs one file.
 TESTS ?=
-integration:
+integration: release-programs
 	scripts/install-dependencies test
-	swift build $(RELEASE) --product ringfort $(CHECKS)
-	swift build $(RELEASE) --product ringfort-simulate $(CHECKS)
-	swift build --product ringfort-simulate $(CHECKS)
-	swift build $(RELEASE) --product ringfort-messaging-peer $(CHECKS)
+	swift build $(DEBUG) --product ringfort-simulate $(CHECKS)
 	.venv/bin/python Tests/Integration/run.py $(TESTS)
 
 # 200 clients race for one key through two proxies while a storage server is killed: 1,000 rounds of each condition, in some ten minutes.
@@ -63,7 +76,7 @@ torture:
 
 # Whole clusters in virtual time, each from a seed, for SECONDS on every core. `make simulate SEED=7 TRACE=1` shows what one of them did.
 SEED ?=
-SECONDS ?= 60
+SECONDS ?= $(or $(SIMULATE_SECONDS),60)
 TRACE ?=
 simulate:
 	scripts/install-dependencies build
@@ -101,8 +114,8 @@ conformance-sync:
 	swift build $(RELEASE) --product ringfort $(CHECKS)
 	/usr/bin/python3 Tests/Conformance/sync.py
 
-# A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`.
-PREVIOUS ?= HEAD~1
+# A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`; by default the first release.
+PREVIOUS ?= 948b7b5
 upgrade:
 	scripts/install-dependencies test
 	swift build $(RELEASE) --product ringfort $(CHECKS)

@@ -20,7 +20,7 @@ func target(_ name: String, _ path: String, _ dependencies: [Target.Dependency])
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies, path: "Tests/\(name)", swiftSettings: settings)
+    .testTarget(name: name, dependencies: dependencies + ["TestRun"], path: "Tests/\(name)", swiftSettings: settings)
 }
 
 func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Target {
@@ -151,6 +151,7 @@ let package = Package(
             name: "MessagingPeer", dependencies: ["Messaging", "AMQP", "Ring", "Daemon", logging, arguments],
             path: "Tests/MessagingPeer", swiftSettings: settings),
 
+        .target(name: "TestRun", path: "Tests/TestRun", swiftSettings: settings),
         tests("SimulationTests", ["Simulation"]),
         tests("RingTests", ["Ring"]),
         tests("AccessTests", ["Access", "CCrypto"]),

@@ -1,4 +1,5 @@
 import CCrypto
+import TestRun
 import Testing
 
 @testable import Access
@@ -12,7 +13,7 @@ struct SeriesMD5Tests {
 
     /// Bodies and pieces of any length, so that the two are at different places of their blocks.
     @Test func bothAreThoseOfTheLibrary() {
-        let seed = UInt64.random(in: .min ... .max)
+        let seed = TestRun.seed
         var random = SeededGenerator(state: seed)
         for _ in 0..<300 {
             let series = SeriesMD5()

@@ -1,3 +1,4 @@
+import TestRun
 import Testing
 
 @testable import Access
@@ -161,7 +162,7 @@ import Testing
 
     /// Nodes edit and ask each other at random, with clocks apart and answers cut short; in the end all are alike, and what is known of each name is
     /// the newest that anybody wrote.
-    @Test(arguments: [UInt64.random(in: 0 ... .max), 1, 2, 3])
+    @Test(arguments: [TestRun.seed, 1, 2, 3])
     func allNodesEndAlike(_ seed: UInt64) throws {
         var random = SeededGenerator(state: seed)
         var nodes = [UserFile](repeating: UserFile(clusterKey: Self.clusterKey), count: 4)

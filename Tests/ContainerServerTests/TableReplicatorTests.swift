@@ -6,13 +6,14 @@ import NIOPosix
 import Ring
 import StorageWire
 import Synchronization
+import TestRun
 import Testing
 
 @testable import ContainerServer
 
 struct TableReplicatorTests {
     @Test func tablesThatWentApartAgreeInTheEnd() async throws {
-        let seed = UInt64.random(in: 0...UInt64.max)
+        let seed = TestRun.seed
         var generator = SplitMix(seed: seed)
         let nodes = try TableNodes(devices: 4)
         let tables = (0..<12 as Range<UInt64>).map { nodes.table($0) }

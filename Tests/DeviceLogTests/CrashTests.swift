@@ -1,5 +1,6 @@
 import Foundation
 import NIOCore
+import TestRun
 import Testing
 
 @testable import DeviceLog
@@ -7,13 +8,20 @@ import Testing
 /// Histories of a device that is stopped in the middle of everything. `DEVICE_LOG_HISTORIES` sets how many per test,
 /// `DEVICE_LOG_SEED` runs a single one.
 struct CrashTests {
-    static let histories = Int(ProcessInfo.processInfo.environment["DEVICE_LOG_HISTORIES"] ?? "") ?? 10_000
+    static let histories =
+        Int(ProcessInfo.processInfo.environment["DEVICE_LOG_HISTORIES"] ?? "") ?? (TestRun.isFull ? 10_000 : 1_500)
     /// Of a single history, which then also logs.
     static let seed = UInt64(ProcessInfo.processInfo.environment["DEVICE_LOG_SEED"] ?? "")
 
-    /// Others each time.
+    /// Found an index that named a record which was never synced.
+    @Test func theHistoryThatFoundABugPasses() {
+        var history = CrashHistory(seed: 6_288_371_785_433_772_249)
+        let failures = history.run()
+        #expect(failures.isEmpty)
+    }
+
     @Test func nothingAcknowledgedIsLost() throws {
-        let first = Self.seed ?? UInt64.random(in: 0...UInt64.max / 2)
+        let first = Self.seed ?? TestRun.seed
         for seed in first..<first + UInt64(Self.seed == nil ? Self.histories : 1) {
             var history = CrashHistory(seed: seed)
             let failures = history.run()

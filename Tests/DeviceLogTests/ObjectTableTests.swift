@@ -1,4 +1,5 @@
 import Ring
+import TestRun
 import Testing
 
 @testable import DeviceLog
@@ -6,7 +7,7 @@ import Testing
 struct ObjectTableTests {
     /// Ranges beside writes, growth and a new beginning, against a walk over everything.
     @Test func rangesHoldWhatIsInThem() {
-        let seed = UInt64.random(in: 0 ... .max)
+        let seed = TestRun.seed
         var random = SeededGenerator(seed: seed)
         let table = ObjectTable(capacity: 64)
         var model: [ObjectKey: ObjectEntry] = [:]

@@ -1,4 +1,5 @@
 import NIOCore
+import TestRun
 import Testing
 
 @testable import DeviceLog
@@ -37,8 +38,10 @@ import Testing
         let begin = 2 * Self.page
         var written: [UInt8] = []
         var batches: [(start: Int, count: Int)] = []
+        var random = SeededGenerator(seed: TestRun.seed)
         for _ in 0..<100 {
-            let body = [UInt8](repeating: UInt8.random(in: 0...255), count: Int.random(in: 1...40_000))
+            let byte = UInt8.random(in: 0...255, using: &random)
+            let body = [UInt8](repeating: byte, count: Int.random(in: 1...40_000, using: &random))
             let offset = begin + written.count
             let bytes = add(log, buffer, 3, offset, body: body, lead: lead(written, begin))
             batches.append((offset, bytes.count))

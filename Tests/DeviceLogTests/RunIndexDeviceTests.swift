@@ -152,7 +152,7 @@ struct RunIndexDeviceTests {
         }
         let end = Date().addingTimeInterval(2)
         var time: UInt64 = 1
-        while Date() < end {
+        while Date() < end || reads.withLock({ $0 }) <= 10 {
             time += 1
             try apply(time)
             var pieces = Int(time % 3)

@@ -1,3 +1,4 @@
+import TestRun
 import Testing
 
 @testable import DeviceLog
@@ -5,7 +6,7 @@ import Testing
 /// Rows in a dictionary and sorted anew for every question, and the same rows in `SortedRows`.
 struct SortedRowsTests {
     @Test func writesAndPagesAsASortedDictionary() {
-        let seed = UInt64.random(in: 0 ... .max)
+        let seed = TestRun.seed
         var random = SeededGenerator(seed: seed)
         let rows = SortedRows()
         var model: [[UInt8]: (timestamp: UInt64, hides: StoredRow.Kinds)] = [:]

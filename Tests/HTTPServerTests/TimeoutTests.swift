@@ -1,6 +1,7 @@
 import HTTPServer
 import NIOCore
 import Synchronization
+import TestRun
 import Testing
 
 /// Clients that are slow or silent, and shutdown.
@@ -25,7 +26,7 @@ import Testing
                 try await Task.sleep(for: .milliseconds(10))
             }
             #expect(client.receiveAll().hasPrefix("HTTP/1.1 408 Request Timeout\r\n"))
-            #expect(ContinuousClock.now - start < .seconds(20))
+            #expect(TestRun.allows(ContinuousClock.now - start, limit: .seconds(20)))
         }
     }
 

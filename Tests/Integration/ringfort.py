@@ -2,6 +2,7 @@
 
 import collections
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -25,13 +26,17 @@ START_SECONDS = 20
 # A stop waits for running requests this long at most (see `ringfort up --help`).
 STOP_SECONDS = 30
 
+# `run.py` gives each file that runs at the same time a range of its own. No port is handed out twice in a row.
+PORT_RANGE = range(*map(int, os.environ.get("RINGFORT_TEST_PORTS", "12000-32000").split("-")))
+PORTS = itertools.cycle(random.sample(PORT_RANGE, len(PORT_RANGE)))
+
 Response = collections.namedtuple("Response", "status headers body")
 
 
 def free_port():
     """Below those that the system gives to connections: one of them could take the port before a server has it."""
     while True:
-        port = random.randrange(12_000, 32_000)
+        port = next(PORTS)
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))

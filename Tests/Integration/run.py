@@ -1,60 +1,88 @@
-"""Runs the files of tests, some side by side: most of the time they wait. `run.py test_api`, or all.
+"""Runs test files, several at a time because they mostly wait. `run.py test_api`, or all of them.
 
-What a file prints is shown when one of its tests fails.
+A file's output is shown only if one of its tests fails.
 """
 
 import argparse
 import concurrent.futures
+import os
 import pathlib
-import re
+import queue
 import subprocess
 import sys
+import tempfile
 import time
 
+from mode import IS_FULL
+
 HERE = pathlib.Path(__file__).parent
-# They keep every core busy, or measure how long an answer takes.
-ALONE = ("test_simulation", "test_stopped", "test_torture")
+# Only in `make test-all`, or when named.
+FULL_ONLY = ("test_torture",)
+# They keep every core busy or measure response times.
+ALONE = ("test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order.
 LONG = (
-    "test_cloud_postgresql", "test_users", "test_join", "test_disks", "test_reaper", "test_client", "test_policies", "test_gone_clients",
-    "test_cloud_commands", "test_large_objects", "test_encryption", "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings",
-)
+    "test_cloud_postgresql", "test_users", "test_join", "test_disks", "test_simulation", "test_reaper", "test_client",
+    "test_policies", "test_gone_clients", "test_cloud_commands", "test_large_objects", "test_encryption",
+    "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings", "test_rebalance", "test_hostile", "test_tls",
+    "test_s3_lifecycle", "test_s3_races", "test_stopped", "test_tombstones", "test_operations", "test_manual",
+)  # fmt: skip
+FIRST_PORT, END_PORT = 12_000, 32_000
 
 
-def run(name):
-    """A test file or one of its tests, in a process of its own: its name, output, count, and whether all was well."""
-    began = time.monotonic()
-    command = [sys.executable, "-W", "ignore", "-m", "unittest", name]
-    done = subprocess.run(command, cwd=HERE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
-    count = re.search(r"^Ran (\d+) tests? in", done.stdout, re.M)
-    # A file that nothing was found in has tested nothing.
-    count = int(count.group(1)) if count else 0
-    is_well = done.returncode == 0 and count > 0
-    last = done.stdout.rstrip().rpartition("\n")[2] if count else "no tests ran"
-    print(f"{name}: {count} tests in {time.monotonic() - began:.0f} s, {last}", flush=True)
-    if not is_well:
-        print(done.stdout, flush=True)
-    return name, count, is_well
+def run(name, port_ranges):
+    """Runs a file or a test in a process of its own. Returns how many tests passed, failed and were skipped."""
+    began, ports = time.monotonic(), port_ranges.get()
+    with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
+        command = [sys.executable, "-W", "ignore", "counted.py", report.name, name]
+        environment = {**os.environ, "RINGFORT_TEST_PORTS": ports}
+        status = subprocess.call(command, cwd=HERE, env=environment, stdout=output, stderr=output)
+        port_ranges.put(ports)
+        passed, failed, skipped = map(int, report.read().split() or (0, 0, 0))
+        # A process that crashed, or a file without tests, is a failure too.
+        if status != 0 or passed + skipped == 0:
+            failed = max(failed, 1)
+        output.seek(0)
+        details = "\n" + output.read() if failed else ""
+    print(f"{name}: {summary(passed, failed, skipped)} in {time.monotonic() - began:.0f} s{details}", flush=True)
+    return passed, failed, skipped
+
+
+def summary(passed, failed, skipped):
+    return f"{passed} passed, {failed} failed, {skipped} skipped"
+
+
+def all_files():
+    return sorted(path.stem for path in HERE.glob("test_*.py") if IS_FULL or path.stem not in FULL_ONLY)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tests", nargs="*", help="files, classes or tests, as unittest names them")
-    parser.add_argument("--jobs", type=int, default=3, help="files at a time (3)")
+    parser.add_argument("--jobs", type=int, default=3 if IS_FULL else 5, help="files at a time (%(default)s)")
+    parser.add_argument("--tally", type=pathlib.Path, help="append 'PASSED FAILED SKIPPED' to this file")
     options = parser.parse_args()
-    began = time.monotonic()
-    names = options.tests or sorted(path.stem for path in HERE.glob("test_*.py"))
+    names = options.tests or all_files()
     alone = [name for name in names if name.startswith(ALONE)]
     others = sorted(
         (name for name in names if name not in alone),
         key=lambda name: LONG.index(name) if name in LONG else len(LONG),
     )
+    port_ranges, size = queue.SimpleQueue(), (END_PORT - FIRST_PORT) // options.jobs
+    for first in range(FIRST_PORT, END_PORT - size + 1, size):
+        port_ranges.put(f"{first}-{first + size}")
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results = list(pool.map(run, others))
-    results += map(run, alone)
-    failed = [name for name, _, is_well in results if not is_well]
-    print(f"Ran {sum(count for _, count, _ in results)} tests in {time.monotonic() - began:.0f} s")
-    print(f"FAILED: {', '.join(failed)}" if failed else "OK")
+        results = list(pool.map(lambda name: run(name, port_ranges), others))
+    results += [run(name, port_ranges) for name in alone]
+
+    totals = [sum(column) for column in zip(*results, strict=True)]
+    failed = [name for name, counts in zip(others + alone, results, strict=True) if counts[1]]
+    if failed:
+        print(f"FAILED: {', '.join(failed)}")
+    print(summary(*totals))
+    if options.tally:
+        with options.tally.open("a") as tally:
+            print(*totals, file=tally)
     sys.exit(bool(failed))
 
 

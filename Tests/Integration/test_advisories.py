@@ -15,6 +15,7 @@ import xml.etree.ElementTree
 
 import raw
 from cluster import Cluster
+from mode import assert_faster
 from ringfort import Store, StoreTestCase, call, ringfort_json
 from test_reaper import add_user, until
 
@@ -208,7 +209,7 @@ class HeaderTests(AdvisoryTestCase):
                     start = time.monotonic()
                     answer = self.call("GET", self.path + path, headers={name: bomb})
                     self.assertLess(answer.status, 500, (name, bomb[:20]))
-                    self.assertLess(time.monotonic() - start, SECONDS, (name, bomb[:20]))
+                    assert_faster(time.monotonic() - start, SECONDS, (name, bomb[:20]))
 
     def test_what_only_the_store_says(self):
         """System metadata from outside would be believed within: it is dropped, and what there is is not shown."""

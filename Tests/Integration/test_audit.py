@@ -7,6 +7,7 @@ import time
 import unittest
 
 from cluster import Cluster
+from mode import assert_faster
 from ringfort import Store, call, ringfort, ringfort_json
 
 ACCOUNT = "AUTH_admin"
@@ -217,4 +218,4 @@ class SteeringTests(unittest.TestCase):
         # A worker that waits for its pace does not hold up a stop.
         began = time.monotonic()
         self.assertEqual(store.stop(), 0)
-        self.assertLess(time.monotonic() - began, 10)
+        assert_faster(time.monotonic() - began, 10)

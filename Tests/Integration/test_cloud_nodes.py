@@ -6,6 +6,7 @@ import time
 import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
+from mode import assert_faster
 from ringfort import call, free_port, ringfort
 from test_join import JoinTestCase, eventually
 
@@ -88,7 +89,7 @@ class CloudNodeTests(JoinTestCase):
                 return error.response["Error"]["Code"] == "InvalidAccessKeyId"
 
         eventually(is_gone, "a deleted key pair signs nothing")
-        self.assertLess(time.monotonic() - began, 15)
+        assert_faster(time.monotonic() - began, 15)
 
     def test_who_is_known_goes_on_without_the_service(self):
         other, _ = self.sign_in()

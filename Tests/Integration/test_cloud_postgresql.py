@@ -18,6 +18,7 @@ import test_image_details
 import test_image_stores
 import test_images
 from postgresql import PASSWORD, PostgreSQL
+from mode import assert_faster
 from ringfort import BINARY, call
 from test_identity import Cloud
 from test_join import eventually
@@ -154,7 +155,7 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         eventually(lambda: self.ask_store(token) == 503, "nobody can tell whose token it is")
         began = time.monotonic()
         self.assertEqual([client("GET").status for _ in range(20)], [204] * 20)
-        self.assertLess(time.monotonic() - began, 5)
+        assert_faster(time.monotonic() - began, 5)
         self.assertEqual(self.store.ask("GET", "/v3/projects", token)[0], 503)
         self.server.signal(signal.SIGCONT)
         eventually(lambda: self.ask_store(token) == 204, "the token is good again")

@@ -10,6 +10,7 @@ import time
 import unittest
 
 import raw
+from mode import SEED, assert_faster
 from ringfort import BINARY, STOP_SECONDS, Store, call, free_port, ringfort_json
 
 WRITERS = 8
@@ -54,7 +55,7 @@ class KillTests(unittest.TestCase):
         self.addCleanup(self.store.remove)
 
     def test_acknowledged_writes_survive_sigkill(self):
-        seed = random.randrange(1 << 32)
+        seed = SEED
         expected = {}
         for round_ in range(4):
             self.store.start()
@@ -147,7 +148,7 @@ class StopTests(unittest.TestCase):
             start = time.monotonic()
             self.store.signal(number)
             self.assertEqual(self.store.wait(), 0)
-            self.assertLess(time.monotonic() - start, 5)
+            assert_faster(time.monotonic() - start, 5)
             self.store.start()
 
     def test_running_upload_is_finished(self):

@@ -6,6 +6,7 @@ import os
 import time
 
 import raw
+from mode import assert_faster
 from ringfort import StoreTestCase, call, sign_in
 
 # A request head has to be complete within this time (see `ringfort up --help`), with some air for a busy machine.
@@ -303,7 +304,7 @@ class FloodTests(HostileTestCase):
             start = time.monotonic()
             for _ in range(50):
                 self.assertEqual(call(self.store.port, "GET", "/healthcheck").status, 200)
-            self.assertLess(time.monotonic() - start, 5)
+            assert_faster(time.monotonic() - start, 5)
             # One byte now and then does not buy more time.
             deadline = time.monotonic() + HEAD_SECONDS
             open_ones = slow[:20]

@@ -12,6 +12,7 @@ import threading
 import time
 import unittest
 
+from mode import assert_faster
 from ringfort import BINARY, Client, Process, Store, call, free_port, ringfort, ringfort_json
 
 PATIENCE = 20
@@ -160,7 +161,7 @@ class JoinTests(JoinTestCase):
         self.nodes[2].kill()
         began = time.monotonic()
         refused = ringfort("device", "drain", "--data", self.nodes[0].data, "one/d1", check=False)
-        self.assertLess(time.monotonic() - began, 15)
+        assert_faster(time.monotonic() - began, 15)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("no majority", refused.stderr)
         self.assertIn("two", refused.stderr)

@@ -9,6 +9,7 @@ import time
 
 import raw
 from client import ClientTestCase
+from mode import assert_faster
 from ringfort import call
 
 SEGMENT = 1 << 20
@@ -150,7 +151,7 @@ class LargeObjectTests(ClientTestCase):
             self.assertEqual(call(self.store.port, "GET", "/healthcheck").status, 200)
             slowest = max(slowest, time.monotonic() - began)
         # It was twenty, and seven later. A machine that runs the tests may be busy.
-        self.assertLess(slowest, 3)
+        assert_faster(slowest, 3)
 
     def read_all(self):
         client = self.store.client()

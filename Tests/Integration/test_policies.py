@@ -6,6 +6,7 @@ import subprocess
 import time
 import unittest
 
+from mode import assert_faster
 from ringfort import CLIENT, Store, StoreTestCase, call, ringfort, ringfort_json
 from test_join import JoinTestCase, eventually
 
@@ -199,7 +200,7 @@ class ClusterPolicyTests(JoinTestCase):
         self.assertEqual(client("PUT", "/strong/o", b"text").status, 503)
         self.assertEqual(client("GET", "/strong/o").status, 503)
         self.assertEqual(client("GET", "/strong").status, 503)
-        self.assertLess(time.monotonic() - began, 6)
+        assert_faster(time.monotonic() - began, 6)
 
         # Afterwards all nodes have it.
         for node in self.nodes[1:]:

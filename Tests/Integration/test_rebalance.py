@@ -12,6 +12,7 @@ import threading
 import time
 import unittest
 
+from mode import SEED
 from ringfort import ringfort, ringfort_json
 from test_join import JoinTestCase
 
@@ -146,9 +147,9 @@ class Readers:
         self.thread.join()
 
     def run(self):
-        clients = {}
+        clients, choice = {}, random.Random(SEED).choice
         while not self.stopped.is_set():
-            number = random.choice(self.numbers)
+            number = choice(self.numbers)
             for node in list(self.case.nodes):
                 if node.name not in clients:
                     clients[node.name] = node.client()

@@ -11,6 +11,7 @@ import urllib.parse
 import zlib
 
 import raw
+from mode import assert_faster
 from s3 import S3TestCase
 
 UNSIGNED = "UNSIGNED-PAYLOAD"
@@ -125,7 +126,7 @@ class DocumentTests(HostileTestCase):
             began = time.monotonic()
             keys = f"<Delete><Object><Key>&{entity};</Key></Object></Delete>"
             self.assertMalformed(f"<!DOCTYPE Delete {document_type}>{keys}".encode())
-            self.assertLess(time.monotonic() - began, 5)
+            assert_faster(time.monotonic() - began, 5)
 
     def test_what_is_no_document(self):
         for body in (

@@ -13,12 +13,13 @@ import unittest
 
 import boto3
 
+from mode import IS_FULL
 from cluster import Cluster
 from s3 import Bucket, S3TestCase
 
 CLIENTS = 200
 # 1,000 are promised; `RACE_ROUNDS=1000` runs so many.
-ROUNDS = int(os.environ.get("RACE_ROUNDS", 60))
+ROUNDS = int(os.environ.get("RACE_ROUNDS", 60 if IS_FULL else 15))
 COUNTERS, COUNTED = 16, 20
 # Of them three in a hundred went wrong once.
 VERSION_ROUNDS = 80

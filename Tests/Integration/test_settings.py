@@ -345,7 +345,8 @@ class OperatorTests(SettingsTestCase):
             return json.loads(answer.body)
 
         self.assertIn(report("version")["version"], ringfort("--version").stdout)
-        self.assertLess(abs(report("time") - time.time()), 2)
+        before, reported, after = time.time(), report("time"), time.time()
+        self.assertTrue(before - 1 <= reported <= after + 1, (before, reported, after))
         disks = report("diskusage")
         self.assertEqual([disk["device"] for disk in disks], ["d1", "d2", "d3", "d4"])
         self.assertTrue(all(disk["size"] == disk["used"] + disk["avail"] > 0 for disk in disks))

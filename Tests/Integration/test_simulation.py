@@ -8,11 +8,12 @@ import unittest
 from ringfort import ROOT
 
 SEEDS = (1, 2, 5)
+PROGRAMS = {"release": ROOT / ".build/release/ringfort-simulate", "debug": ROOT / ".build/tests/debug/ringfort-simulate"}
 
 
 def trace(build, seed, *options, **environment):
     """The hash of everything that has happened in a run."""
-    program = ROOT / f".build/{build}/ringfort-simulate"
+    program = PROGRAMS[build]
     done = subprocess.run(
         [program, "--seed", str(seed), *options], capture_output=True, text=True, check=True, env={**os.environ, **environment}
     )
@@ -20,6 +21,13 @@ def trace(build, seed, *options, **environment):
 
 
 class SimulationTests(unittest.TestCase):
+    def test_the_first_thousand_seeds_find_no_violation(self):
+        """These are the seeds that find the planted bugs."""
+        options = ["--seed", "1", "--seeds", "1000", "--seconds", "100000", "--jobs", "1", "--shorten", "0"]
+        done = subprocess.run(["nice", PROGRAMS["release"], *options], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"(?m)^1000 seeds in .* 0 broken promises")
+
     def test_a_seed_does_the_same_in_every_build(self):
         for seed in SEEDS:
             with self.subTest(seed=seed):

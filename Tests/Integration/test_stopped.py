@@ -6,6 +6,7 @@ import statistics
 import time
 import unittest
 
+from mode import assert_faster
 from cluster import Cluster
 
 OBJECTS = 30
@@ -57,15 +58,15 @@ class StoppedTests(unittest.TestCase):
             self.send(signal.SIGSTOP, stopped)
             try:
                 times = self.read_all()
-                self.assertLess(max(times), LONGEST)
-                self.assertLess(statistics.median(times), 0.3, times)
+                assert_faster(max(times), LONGEST)
+                assert_faster(statistics.median(times), 0.3, times)
                 answer, seconds = self.timed("GET", "/c?format=json")
                 self.assertEqual(len(json.loads(answer.body)), OBJECTS)
-                self.assertLess(seconds, LONGEST)
+                assert_faster(seconds, LONGEST)
                 puts = [self.timed("PUT", f"/c/o{n:02}", b"%d" % n * 1000) for n in range(OBJECTS)]
                 self.assertEqual({answer.status for answer, _ in puts}, {201})
-                self.assertLess(max(seconds for _, seconds in puts), LONGEST + 1)
-                self.assertLess(statistics.median(seconds for _, seconds in puts), 0.5)
+                assert_faster(max(seconds for _, seconds in puts), LONGEST + 1)
+                assert_faster(statistics.median(seconds for _, seconds in puts), 0.5)
             finally:
                 self.send(signal.SIGCONT, stopped)
             self.wait_until_back()
@@ -80,7 +81,7 @@ class StoppedTests(unittest.TestCase):
             for request in [("GET", "/c/o"), ("PUT", "/c/o", b"y"), ("DELETE", "/c/o"), ("GET", "/c"), ("GET", "/c/o")]:
                 answer, seconds = self.timed(*request)
                 self.assertEqual(answer.status, 503, request)
-                self.assertLess(seconds, LONGEST, request)
+                assert_faster(seconds, LONGEST, request)
         finally:
             self.send(signal.SIGCONT, *stopped)
         self.wait_until_back()
@@ -93,7 +94,7 @@ class StoppedTests(unittest.TestCase):
         try:
             answer, seconds = self.timed("PUT", "/c/o", b"y")
             self.assertEqual(answer.status, 503)
-            self.assertLess(seconds, LONGEST)
+            assert_faster(seconds, LONGEST)
         finally:
             self.send(signal.SIGCONT, *stopped)
 

@@ -4,13 +4,13 @@ import base64
 import concurrent.futures
 import io
 import json
-import os
 import random
 import signal
 import tarfile
 import time
 import unittest
 
+from mode import IS_FULL, SEED
 from ringfort import ROOT, call, ringfort, ringfort_json, sign_in
 from test_join import JoinTestCase, eventually
 
@@ -19,7 +19,7 @@ PATIENCE = 15
 # So many with long names, keys and policies are more than travels at once, and than a new node is told when it joins.
 MANY = 300
 # So long, and until more changes than that were taken.
-CHAOS_SECONDS, CHAOS_CHANGES = 20, 50
+CHAOS_SECONDS, CHAOS_CHANGES = (20 if IS_FULL else 0), 50
 
 
 class UserTestCase(JoinTestCase):
@@ -196,11 +196,11 @@ class ChaosTests(UserTestCase):
     """Changes on random nodes, of which one at a time is killed or stopped; the model is the last change that was taken of each user."""
 
     def test_the_last_change_counts(self):
-        seed = int(os.environ.get("RINGFORT_TEST_SEED", random.randrange(1 << 32)))
+        seed = SEED
         choice, away, model = random.Random(seed), {}, {}
         end, changes = time.monotonic() + CHAOS_SECONDS, 0
         while time.monotonic() < end or changes <= CHAOS_CHANGES:
-            self.assertLess(time.monotonic(), end + 3 * CHAOS_SECONDS, f"only {changes} changes, seed {seed}")
+            self.assertLess(time.monotonic(), end + 300, f"only {changes} changes, seed {seed}")
             self.disturb(choice, away)
             name, key = f"c:u{choice.randrange(8)}", f"k{changes}"
             command = choice.choice(["add", "remove", "set-key"])

@@ -2,6 +2,7 @@ import AMQP
 import Daemon
 import Logging
 import Ring
+import TestRun
 import Testing
 
 @testable import Messaging
@@ -122,7 +123,7 @@ extension AllBrokerTests {
                 }
                 #expect(error.map { "\($0)" }?.contains("the message broker") == true, "\(String(describing: error))")
             }
-            #expect(time < .seconds(5))
+            #expect(TestRun.allows(time, limit: .seconds(5)))
             try broker.start()
             #expect(try pair.caller.call(pair.topic, MethodCall("after"), within: .seconds(40)) == .string("here"))
             try pair.caller.cast(pair.topic, to: .all, MethodCall("all"))
@@ -151,7 +152,7 @@ extension AllBrokerTests {
                 }
                 #expect(error?.kind == "unanswered")
             }
-            #expect(time < .seconds(10))
+            #expect(TestRun.allows(time, limit: .seconds(10)))
         }
 
         @Test func withoutABrokerCallsFail() throws {

@@ -2,6 +2,7 @@ import Daemon
 import Logging
 import Ring
 import Synchronization
+import TestRun
 import Testing
 
 @testable import Messaging
@@ -185,7 +186,7 @@ extension AllBrokerTests {
                 }
                 #expect(error?.kind == "undelivered")
             }
-            #expect(alone < .seconds(4))
+            #expect(TestRun.allows(alone, limit: .seconds(4)))
             let server = try pair.serve(threads: 1) { call in
                 notes.add(call.method)
                 barrier.wait()

@@ -2,6 +2,7 @@ import DeviceLog
 import NIOCore
 import Ring
 import StorageWire
+import TestRun
 import Testing
 
 @testable import ObjectServer
@@ -555,7 +556,7 @@ struct ObjectReplicatorTests {
     }
 
     @Test func replicasThatWentApartAgreeInTheEnd() async throws {
-        let seed = UInt64.random(in: 0...UInt64.max)
+        let seed = TestRun.seed
         var generator = SplitMix(seed: seed)
         let cluster = try ReplicaCluster(devices: 5, partPower: 3)
         let keys = (0..<150 as Range<UInt64>).map { Self.key($0) }

@@ -1,3 +1,4 @@
+import TestRun
 import Testing
 
 @testable import Simulation
@@ -45,7 +46,7 @@ struct OrderSearchTests {
     }
 
     @Test func itFindsWhatTryingEveryOrderFinds() {
-        let seed = UInt64.random(in: 0 ... .max)
+        let seed = TestRun.seed
         var random = SeededGenerator(seed: seed)
         var explained = 0
         for _ in 0..<10_000 {

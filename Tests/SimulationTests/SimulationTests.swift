@@ -8,7 +8,7 @@ struct SimulationTests {
     @Test(
         arguments: [
             1, 2, 3, 4, 5, 23949, 63752, 17_982_348_890_005_609, 17_982_430_320_000_064, 17_982_475_780_003_346,
-            17_982_550_650_006_870,
+            17_982_550_650_006_870, 303_124,
         ] as [UInt64])
     func aClusterKeepsItsPromises(seed: UInt64) throws {
         let figures = try Simulation(seed: seed).run()

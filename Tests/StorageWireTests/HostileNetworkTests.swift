@@ -2,6 +2,7 @@ import NIOCore
 import NIOPosix
 import StorageWire
 import Synchronization
+import TestRun
 import Testing
 
 /// Strangers, and a network that loses, flips and holds up bytes, of links in the clear and of encrypted ones.
@@ -75,7 +76,7 @@ struct HostileNetworkTests {
             relay.fault.withLock { $0.isSilent = true }
             let start = ContinuousClock.now
             #expect(await node.ask(.status, within: .seconds(20), on: loop).failure == .unreachable)
-            #expect(ContinuousClock.now - start < .seconds(5))
+            #expect(TestRun.allows(ContinuousClock.now - start, limit: .seconds(5)))
             #expect(await node.ask(.status, within: .seconds(20), on: loop).failure == .unreachable)
             relay.fault.withLock { $0.isSilent = false }
             var attempts = 0

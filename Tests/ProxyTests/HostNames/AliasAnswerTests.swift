@@ -1,3 +1,4 @@
+import TestRun
 import Testing
 
 @testable import Proxy
@@ -29,7 +30,7 @@ import Testing
     /// A name server may say anything.
     @Test func hostileBytesEnd() {
         for length in 0..<Self.message.count { #expect(AliasAnswer(parsing: Array(Self.message[..<length])) == nil) }
-        let seed = UInt64.random(in: 1 ... .max)
+        let seed = TestRun.seed
         print("aliases: seed \(seed)")
         var generator = SeededGenerator(seed: seed)
         for _ in 0..<20_000 {

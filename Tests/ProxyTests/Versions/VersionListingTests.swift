@@ -1,6 +1,7 @@
 import NIOCore
 import Ring
 import StorageWire
+import TestRun
 import Testing
 
 @testable import Proxy
@@ -81,7 +82,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func pagesMakeUpTheWhole(isReversed: Bool) {
-        let seed = UInt64.random(in: 1 ... .max)
+        let seed = TestRun.seed
         var random = SeededGenerator(seed: seed)
         for _ in 0..<2_000 {
             let model = Model(using: &random)
