@@ -15,7 +15,7 @@ ARGS ?=
 
 .PHONY: run test build build-tests unit integration races torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
 .PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
-.PHONY: test-all release release-programs
+.PHONY: test-all release release-programs package install
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
 run:
@@ -35,6 +35,18 @@ test-all:
 release:
 	scripts/install-dependencies build
 	swift build $(RELEASE) --product ringfort $(CHECKS)
+
+# A Debian package and a tarball in .build/package.
+PROGRAM := .build/release/ringfort
+package: release
+	scripts/install-dependencies package
+	rm -rf .build/package
+	packaging/build "$(PROGRAM)" .build/package
+
+# The program, its man page, shell completions and a systemd unit. `make install PREFIX=$HOME/.local`.
+PREFIX ?= /usr/local
+install: release
+	packaging/install-files "$(PROGRAM)" "$(PREFIX)" "$(DESTDIR)$(PREFIX)"
 
 release-programs: release
 	swift build $(RELEASE) --product ringfort-simulate $(CHECKS)

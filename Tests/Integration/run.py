@@ -26,6 +26,7 @@ LONG = (
     "test_policies", "test_gone_clients", "test_cloud_commands", "test_large_objects", "test_encryption",
     "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings", "test_rebalance", "test_hostile", "test_tls",
     "test_s3_lifecycle", "test_s3_races", "test_stopped", "test_tombstones", "test_operations", "test_manual",
+    "test_package",
 )  # fmt: skip
 FIRST_PORT, END_PORT = 12_000, 32_000
 
