@@ -11,7 +11,6 @@ let settings: [SwiftSetting] = [
 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
-let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 
@@ -95,7 +94,7 @@ let package = Package(
             "Proxy", "Proxy",
             [
                 "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
-                "CISAL", "CZlib", "CBzip2", "CKernel", nioCore, nioPosix, nioHTTP1, logging,
+                "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", nioCore, nioPosix, logging,
             ]),
 
         // Floor 3
@@ -119,6 +118,7 @@ let package = Package(
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
                 "SQL", "AMQP", "Messaging", "CKernel",
+                "HTTPClient",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],

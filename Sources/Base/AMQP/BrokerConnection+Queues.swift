@@ -16,6 +16,11 @@ package struct BrokerExchange: Hashable, Sendable {
     }
 }
 
+/// The kinds of queue that an operator can choose between.
+package enum BrokerQueueType: String, Sendable {
+    case transient, durable, quorum
+}
+
 /// Where messages wait for those who take them.
 package struct BrokerQueue: Sendable {
     package let name: String

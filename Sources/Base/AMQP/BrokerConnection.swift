@@ -11,6 +11,15 @@ package final class BrokerConnection: @unchecked Sendable {
         case refused(String)
         /// The connection is of no more use.
         case broken(String)
+        /// The broker has a resource alarm and does not read from publishers. Keep the connection and try again:
+        /// a message that it has not confirmed yet is not sent twice.
+        case blocked(String)
+    }
+
+    private struct Message: Equatable {
+        let body: [UInt8]
+        let exchange: String
+        let key: String
     }
 
     static let channel: amqp_channel_t = 1
@@ -21,6 +30,17 @@ package final class BrokerConnection: @unchecked Sendable {
     var known: Set<String> = []
     /// Queues that `declareOnce` has made, each with its exchange and key.
     var knownQueues: Set<[String?]> = []
+    /// Why the broker does not read from this connection, in its words.
+    private var blockReason: String?
+    /// Sent, and held up by a resource alarm.
+    private var unconfirmed: Message?
+    /// Was held up and then confirmed; its sender has not been told.
+    private var confirmedLate: Message?
+    /// The IP address that the certificate is checked against. libssl refers to it.
+    private var expectedAddress: UnsafeMutablePointer<CChar>?
+
+    /// Whether a message waits for the end of a resource alarm.
+    package var isBlocked: Bool { unconfirmed != nil }
 
     /// - Parameters:
     ///   - patience: what any answer may take.
@@ -33,7 +53,10 @@ package final class BrokerConnection: @unchecked Sendable {
         try open(address, heartbeat)
     }
 
-    deinit { amqp_destroy_connection(state) }
+    deinit {
+        amqp_destroy_connection(state)
+        free(expectedAddress)
+    }
 
     /// Any answer may take so long from now on.
     package func wait(atMost patience: Duration) {
@@ -55,7 +78,13 @@ package final class BrokerConnection: @unchecked Sendable {
                 ssl_context_trust_system(OpaquePointer(context)) == 1
             else { throw .broken("the certificates of the system can't be read") }
             amqp_ssl_socket_set_verify_peer(socket, 1)
-            amqp_ssl_socket_set_verify_hostname(socket, 1)
+            // librabbitmq compares DNS names only.
+            var bytes = [UInt8](repeating: 0, count: 16)
+            if [AF_INET, AF_INET6].contains(where: { inet_pton($0, address.host, &bytes) == 1 }) {
+                expectedAddress = strdup(address.host)
+            }
+            if let expectedAddress { ssl_context_expect_address(OpaquePointer(context), expectedAddress) }
+            amqp_ssl_socket_set_verify_hostname(socket, expectedAddress == nil ? 1 : 0)
         }
         amqp_set_handshake_timeout(state, &patience)
         amqp_set_rpc_timeout(state, &patience)
@@ -81,6 +110,12 @@ package final class BrokerConnection: @unchecked Sendable {
     package func publish(
         _ body: [UInt8], type: StaticString, exchange: String, key: String, lifetime: Duration? = nil
     ) throws(Failure) {
+        let message = Message(body: body, exchange: exchange, key: key)
+        try awaitUnblocked()
+        if confirmedLate == message {
+            confirmedLate = nil
+            return
+        }
         var (status, body) = (Int32(0), body)
         let expiration = lifetime.map { String(max(1, Int64($0 / .milliseconds(1)))) }
         try withNames([exchange, key, expiration ?? ""]) { names in
@@ -101,7 +136,25 @@ package final class BrokerConnection: @unchecked Sendable {
             }
         }
         try Self.check(status)
-        try awaitAnswer()
+        do {
+            try awaitAnswer()
+        } catch {
+            if case .blocked = error { unconfirmed = message }
+            throw error
+        }
+    }
+
+    /// Waits for the confirmation of a message that a resource alarm has held up, if there is one.
+    package func awaitUnblocked() throws(Failure) {
+        guard let message = unconfirmed else { return }
+        do {
+            try awaitAnswer()
+            confirmedLate = message
+        } catch {
+            // The sender of a refused message finds that out when it tries again.
+            guard case .refused = error else { throw error }
+        }
+        unconfirmed = nil
     }
 
     /// Hands over names as the library takes them: short strings of the protocol.
@@ -134,6 +187,11 @@ package final class BrokerConnection: @unchecked Sendable {
                 guard isReturned else { return }
                 throw .refused("no queue takes it")
             case amqp_method_refused: throw .refused("the broker does not take it")
+            case amqp_method_blocked:
+                let text = method.decoded?.load(as: amqp_connection_blocked_t.self).reason
+                blockReason = String(
+                    decoding: UnsafeRawBufferPointer(start: text?.bytes, count: text?.len ?? 0), as: UTF8.self)
+            case amqp_method_unblocked: blockReason = nil
             case amqp_method_returned:
                 // It comes back before it is confirmed.
                 isReturned = true
@@ -148,7 +206,11 @@ package final class BrokerConnection: @unchecked Sendable {
 
     func nextFrame() throws(Failure) -> amqp_frame_t {
         var frame = amqp_frame_t()
-        try Self.check(amqp_simple_wait_frame_noblock(state, &frame, &patience))
+        let status = amqp_simple_wait_frame_noblock(state, &frame, &patience)
+        if status == AMQP_STATUS_TIMEOUT.rawValue, let blockReason {
+            throw .blocked("the broker blocks publishers: \(blockReason)")
+        }
+        try Self.check(status)
         return frame
     }
 

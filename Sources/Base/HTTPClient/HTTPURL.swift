@@ -17,6 +17,9 @@ package struct HTTPURL: Hashable, Sendable, CustomStringConvertible {
 
     /// Fails for other schemes, credentials in the URL, and bytes that should have been percent-encoded.
     package init?(_ text: String) {
+        // libcurl also takes one or three slashes after the scheme.
+        guard text.utf8.drop(while: { $0 != UInt8(ascii: ":") }).dropFirst().prefix(while: { $0 == 47 }).count == 2
+        else { return nil }
         self.init(steps: [text], flags: UInt32(CURLU_PATH_AS_IS))
     }
 

@@ -17,7 +17,8 @@ package final class BrokerBus: MessageBus {
     }
 
     private let broker: @Sendable () -> BrokerAddress?
-    private let durability: Durability
+    private let currentDurability: @Sendable () -> Durability
+    private var durability: Durability { currentDurability() }
     private let silence: Int
     private let logger: Logger
     private let senders = BrokerSenders(most: 8)
@@ -34,18 +35,19 @@ package final class BrokerBus: MessageBus {
     private static let lifetime = Duration.seconds(3600)
 
     /// - Parameters:
+    ///   - durability: evaluated whenever a queue or an exchange is declared, so it may change.
     ///   - silence: seconds after which a call fails when its server gives no sign of life; one that has not begun gives none.
     ///   - broker: may change; nil while there is none.
     package init(
-        durability: Durability = .transient, silence: Int = 60, logger: Logger,
+        durability: @autoclosure @escaping @Sendable () -> Durability = .transient, silence: Int = 60, logger: Logger,
         _ broker: @escaping @Sendable () -> BrokerAddress?
     ) throws {
-        self.durability = durability
+        currentDurability = durability
         self.logger = logger
         self.broker = broker
         self.silence = silence
         signs = LifeSigns(senders, broker)
-        events = try EventSender(durability: durability, logger: logger, broker)
+        events = try EventSender(durability: durability(), logger: logger, broker)
     }
 
     package func call(

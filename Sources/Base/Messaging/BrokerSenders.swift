@@ -69,9 +69,11 @@ package final class BrokerSenders: Sendable {
         defer { giveBack(isUsable ? connection : nil, to: address) }
         connection.wait(atMost: deadline.atMost(Self.patience))
         do throws(BrokerConnection.Failure) {
+            try connection.awaitUnblocked()
             if let exchange = message.exchange { try connection.declare(exchange) }
             if let queue = message.queue { try connection.declareOnce(queue) }
         } catch {
+            if case .blocked = error { isUsable = true }
             throw .away(error.reason)
         }
         do throws(BrokerConnection.Failure) {
@@ -86,6 +88,9 @@ package final class BrokerSenders: Sendable {
                 isUsable = message.queue == nil
                 throw .refused(reason)
             case .broken(let reason): throw .unclear(reason)
+            case .blocked(let reason):
+                isUsable = true
+                throw .unclear(reason)
             }
         }
     }
@@ -96,7 +101,10 @@ package final class BrokerSenders: Sendable {
             let (idle, isFree) = state.withLock { state -> (BrokerConnection?, Bool) in
                 guard state.lent < most else { return (nil, false) }
                 state.lent += 1
-                state.idle.removeAll { $0.address != address || $0.goesAt.left == nil || !$0.connection.isQuiet }
+                state.idle.removeAll {
+                    $0.address != address
+                        || !$0.connection.isBlocked && ($0.goesAt.left == nil || !$0.connection.isQuiet)
+                }
                 return (state.idle.popLast()?.connection, true)
             }
             if isFree {
@@ -126,7 +134,7 @@ extension BrokerConnection.Failure {
     /// For people.
     var reason: String {
         switch self {
-        case .refused(let reason), .broken(let reason): reason
+        case .refused(let reason), .broken(let reason), .blocked(let reason): reason
         }
     }
 }

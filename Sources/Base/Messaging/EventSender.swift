@@ -16,7 +16,8 @@ package final class EventSender: Sendable {
     }
 
     private let broker: @Sendable () -> BrokerAddress?
-    private let durability: BrokerBus.Durability
+    private let currentDurability: @Sendable () -> BrokerBus.Durability
+    private var durability: BrokerBus.Durability { currentDurability() }
     private let logger: Logger
     private let senders = BrokerSenders(most: 1)
     private let state = Mutex(State())
@@ -35,9 +36,10 @@ package final class EventSender: Sendable {
 
     /// - Parameter broker: may change; nil while nobody wants to hear.
     package init(
-        durability: BrokerBus.Durability, logger: Logger, _ broker: @escaping @Sendable () -> BrokerAddress?
+        durability: @autoclosure @escaping @Sendable () -> BrokerBus.Durability, logger: Logger,
+        _ broker: @escaping @Sendable () -> BrokerAddress?
     ) throws {
-        self.durability = durability
+        currentDurability = durability
         self.broker = broker
         self.logger = logger
         let started = try ServiceThread(named: "events") { [self] in run() }
@@ -63,8 +65,18 @@ package final class EventSender: Sendable {
 
     private func queue(for event: JSONValue) -> BrokerQueue {
         let service = String((event["publisher_id"]?.string ?? "").prefix { $0 != "." })
-        let exchange = BrokerExchange(Self.exchanges[service] ?? "openstack", isDurable: durability != .transient)
         let name = event["priority"]?.string == "ERROR" ? Self.errorQueue : Self.queue
+        return queue(name, exchange: Self.exchanges[service] ?? "openstack")
+    }
+
+    /// Events that a broker refused because of their queue type go out once the type is corrected.
+    private func withCurrentDurability(_ waiting: BrokerQueue) -> BrokerQueue {
+        waiting.source.map { queue(waiting.name, exchange: $0.exchange.name) } ?? waiting
+    }
+
+    private func queue(_ name: String, exchange: String) -> BrokerQueue {
+        let durability = durability
+        let exchange = BrokerExchange(exchange, isDurable: durability != .transient)
         return BrokerQueue(
             name, from: (exchange, name), isDurable: exchange.isDurable, isReplicated: durability == .replicated)
     }
@@ -99,7 +111,7 @@ package final class EventSender: Sendable {
                 return true
             }
             do throws(BrokerSenders.Failure) {
-                try senders.send(.init(message, for: queue), to: address, within: Self.patience)
+                try senders.send(.init(message, for: withCurrentDurability(queue)), to: address, within: Self.patience)
             } catch {
                 switch error {
                 // Its queue is full, say, and those behind it have others.

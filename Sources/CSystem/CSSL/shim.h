@@ -4,6 +4,7 @@
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 // What libssl has as macros only, which Swift does not see.
 
@@ -38,6 +39,21 @@ static inline int ssl_context_add_to_chain(SSL_CTX *context, X509 *certificate) 
 static inline int ssl_expect_host(SSL *ssl, const char *host) {
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1) return 1;
     return SSL_set_tlsext_host_name(ssl, host) == 1 && SSL_set1_host(ssl, host) == 1;
+}
+
+static inline int ssl_verify_for_address(X509_STORE_CTX *store, void *address) {
+    if (X509_verify_cert(store) != 1) return 0;
+    X509 *certificate = X509_STORE_CTX_get0_cert(store);
+    if (X509_check_ip_asc(certificate, address, 0) == 1) return 1;
+    if (X509_check_host(certificate, address, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1) return 1;
+    X509_STORE_CTX_set_error(store, X509_V_ERR_IP_ADDRESS_MISMATCH);
+    return 0;
+}
+
+/// Servers must have a trusted certificate that lists this IP address, as an address or as a name.
+/// The string must outlive the context.
+static inline void ssl_context_expect_address(SSL_CTX *context, char *address) {
+    SSL_CTX_set_cert_verify_callback(context, ssl_verify_for_address, address);
 }
 
 /// A memory BIO that asks for more when it is empty, instead of telling the end.

@@ -50,7 +50,7 @@ final class CloudAssembly: Sendable {
         chmod(own, 0o700)
         let keys = try FernetKeys(directory: Self.keys(directory))
         let secrets = try FernetKeys(directory: Self.secrets(directory))
-        let pages = try proxy.pages()
+        let pages = proxy.pages()
         self.pages = pages
         if let database { try Self.moveTables(directory, to: database) }
         let identity = try IdentityService(
@@ -71,9 +71,7 @@ final class CloudAssembly: Sendable {
         let service = identity.service
         let turns = try Turns(named: "import")
         self.turns = turns
-        let events = try EventPost(host: places.host, logger: logger) { [weak proxy] in
-            proxy?.cloudBroker
-        }
+        let events = try EventPost(host: places.host, logger: logger, settingsOf: proxy)
         self.events = events
         do {
             let protections = try Self.protections("\(own)/property-protections.conf")

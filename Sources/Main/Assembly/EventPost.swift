@@ -11,12 +11,20 @@ final class EventPost: Sendable {
     private let local: LocalBus
     private let distant: BrokerBus
 
-    /// - Parameter broker: may change; `nil` while there is none.
-    init(host: String, logger: Logger, broker: @escaping @Sendable () -> BrokerAddress?) throws {
+    /// Follows the proxy's settings, which may change.
+    init(host: String, logger: Logger, settingsOf proxy: ProxyAssembly) throws {
+        let broker: @Sendable () -> BrokerAddress? = { [weak proxy] in proxy?.cloudBroker }
+        let durability: @Sendable () -> BrokerBus.Durability = { [weak proxy] in
+            switch proxy?.cloudBrokerQueues ?? .transient {
+            case .transient: .transient
+            case .durable: .durable
+            case .quorum: .replicated
+            }
+        }
         self.host = host
         self.broker = broker
         local = LocalBus(logger: logger)
-        distant = try BrokerBus(logger: logger, broker)
+        distant = try BrokerBus(durability: durability(), logger: logger, broker)
     }
 
     private var bus: any MessageBus { broker() == nil ? local : distant }

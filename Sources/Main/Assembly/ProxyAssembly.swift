@@ -123,13 +123,14 @@ final class ProxyAssembly: Sendable {
 
     /// Who hears what OpenStack's services do.
     var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
+    var cloudBrokerQueues: BrokerQueueType { settings.withLock { $0.settings?.cloudBrokerQueues ?? .transient } }
 
     /// How many bytes of images a node keeps in front of the store.
     var imageCacheBytes: Int64 { settings.withLock { $0.settings?.imageCacheBytes ?? 0 } }
 
     /// What other web servers have, for services.
-    func pages() throws -> ServicePages {
-        try loops[0].eventLoop.submit { [loops] in ServicePages(loops[0].proxy) }.wait()
+    func pages() -> ServicePages {
+        ServicePages { [weak self] in self?.settings.withLock { $0.settings?.imageNetworks } ?? [] }
     }
 
     /// The version of the oldest rings that an operation under way began with, or of the newest.

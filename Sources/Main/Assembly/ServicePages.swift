@@ -1,108 +1,101 @@
+import Access
+import Glibc
+import HTTPClient
 import NIOCore
 import PlatformKit
-import Proxy
-import Synchronization
 
-/// What other web servers have, for services: from an event loop of the proxy to threads that wait.
+/// Outbound HTTP for the services: downloads from URLs that users give, and requests to identity providers.
 final class ServicePages: WebPages {
-    private struct State {
-        /// Of what is under way.
-        var inboxes: [ObjectIdentifier: Inbox] = [:]
-        var isClosed = false
-    }
+    private let client = HTTPClient()
+    private let allowedNetworks: @Sendable () -> [AddressRange]
 
-    private let eventLoop: any EventLoop
-    private let loop: NIOLoopBound<ProxyLoop>
-    private let state = Mutex(State())
+    private static let maxRedirects = 5
+    /// A download that brings fewer bytes in a minute fails, so that a trickle cannot hold a thread.
+    private static let minBytesPerMinute = 64 << 10
+    /// An unreachable host is reported after this time whatever the cause, so that timing reveals nothing about
+    /// internal networks. Longer than the connect timeout.
+    private static let refusalDelay = Duration.seconds(11)
+    private static let providerTimeout = Duration.seconds(10)
 
-    init(_ loop: NIOLoopBound<ProxyLoop>) {
-        self.loop = loop
-        eventLoop = loop.value.eventLoop
-    }
+    /// Not reachable from the internet (IANA IPv4 and IPv6 Special-Purpose Address Registries).
+    private static let internalNetworks = [
+        "0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24",
+        "192.168.0.0/16", "198.18.0.0/15", "224.0.0.0/3", "::/127", "64:ff9b::/96", "64:ff9b:1::/48", "2002::/16",
+        "fc00::/7", "fe80::/10", "fec0::/10", "ff00::/8",
+    ].compactMap { AddressRange($0) }
 
-    func isAddress(_ text: String) -> Bool { WebDownload.isAddress(text) }
+    /// - Parameter allowedNetworks: internal networks that downloads may come from as well.
+    init(allowedNetworks: @escaping @Sendable () -> [AddressRange]) { self.allowedNetworks = allowedNetworks }
+
+    func isAddress(_ text: String) -> Bool { HTTPURL(text) != nil }
 
     func read<Result>(
         _ address: String, token: String?, _ take: (_ next: @escaping () throws -> ByteBuffer?) throws -> Result
     ) throws -> Result {
-        let page = Page()
-        let inbox = Inbox { [eventLoop] in eventLoop.execute { page.download?.resume() } }
-        guard keep(inbox) else { throw Fault.ending }
-        eventLoop.execute { [loop] in
-            page.download = WebDownload(address, token: token, on: loop.value) { chunk in
-                if inbox.push(chunk) { page.download?.pause() }
-            } onEnd: { problem in
-                inbox.end(problem.map { Fault(400, "The import has failed: \($0).") })
-            }
+        guard let url = HTTPURL(address) else { throw Self.importFailure("the URL is not valid") }
+        var request = HTTPClientRequest("GET", url, headers: token.map { [HTTPField("X-Auth-Token", $0)] } ?? [])
+        request.maxRedirects = Self.maxRedirects
+        request.minProgressBytes = Self.minBytesPerMinute
+        request.allowsAddress = { [allowed = allowedNetworks()] in Self.isAllowed($0, allowed) }
+        let start = ContinuousClock.now
+        let stream = try reportingImportFailure(of: url, since: start) { try client.open(request) }
+        guard stream.head.status == 200 else {
+            throw Self.importFailure("\(url.authority) answers with status \(stream.head.status)")
         }
-        defer {
-            state.withLock { $0.inboxes[ObjectIdentifier(inbox)] = nil }
-            eventLoop.execute {
-                page.download?.close()
-                page.download = nil
-            }
+        return try take { [self] in
+            try reportingImportFailure(of: url, since: start) { try stream.next().map { ByteBuffer(bytes: $0) } }
         }
-        return try take { try inbox.next() }
     }
 
-    /// Has a server answer a question that operators have named, while the thread waits.
+    /// An address that cannot be parsed, such as one with a zone, is refused.
+    private static func isAllowed(_ address: String, _ allowed: [AddressRange]) -> Bool {
+        guard AddressRange(address) != nil else { return false }
+        return !internalNetworks.contains { $0.contains(address) } || allowed.contains { $0.contains(address) }
+    }
+
+    private func reportingImportFailure<Value>(
+        of url: HTTPURL, since start: ContinuousClock.Instant, _ body: () throws -> Value
+    ) throws -> Value {
+        do { return try body() } catch let error as HTTPClientError {
+            if error.kind == .unreachable {
+                while ContinuousClock.now < start + Self.refusalDelay, !client.isClosed { usleep(100_000) }
+            }
+            guard !client.isClosed else { throw Fault.ending }
+            guard error.kind == .unreachable else { throw Self.importFailure(error.description) }
+            throw Self.importFailure(
+                "\(url.authority), or a host that it redirects to, can't be reached: it does not respond, has no "
+                    + "valid certificate, or has no public address", detail: error.description)
+        }
+    }
+
+    private static func importFailure(_ reason: String, detail: String? = nil) -> Fault {
+        Fault(400, "The import has failed: \(reason).", detail: detail)
+    }
+
+    /// Sends a request to a server that an operator has named, in any network. Redirects are not followed.
     func ask(_ question: WebQuestion) throws -> [UInt8] {
-        @Sendable func failure(_ reason: String, status: UInt16 = 503) -> Fault {
+        func failure(_ reason: String, status: UInt16 = 503) -> Fault {
             Fault(
                 status, "Another server can't be asked now. Try again later.",
                 detail: "\(question.address) can't be asked: \(reason)")
         }
-        let inbox = Inbox {}
-        guard keep(inbox) else { throw Fault.ending }
-        defer { state.withLock { $0.inboxes[ObjectIdentifier(inbox)] = nil } }
-        let running = Exchange()
-        eventLoop.execute { [loop] in
-            running.exchange = WebExchange(
-                question.address, headers: question.headers, form: question.body, on: loop.value
-            ) { chunk in
-                _ = inbox.push(chunk)
-            } onEnd: { problem in
-                switch problem {
-                case nil: inbox.end()
-                case .refused(let status)?: inbox.end(failure("it answers with status \(status)", status: 502))
-                case .unreachable(let reason)?: inbox.end(failure(reason))
-                }
-            }
+        let form = question.body
+        var headers = [(name: "Accept", value: "application/json")] + question.headers
+        if form != nil { headers.append(("Content-Type", "application/x-www-form-urlencoded")) }
+        let response: HTTPClientResponse
+        do {
+            var request = try HTTPClientRequest(
+                form == nil ? "GET" : "POST", url: question.address, headers: headers,
+                deadline: .now + Self.providerTimeout)
+            request.maxResponseBytes = WebQuestion.longestAnswer
+            response = try client.send(request, body: form.map { .bytes(Array($0.utf8)) } ?? .none)
+        } catch {
+            throw client.isClosed ? Fault.ending : failure("\(error)")
         }
-        defer {
-            eventLoop.execute {
-                running.exchange?.close()
-                running.exchange = nil
-            }
-        }
-        var answer: [UInt8] = []
-        while let chunk = try inbox.next() {
-            answer += chunk.readableBytesView
-            guard answer.count <= WebQuestion.longestAnswer else { throw failure("the answer is too long") }
-        }
-        return answer
+        guard response.status == 200 else { throw failure("it answers with status \(response.status)", status: 502) }
+        return response.body
     }
 
-    /// False when there is nothing more to begin.
-    private func keep(_ inbox: Inbox) -> Bool {
-        state.withLock { state in
-            if !state.isClosed { state.inboxes[ObjectIdentifier(inbox)] = inbox }
-            return !state.isClosed
-        }
-    }
-
-    /// Ends what is under way.
-    func close() {
-        let inboxes = state.withLock { state in
-            state.isClosed = true
-            return Array(state.inboxes.values)
-        }
-        for inbox in inboxes { inbox.end(Fault.ending) }
-    }
-
-    /// A question under way. Belongs to the event loop.
-    private final class Exchange: @unchecked Sendable { var exchange: WebExchange? }
-
-    /// A download under way. Belongs to the event loop.
-    private final class Page: @unchecked Sendable { var download: WebDownload? }
+    /// Cancels running requests.
+    func close() { client.close() }
 }

@@ -17,12 +17,4 @@ struct WebPage: Hashable, Sendable {
         self.place = place
         path = (rest.first == UInt8(ascii: "/") ? [] : [UInt8(ascii: "/")]) + rest
     }
-
-    /// Where an answer sends the client that has asked for this page: to a whole address, or to another path here.
-    func redirected(to location: [UInt8]) -> WebPage? {
-        guard location.first == UInt8(ascii: "/") else { return WebPage(location) }
-        let scheme = place.isEncrypted ? "https:" : "http:"
-        let isOfOtherHost = location.starts(with: "//".utf8)
-        return WebPage(Array((isOfOtherHost ? scheme : "\(scheme)//\(place.authority)").utf8) + location)
-    }
 }

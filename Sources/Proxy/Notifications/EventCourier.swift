@@ -1,5 +1,6 @@
 import AMQP
 import Daemon
+import HTTPClient
 import NIOCore
 import StorageWire
 import Synchronization
@@ -26,7 +27,6 @@ final class EventCourier {
 
     /// The way to one target.
     private final class Line {
-        var idle: [WebConnection] = []
         var busy = 0
         var queue = CircularBuffer<Delivery>()
         var rests: NIODeadline = .distantPast
@@ -52,7 +52,7 @@ final class EventCourier {
     /// Seconds from an event until nobody is on the way with it any more: those in the queue, those for a connection and those for an answer.
     static let patience: Int64 = 25
     private static let longestWait = TimeAmount.seconds(5)
-    private static let answer = TimeAmount.seconds(10)
+    private static let requestTimeout = Duration.seconds(15)
     private static let rest = TimeAmount.seconds(5)
     private static let maximumLines = 1000
     private static let mostCopies = 16
@@ -97,7 +97,7 @@ final class EventCourier {
             }
             line.busy += 1
             switch delivery.target.way {
-            case .webhook(let webhook): connect(line, delivery, webhook)
+            case .webhook(let webhook): post(line, delivery, webhook)
             case .broker(let broker): publish(line, delivery, broker)
             }
         }
@@ -115,53 +115,24 @@ final class EventCourier {
         }
     }
 
-    private func connect(_ line: Line, _ delivery: Delivery, _ webhook: NotificationTargets.Webhook) {
-        while let connection = line.idle.popLast() {
-            if connection.isIdle { return ask(connection, line, delivery, webhook, isNew: false) }
-        }
-        WebConnection.open(webhook.url, on: eventLoop) { [self] connection in
-            if let connection { return ask(connection, line, delivery, webhook, isNew: true) }
-            end(line, delivery, .away("nobody answers there, or shows no certificate for that name"))
-        }
-    }
-
-    private func ask(
-        _ connection: WebConnection, _ line: Line, _ delivery: Delivery, _ webhook: NotificationTargets.Webhook,
-        isNew: Bool
-    ) {
-        let began = eventLoop.now
-        let timer = eventLoop.assumeIsolated().scheduleTask(in: Self.answer) { connection.close() }
-        connection.begin(Self.request(delivery.record, to: webhook)) { [self] answer in
-            timer.cancel()
-            if connection.isIdle { line.idle.append(connection) } else { connection.close() }
-            guard let answer else {
-                // The other end may have closed it while nothing was to be sent.
-                if !isNew, eventLoop.now - began < Self.answer { return connect(line, delivery, webhook) }
-                return end(line, delivery, .away("no answer came"))
-            }
-            switch answer.status {
-            case 200..<300: end(line, delivery, .taken)
-            case 400..<500 where answer.status != 408 && answer.status != 429:
-                end(line, delivery, .refused("the answer is \(answer.status)"))
-            default: end(line, delivery, .away("the answer is \(answer.status)"))
-            }
-        }
-        connection.write(ByteBuffer(bytes: delivery.record))
-        connection.finish()
-    }
-
-    private static func request(
-        _ record: [UInt8], to webhook: NotificationTargets.Webhook
-    ) -> WebConnection.Request {
-        var fields = [
-            MetadataItem("Host", webhook.url.authority), MetadataItem("User-Agent", "ringfort"),
-            MetadataItem("Content-Type", "application/json"),
-            MetadataItem("Content-Length", String(record.count)),
-        ]
+    private func post(_ line: Line, _ delivery: Delivery, _ webhook: NotificationTargets.Webhook) {
+        var fields = [MetadataItem("Content-Type", "application/json")]
         if let token = webhook.token {
             fields.append(MetadataItem(name: Array("Authorization".utf8), value: Array("Bearer ".utf8) + token))
         }
-        return WebConnection.Request(method: "POST", path: webhook.path, fields: fields)
+        let head = OutboundRequest.Head(method: "POST", server: webhook.url, path: webhook.path, fields: fields)
+        _ = OutboundRequest(head, body: .bytes(delivery.record), timeout: Self.requestTimeout, on: eventLoop) {
+            [self] outcome in
+            switch outcome.map(\.status) {
+            case .success(200..<300): end(line, delivery, .taken)
+            case .success(let status) where (400..<500).contains(status) && status != 408 && status != 429:
+                end(line, delivery, .refused("the answer is \(status)"))
+            case .success(let status): end(line, delivery, .away("the answer is \(status)"))
+            case .failure(let error) where error.kind == .unreachable:
+                end(line, delivery, .away("nobody answers there, or shows no certificate for that name"))
+            case .failure: end(line, delivery, .away("no answer came"))
+            }
+        }
     }
 
     private func end(_ line: Line, _ delivery: Delivery, _ outcome: Outcome) {
@@ -195,7 +166,7 @@ private final class BrokerPost: Sendable {
             // One that nothing was sent over for long may be closed.
             let isNew = connection == nil
             let outcome = Self.publish(record, to: broker, &connection)
-            guard case .away = outcome, !isNew else { return outcome }
+            guard case .away = outcome, !isNew, connection == nil else { return outcome }
             return Self.publish(record, to: broker, &connection)
         }
     }
@@ -210,6 +181,7 @@ private final class BrokerPost: Sendable {
         } catch {
             switch error {
             case .refused(let reason): return .refused(reason)
+            case .blocked(let reason): return .away(reason)
             case .broken(let reason):
                 connection = nil
                 return .away(reason)

@@ -1,5 +1,5 @@
 package import AMQP
-import Access
+package import Access
 import HTTPServer
 
 /// What operators have set, as requests need it. Event loops have none while everything is as by default.
@@ -32,8 +32,9 @@ package final class ProxySettings: Sendable {
     let operators: [AddressRange]
     /// Who hears what OpenStack's services do; `nil`: nobody.
     package let cloudBroker: BrokerAddress?
+    package let cloudBrokerQueues: BrokerQueueType
     /// Where images may come from that is not public.
-    let imageNetworks: [AddressRange]
+    package let imageNetworks: [AddressRange]
     /// Images that a node keeps in front of the store; 0: none.
     package let imageCacheBytes: Int64
     /// The elements of `/crossdomain.xml`.
@@ -76,6 +77,10 @@ package final class ProxySettings: Sendable {
         guard broker.isEmpty || cloudBroker != nil else {
             throw SettingError("cloud.broker takes \(Setting.Form.broker.rawValue)")
         }
+        guard let queueType = BrokerQueueType(rawValue: values.text(.cloudBrokerQueues).lowercased()) else {
+            throw values.wrong(.cloudBrokerQueues)
+        }
+        cloudBrokerQueues = queueType
         imageNetworks = try values.networks(.imageNetworks)
         imageCacheBytes = Int64(try values.number(.imageCache, in: 0...1_000_000) * Double(1 << 30))
         sync = try SyncSettings(values)

@@ -33,6 +33,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case imageNetworks = "images.networks"
     case imageCache = "images.cache"
     case cloudBroker = "cloud.broker"
+    case cloudBrokerQueues = "cloud.broker-queues"
 
     /// What a value looks like.
     package enum Form: String, Sendable {
@@ -56,6 +57,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case cluster = "REALM/CLUSTER"
         case hosts = "names or addresses, separated by commas"
         case broker = "amqp://USER:PASSWORD@HOST/ or amqps://..."
+        case queueType = "transient, durable or quorum"
         case targets =
             "NAME=https://HOST/PATH token=TOKEN or NAME=amqp://USER:PASSWORD@HOST/ exchange=NAME key=KEY, several separated by semicolons"
     }
@@ -121,6 +123,8 @@ package enum Setting: String, CaseIterable, Sendable {
         case .syncHosts: (.hosts, "", "Containers can be synced with stores on these, without a realm.")
         case .cloudBroker:
             (.broker, "", "What OpenStack's services do is told there. Shows the password.")
+        case .cloudBrokerQueues:
+            (.queueType, "transient", "The type of new queues at cloud.broker. RabbitMQ 4.3 refuses transient ones.")
         case .imageNetworks:
             (.addresses, "", "Images can be imported from there too, and not only from public addresses.")
         case .imageCache:

@@ -81,7 +81,7 @@ package final class ContainerSync: @unchecked Sendable {
         memories[container.hash] = memory
         guard let begun else { return done }
         control.note(activity: "syncing \(container.path)")
-        let line = SyncLine(to: destination, userKey: key, on: eventLoop)
+        let line = SyncLine(to: destination, userKey: key)
         let turn = Turn(
             container: container, line: line, lastLook: point?.lastLook ?? 0, ends: eventLoop.now + Self.longestTurn)
         turn.walk = begun
@@ -113,7 +113,6 @@ package final class ContainerSync: @unchecked Sendable {
         guard !walk.isStopped, !turn.isBlocked, eventLoop.now < turn.ends else {
             // What was sent until now is not asked for again.
             memories[turn.container.hash]?.walk = turn.isBlocked ? nil : turn.walk
-            turn.line.close()
             return promise.succeed()
         }
         TablePage.read(loop, turn.container, after: turn.walk.marker, limit: Self.page, includesDeleted: true) {
@@ -170,7 +169,6 @@ package final class ContainerSync: @unchecked Sendable {
 
     /// Notes with the container how far the other one has followed.
     private func end(_ turn: Turn, _ promise: EventLoopPromise<Void>) {
-        turn.line.close()
         memories[turn.container.hash]?.end(turn.walk)
         let isLook = turn.walk.since == .never
         let point = TableHead.SyncPoint(

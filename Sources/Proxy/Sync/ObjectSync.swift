@@ -1,4 +1,5 @@
 import Access
+import HTTPClient
 import NIOCore
 import StorageWire
 
@@ -19,7 +20,6 @@ final class ObjectSync {
     private let row: TableRow
     private let line: SyncLine
     private var completion: ((Outcome) -> Void)?
-    private var connection: WebConnection?
     private var read: ObjectRead?
     private var transfer: (any BodyStream)?
 
@@ -50,37 +50,26 @@ final class ObjectSync {
         transfer = nil
         read?.end()
         read = nil
-        if let connection { line.giveBack(connection) }
-        connection = nil
         completion?(outcome)
     }
 
+    @discardableResult
     private func ask(
-        _ request: WebConnection.Request, body: @escaping (WebConnection) -> Void = { $0.finish() },
-        then: @escaping (WebConnection.Answer) -> Void
-    ) {
-        line.take { [self] connection in
-            guard let connection else {
-                return end(
-                    .blocked(
-                        "\(line.destination.url.authority) can't be reached, or shows no certificate for that name"))
+        _ head: OutboundRequest.Head, body: OutboundRequest.Body = .none, then: @escaping (HTTPClientResponse) -> Void
+    ) -> OutboundRequest {
+        OutboundRequest(head, body: body, on: loop.eventLoop) { [self] outcome in
+            transfer?.cancel()
+            transfer = nil
+            switch outcome {
+            case .success(let response): then(response)
+            case .failure(let error) where error.kind == .unreachable:
+                end(.blocked("\(line.destination.url.authority) can't be reached (\(error))"))
+            case .failure(let error): end(.failed(error.description))
             }
-            self.connection = connection
-            connection.begin(request) { [self] answer in
-                guard let answer else { return end(.failed("the connection broke off")) }
-                self.connection = nil
-                transfer?.cancel()
-                transfer = nil
-                // Not before the answer is wholly taken.
-                line.giveBack(connection)
-                then(answer)
-            }
-            // It may have ended before it began.
-            if self.connection != nil { body(connection) }
         }
     }
 
-    private func refused(_ answer: WebConnection.Answer) {
+    private func refused(_ answer: HTTPClientResponse) {
         switch answer.status {
         case 401, 403: end(.blocked("the other store does not accept the keys (\(answer.status))"))
         case 404: end(.blocked("the container is not there"))
@@ -102,7 +91,7 @@ final class ObjectSync {
         ask(line.request("HEAD", row.name, at: row.timestamp)) { [self] answer in
             switch answer.status {
             case 200..<300:
-                let newest = answer.timestamp.flatMap { VersionID(parsing: $0) }?.timestamp ?? .never
+                let newest = answer.bytes(of: "X-Timestamp").flatMap { VersionID(parsing: $0) }?.timestamp ?? .never
                 if newest.ticks >= row.timestamp.ticks { end(.done) } else { find() }
             case 404: find()
             default: refused(answer)
@@ -136,18 +125,15 @@ final class ObjectSync {
 
     private func put(_ object: ObjectHead, _ reply: ObjectReply) {
         let request = line.request("PUT", row.name, at: reply.timestamp, fields: Self.fields(of: object))
-        ask(request, body: { [self] in send(object, reply, over: $0) }, then: stored)
-    }
-
-    private func send(_ object: ObjectHead, _ reply: ObjectReply, over connection: WebConnection) {
-        guard let read else { return }
         if reply.body != nil || object.size == 0 {
-            if let body = reply.body, body.readableBytes > 0 { connection.write(body) }
-            return connection.finish()
+            ask(request, body: .bytes(reply.body.map { Array($0.readableBytesView) } ?? []), then: stored)
+            return
         }
+        guard let read else { return }
+        let upload = ask(request, body: .streamed(length: Int64(object.size)), then: stored)
         let transfer = read.pull(
-            0..<object.size, of: reply, onChunk: { connection.write($0) }, onEnd: { connection.end(isWhole: $0) })
-        send(transfer, over: connection)
+            0..<object.size, of: reply, onChunk: { upload.write($0) }, onEnd: { upload.finish(isWhole: $0) })
+        send(transfer, as: upload)
     }
 
     /// Parts are no objects, which would come by themselves: the other store gets what they are together.
@@ -158,25 +144,24 @@ final class ObjectSync {
             whole.size = StoredType(object.contentType).size(of: object.size)
             whole.headers.removeAll { $0.name == ObjectMetadata.staticLargeObject }
             let fields = Self.fields(of: whole).filter { !$0.name.equals("Etag") }
-            func send(over connection: WebConnection) {
-                let parts = SegmentStream(
-                    loop, manifest: Array(manifest.readableBytesView), of: target.account,
-                    places: { [target] in $0.container == target.container ? target.beside($0.object) : nil },
-                    onChunk: { connection.write($0) }, onEnd: { connection.end(isWhole: $0) })
-                self.send(parts, over: connection)
-            }
-            ask(line.request("PUT", row.name, at: reply.timestamp, fields: fields), body: send, then: stored)
+            let request = line.request("PUT", row.name, at: reply.timestamp, fields: fields)
+            let upload = ask(request, body: .streamed(length: Int64(whole.size)), then: stored)
+            let parts = SegmentStream(
+                loop, manifest: Array(manifest.readableBytesView), of: target.account,
+                places: { [target] in $0.container == target.container ? target.beside($0.object) : nil },
+                onChunk: { upload.write($0) }, onEnd: { upload.finish(isWhole: $0) })
+            send(parts, as: upload)
         }
     }
 
-    private func stored(_ answer: WebConnection.Answer) {
+    private func stored(_ answer: HTTPClientResponse) {
         if (200..<300).contains(answer.status) { end(.done) } else { refused(answer) }
     }
 
-    private func send(_ transfer: any BodyStream, over connection: WebConnection) {
+    private func send(_ transfer: any BodyStream, as upload: OutboundRequest) {
         self.transfer = transfer
-        connection.onPause = { $0 ? transfer.pause() : transfer.resume() }
-        transfer.open { $0 ? transfer.resume() : connection.close() }
+        upload.onPause = { $0 ? transfer.pause() : transfer.resume() }
+        transfer.open { $0 ? transfer.resume() : upload.finish(isWhole: false) }
     }
 
     /// The object as it is stored: what it stands for is the other store's to find.
@@ -189,9 +174,4 @@ final class ObjectSync {
         if object.deleteAt > 0 { fields.append(MetadataItem("X-Delete-At", String(object.deleteAt))) }
         return fields + object.headers.map { MetadataItem(name: $0.name, value: $0.value) }
     }
-}
-
-extension WebConnection {
-    /// Half a body is none: the other store sees that it was cut off.
-    fileprivate func end(isWhole: Bool) { isWhole ? finish() : close() }
 }

@@ -1,3 +1,5 @@
+import HTTPClient
+
 /// Where another store is reached, or a container in it: `https://storage.example.com:8080/v1/AUTH_photos/cats`.
 struct StoreURL: Hashable, Sendable {
     var isEncrypted: Bool
@@ -56,7 +58,7 @@ struct StoreURL: Hashable, Sendable {
             ASCII.isLetter(byte) || ASCII.isDigit(byte) || byte == UInt8(ascii: "-") || byte == UInt8(ascii: ".")
                 || byte == UInt8(ascii: "_") || isAddress && byte == UInt8(ascii: ":")
         }
-        guard !host.isEmpty, isName else { return nil }
+        guard !host.isEmpty, host.count <= HTTPURL.maxHostLength, isName else { return nil }
         return (String(decoding: host, as: UTF8.self).lowercased(), port)
     }
 

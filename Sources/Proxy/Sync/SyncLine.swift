@@ -1,39 +1,20 @@
-import NIOCore
 import StorageWire
 
-/// The way to the container that another one is synced to: what shows that the two belong together, and connections that are kept. Bound to its event loop.
+/// The way to the container that another one is synced to: what shows that the two belong together.
 final class SyncLine {
     let destination: SyncDestination
     private let userKey: [UInt8]
-    private let eventLoop: any EventLoop
-    private var idle: [WebConnection] = []
 
     /// - Parameter userKey: `X-Container-Sync-Key`, which both containers have.
-    init(to destination: SyncDestination, userKey: [UInt8], on eventLoop: any EventLoop) {
+    init(to destination: SyncDestination, userKey: [UInt8]) {
         self.destination = destination
         self.userKey = userKey
-        self.eventLoop = eventLoop
-    }
-
-    /// - Parameter then: is given `nil` when nobody answers there.
-    func take(then: @escaping (WebConnection?) -> Void) {
-        while let connection = idle.popLast() { if connection.isIdle { return then(connection) } }
-        WebConnection.open(destination.url, on: eventLoop, then: then)
-    }
-
-    func giveBack(_ connection: WebConnection) {
-        if connection.isIdle { idle.append(connection) } else { connection.close() }
-    }
-
-    func close() {
-        for connection in idle { connection.close() }
-        idle = []
     }
 
     /// A request for an object there that tells of something that happened here.
     func request(
         _ method: String, _ object: [UInt8], at timestamp: Timestamp, fields: [MetadataItem] = []
-    ) -> WebConnection.Request {
+    ) -> OutboundRequest.Head {
         let path = destination.url.appending(object).path
         let time = SwiftTimestamp.header(timestamp.ticks)
         let proof: MetadataItem
@@ -44,11 +25,8 @@ final class SyncLine {
         } else {
             proof = MetadataItem(name: Array("X-Container-Sync-Key".utf8), value: userKey)
         }
-        let own = [
-            MetadataItem("Host", destination.url.authority), MetadataItem("User-Agent", "ringfort"),
-            MetadataItem(name: Array("X-Timestamp".utf8), value: time), proof,
-        ]
-        return WebConnection.Request(method: method, path: path, fields: own + fields)
+        let own = [MetadataItem(name: Array("X-Timestamp".utf8), value: time), proof]
+        return OutboundRequest.Head(method: method, server: destination.url, path: path, fields: own + fields)
     }
 
     private static func nonce() -> [UInt8] {

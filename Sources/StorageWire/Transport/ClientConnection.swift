@@ -180,7 +180,6 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             role: .client, credentials: peer.credentials, limits: peer.limits, owner: self, eventLoop: eventLoop,
             output: output)
         self.wire = wire
-        let bound = NIOLoopBound(wire, eventLoop: eventLoop)
         let tls = isEncrypted ? peer.credentials.tls : nil
         let bootstrap = ClientBootstrap(group: eventLoop)
             .connectTimeout(peer.limits.connectTimeout)
@@ -192,7 +191,6 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     if let tls { try pipeline.addHandler(TLSHandler(TLSEngine(tls, role: .client))) }
-                    try pipeline.addHandler(bound.value)
                 }
             }
         let connected: EventLoopFuture<any Channel>
@@ -201,7 +199,14 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
         } else {
             connected = bootstrap.connect(host: peer.host, port: peer.port)
         }
-        connected.assumeIsolated().whenFailure { wire.close(.unreachable("\($0)")) }
+        // The initializer runs for every address that is tried, so only the channel that connects gets the handler.
+        connected.assumeIsolated().whenComplete { result in
+            do {
+                try result.get().pipeline.syncOperations.addHandler(wire)
+            } catch {
+                wire.close(.unreachable("\(error)"))
+            }
+        }
     }
 
     /// Begins again, the other way; what waits goes with it. For a connection that does not stand.

@@ -6,6 +6,7 @@ struct PostgreSQLAddress: Sendable {
     let uri: String
     /// Ours are never among those of others.
     let schema: String
+    let hosts: PostgreSQLHosts
 
     private static let longestSchema = 63
 
@@ -19,16 +20,18 @@ struct PostgreSQLAddress: Sendable {
         guard isName, (1...Self.longestSchema).contains(schema.utf8.count), !schema.hasPrefix("pg_") else {
             throw Self.unreadable
         }
-        try Self.check(uri)
+        hosts = PostgreSQLHosts(options: try Self.check(uri))
     }
 
     /// libpq would take a part of a password for a port or a name where signs in it are not encoded, and say so.
-    private static func check(_ uri: String) throws(SQLFailure) {
+    private static func check(_ uri: String) throws(SQLFailure) -> [String: String] {
         guard let options = PQconninfoParse(uri, nil) else { throw unreadable }
         defer { PQconninfoFree(options) }
         var option = options
+        var values: [String: String] = [:]
         while let keyword = option.pointee.keyword {
             if let value = option.pointee.val.map({ String(cString: $0) }) {
+                values[String(cString: keyword)] = value
                 switch String(cString: keyword) {
                 case "port": guard value.utf8.allSatisfy({ $0 &- 48 < 10 || $0 == 44 }) else { throw unreadable }
                 case "dbname", "host": guard !value.contains("@") else { throw unreadable }
@@ -37,6 +40,7 @@ struct PostgreSQLAddress: Sendable {
             }
             option += 1
         }
+        return values
     }
 
     private static let unreadable = SQLFailure(

@@ -37,6 +37,8 @@ final class PostgreSQLConnection: SQLEngineConnection {
 
     /// Statements that stay prepared. There is one for each combination of NULL and other values.
     private static let mostStatements = 1000
+    /// For each host, unless the URI has a `connect_timeout`.
+    private static let maxConnectSeconds = 5
     /// What a write begins with: whoever has it is the only one who changes anything, whichever process he is in.
     static let lockedTable = "ringfort_migration"
 
@@ -47,11 +49,11 @@ final class PostgreSQLConnection: SQLEngineConnection {
         // The later one counts where two say the same.
         let options = [
             ("fallback_application_name", "ringfort"), ("keepalives_idle", "10"), ("keepalives_interval", "5"),
-            ("keepalives_count", "3"),
+            ("keepalives_count", "3"), ("connect_timeout", "\(min(seconds, Self.maxConnectSeconds))"),
             // Sending has no other end.
             ("tcp_user_timeout", "\(seconds * 1000)"), ("dbname", address.uri), ("client_encoding", "UTF8"),
         ]
-        let texts = options.map { (strdup($0.0), strdup($0.1)) }
+        let texts = (options + address.hosts.overrides).map { (strdup($0.0), strdup($0.1)) }
         defer {
             for text in texts {
                 free(text.0)
@@ -60,12 +62,14 @@ final class PostgreSQLConnection: SQLEngineConnection {
         }
         let names = texts.map { UnsafePointer($0.0) } + [nil]
         let values = texts.map { UnsafePointer($0.1) } + [nil]
-        guard let handle = PQconnectStartParams(names, values, 1) else {
+        // Only the blocking call applies `connect_timeout`, and goes on to the next host when it has passed.
+        guard let handle = PQconnectdbParams(names, values, 1) else {
             throw SQLFailure(kind: .other, message: "no memory for a connection")
         }
         self.handle = handle
         postgresql_be_quiet(handle)
-        try connect()
+        guard PQstatus(handle) == CONNECTION_OK else { throw lost() }
+        address.hosts.noteConnected(host: String(cString: PQhost(handle)), port: String(cString: PQport(handle)))
         // Somebody who went away in the middle of a change doesn't keep others from theirs.
         try runScript(
             """
@@ -75,17 +79,6 @@ final class PostgreSQLConnection: SQLEngineConnection {
     }
 
     deinit { PQfinish(handle) }
-
-    private func connect() throws(SQLFailure) {
-        guard PQstatus(handle) != CONNECTION_BAD else { throw lost() }
-        let end = MonotonicClock.system.nanoseconds + patience
-        var state = PGRES_POLLING_WRITING
-        while state != PGRES_POLLING_OK {
-            let events = state == PGRES_POLLING_READING ? POLLIN : POLLOUT
-            guard state != PGRES_POLLING_FAILED, wait(for: Int16(events), until: end) else { throw lost() }
-            state = PQconnectPoll(handle)
-        }
-    }
 
     // MARK: Transactions
 

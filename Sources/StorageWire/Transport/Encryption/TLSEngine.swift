@@ -18,6 +18,9 @@ final class TLSEngine {
     /// The peer has said that nothing more comes.
     private(set) var isEnded = false
 
+    /// False if libssl refused the server name, as it does above 255 bytes.
+    private var isHostValid = true
+
     /// AES-GCM is safe for 2^24.5 records under one key (RFC 8446 5.5).
     static let recordsPerKey = 1 << 23
     /// Plaintext of the largest record.
@@ -44,7 +47,7 @@ final class TLSEngine {
         self.recordsPerKey = recordsPerKey
         SSL_set_bio(ssl, input, output)
         SSL_set_ex_data(ssl, 0, Unmanaged.passUnretained(self).toOpaque())
-        if let host { precondition(ssl_expect_host(ssl, host) == 1, "no memory for the name of a server") }
+        isHostValid = host.map { ssl_expect_host(ssl, $0) == 1 } ?? true
         switch role {
         case .client:
             SSL_set_verify(ssl, context.checksServers ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nil)
@@ -68,6 +71,7 @@ final class TLSEngine {
     /// - Returns: whether both ends have shown that they hold the key.
     func shakeHands() throws(WireError) -> Bool {
         ERR_clear_error()
+        guard isHostValid else { throw .refused("the host name is not valid for TLS") }
         let result = SSL_do_handshake(ssl)
         guard result == 1 else {
             guard SSL_get_error(ssl, result) == SSL_ERROR_WANT_READ else { throw handshakeError() }

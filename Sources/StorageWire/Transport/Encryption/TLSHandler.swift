@@ -53,7 +53,6 @@ final class TLSHandler: ChannelDuplexHandler {
         while let (bytes, promise) = waiting.popFirst() { write(bytes, context, promise) }
         waitingBytes = 0
         context.flush()
-        context.fireUserInboundEventTriggered(TLSEstablished())
         return true
     }
 

@@ -1,0 +1,84 @@
+import HTTPClient
+import NIOCore
+import StorageWire
+
+/// One HTTP request from an event loop to a webhook or another store. Bound to its event loop.
+///
+/// Any address is allowed, because only operators choose these servers. Redirects are not followed.
+final class OutboundRequest {
+    struct Head {
+        var method: String
+        /// Only scheme, host and port count.
+        var server: StoreURL
+        /// Percent-encoded, with the query.
+        var path: [UInt8]
+        var fields: [MetadataItem]
+    }
+
+    enum Body {
+        case none
+        case bytes([UInt8])
+        /// Follows through `write` and `finish`.
+        case streamed(length: Int64)
+    }
+
+    typealias Outcome = Result<HTTPClientResponse, HTTPClientError>
+
+    /// Called with `true` when the source of a streamed body has to pause, and with `false` when it may go on.
+    var onPause: ((Bool) -> Void)?
+    private var completion: ((Outcome) -> Void)?
+    private var call: HTTPCall?
+
+    /// Shared by all event loops, and started by the first request; `nil` if the process may not have another thread.
+    private static let dispatcher = try? HTTPDispatcher()
+    private static let maxResponseBytes = 1 << 20
+
+    /// Starts the request. `completion` is called once, and never before this returns.
+    init(
+        _ head: Head, body: Body, timeout: Duration? = nil, on eventLoop: any EventLoop,
+        completion: @escaping (Outcome) -> Void
+    ) {
+        self.completion = completion
+        let bound = NIOLoopBound(self, eventLoop: eventLoop)
+        let complete: HTTPDispatcher.Completion = { outcome in eventLoop.execute { bound.value.complete(outcome) } }
+        let origin = "\(head.server.isEncrypted ? "https" : "http")://\(head.server.authority)"
+        guard let url = HTTPURL(origin + String(decoding: head.path, as: UTF8.self)) else {
+            complete(.failure(HTTPClientError(.invalidRequest, "the URL at \(origin) is not valid")))
+            return
+        }
+        guard let dispatcher = Self.dispatcher else {
+            complete(.failure(HTTPClientError(.unreachable, "the HTTP client's thread could not be started")))
+            return
+        }
+        var request = HTTPClientRequest(
+            head.method, url, headers: head.fields.map { HTTPField(name: $0.name, value: $0.value) },
+            deadline: timeout.map { .now + $0 })
+        request.maxResponseBytes = Self.maxResponseBytes
+        let content: HTTPDispatcher.Body
+        switch body {
+        case .none: content = .none
+        case .bytes(let bytes): content = .bytes(bytes)
+        case .streamed(let length):
+            content = .streamed(length: length) { eventLoop.execute { bound.value.onPause?(false) } }
+        }
+        call = dispatcher.send(request, body: content, completion: complete)
+    }
+
+    func write(_ chunk: ByteBuffer) {
+        guard let call else { return }
+        if !chunk.withUnsafeReadableBytes({ call.write($0) }) { onPause?(true) }
+    }
+
+    /// Ends a streamed body. If it is not whole the connection is closed, so that the server discards it.
+    func finish(isWhole: Bool) {
+        if isWhole { call?.finish() } else { call?.cancel() }
+    }
+
+    private func complete(_ outcome: Outcome) {
+        let completion = completion
+        self.completion = nil
+        onPause = nil
+        call = nil
+        completion?(outcome)
+    }
+}
