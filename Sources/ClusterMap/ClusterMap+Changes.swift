@@ -74,6 +74,9 @@ extension ClusterMap {
         case .changePolicy(let name, let policy):
             try changePolicy(name, to: policy)
             return false
+        case .setCloudDatabase(let node, let database, let force):
+            try setCloudDatabase(database, of: node, force: force)
+            return false
         case .changeSettings(let changed):
             settings.merge(changed) { $1 }
             settings = settings.filter { !$0.value.isEmpty }

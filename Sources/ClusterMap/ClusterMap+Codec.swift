@@ -157,7 +157,7 @@ extension MapNode {
             JSONMember("role", .string(role.rawValue)), JSONMember("region", .integer(region)),
             JSONMember("zone", .integer(zone)), JSONMember("state", .string(state.rawValue)),
             JSONMember("number", .integer(number)),
-        ])
+        ] + (cloudDatabase.map { [JSONMember("cloud_database", .string($0.text))] } ?? []))
     }
 
     /// `nil` when a member is missing or out of range.
@@ -175,6 +175,7 @@ extension MapNode {
         self.init(
             id: id, name: name, host: host, storagePort: storagePort, apiPort: apiPort, role: role, region: region,
             zone: zone, state: state, number: number)
+        cloudDatabase = json["cloud_database"]?.string.flatMap { CloudDatabase(text: $0) }
     }
 
     /// Whether a text can name a node or a device: 1 to 64 letters, digits, `.`, `-` and `_`.

@@ -105,6 +105,8 @@ package struct MapNode: Equatable, Sendable {
     package var state: PlaceState
     /// Below `ClusterMap.Limit.nodes`; no two nodes have the same. Given with the change that adds the node.
     package var number: Int
+    /// Set while the node runs the OpenStack services.
+    package var cloudDatabase: CloudDatabase?
 
     package init(
         id: String, name: String, host: String, storagePort: Int, apiPort: Int, role: NodeRole, region: Int, zone: Int,

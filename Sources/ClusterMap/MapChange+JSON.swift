@@ -44,6 +44,13 @@ extension MapChange {
                 [JSONMember("policy", policy.json), JSONMember("replicas", replicas.map { .integer($0) } ?? .null)])
         case .changePolicy(let name, let policy):
             return object("change-policy", [JSONMember("name", .string(name)), JSONMember("policy", policy.json)])
+        case .setCloudDatabase(let node, let database, let force):
+            return object(
+                "set-cloud-database",
+                [
+                    JSONMember("node", .string(node)), JSONMember("force", .bool(force)),
+                    JSONMember("database", database.map { .string($0.text) } ?? .null),
+                ])
         case .changeSettings(let settings): return object("change-settings", [JSONMember("settings", settings.json)])
         }
     }
@@ -107,6 +114,10 @@ extension MapChange {
                 return nil
             }
             self = .changePolicy(name: name, policy)
+        case ("set-cloud-database", _):
+            let database = text("database").flatMap { CloudDatabase(text: $0) }
+            guard let node = text("node"), database != nil || json["database"] == .null else { return nil }
+            self = .setCloudDatabase(node: node, database, force: force)
         case ("change-settings", _):
             guard let settings = json["settings"].flatMap({ [String: String](settings: $0) }) else { return nil }
             self = .changeSettings(settings)

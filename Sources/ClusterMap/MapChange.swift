@@ -33,6 +33,8 @@ package enum MapChange: Equatable, Sendable {
     case changePolicy(name: String, MapPolicy)
     /// Settings of the proxies, by name; an empty value is the default again.
     case changeSettings([String: String])
+    /// The node runs the OpenStack services on this database, or none. Without `force`, refused on a `cloudConflict`.
+    case setCloudDatabase(node: String, CloudDatabase?, force: Bool)
 }
 
 /// A device that has no id yet.

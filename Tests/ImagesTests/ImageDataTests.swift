@@ -75,7 +75,7 @@ final class ImageDataTests {
         }
         let found = try data.take(source([1, 2, 3], by: 1), as: upload, raw, expected: nil)
         try data.images.database.write { try data.finish("i", upload, way, found, $0) }
-        data.giveUp("i", upload, way)
+        data.discard(upload)
         let image = try #require(try data.images.database.read { try data.images.image("i", $0) })
         #expect(image.status == "active" && image.isIn(0))
         try data.sweep()

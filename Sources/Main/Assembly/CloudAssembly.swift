@@ -12,7 +12,7 @@ import Synchronization
 
 /// The services of OpenStack that run beside the store, on a port of their own. They keep what they know in `DIR/cloud`.
 final class CloudAssembly: Sendable {
-    private let identity: IdentityService
+    let identity: IdentityService
     /// What the store asks about tokens.
     let tokens: any IdentityProvider
     private let images: ImagesService
@@ -52,7 +52,6 @@ final class CloudAssembly: Sendable {
         let secrets = try FernetKeys(directory: Self.secrets(directory))
         let pages = proxy.pages()
         self.pages = pages
-        if let database { try Self.moveTables(directory, to: database) }
         let identity = try IdentityService(
             path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
             ask: { [pages] in try pages.ask($0) }
@@ -76,7 +75,8 @@ final class CloudAssembly: Sendable {
         do {
             let protections = try Self.protections("\(own)/property-protections.conf")
             images = try ImagesService(
-                path: Self.database(of: "images", directory, server: database), stores: proxy.stores(in: "images"),
+                path: Self.database(of: "images", directory, server: database),
+                node: try MemberFile.openOrCreate(directory).node, stores: proxy.stores(in: "images"),
                 pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
                 services: { [identity] in try identity.url(of: "image", $1, in: $0) },
                 cache: ImageCacheConfiguration(
@@ -149,7 +149,7 @@ final class CloudAssembly: Sendable {
     }
 
     /// Takes over what files have, the first time that a server is used.
-    private static func moveTables(_ directory: ClusterDirectory, to server: String) throws {
+    static func moveTables(_ directory: ClusterDirectory, to server: String) throws {
         func place(_ service: String, _ server: String?) -> String { database(of: service, directory, server: server) }
         try IdentityService.move(from: place("identity", nil), to: place("identity", server))
         try ImagesService.move(from: place("images", nil), to: place("images", server))
@@ -172,7 +172,7 @@ final class CloudAssembly: Sendable {
         let password = String(decoding: password, as: UTF8.self)
         let store = "\(encryption.scheme)://\(host):\(proxy.listener.address.port ?? 0)/v1/AUTH_%(project_id)s"
         try identity.bootstrap(
-            password: password,
+            password: password, node: try MemberFile.openOrCreate(directory).node,
             places: [
                 .init(type: "identity", name: "keystone", url: "\(url)/v3"),
                 .init(type: "object-store", name: "swift", url: store),

@@ -31,12 +31,13 @@ struct MemberRun {
             storagePort: member.storagePort
         ).write(to: member.directory)
         var cloud: CloudStart?
+        let membership = CloudMembership(member, server: cloudDatabase, logger: process.logger)
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
                 encryption: places.encryption)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
-            cloud = try openCloud(beside: proxy)
+            cloud = try openCloud(beside: proxy, membership)
             ready.print(json: json)
         } else {
             member.share(nil)
@@ -44,6 +45,7 @@ struct MemberRun {
         }
         try process.waitForStop()
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
+        membership.close()
         cloud?.close()
         member.close()
         process.end()
@@ -58,10 +60,11 @@ struct MemberRun {
         trust()
     }
 
-    private func openCloud(beside proxy: ProxyAssembly) throws -> CloudStart? {
+    private func openCloud(beside proxy: ProxyAssembly, _ membership: CloudMembership) throws -> CloudStart? {
         guard let cloudPort else {
             member.share(nil)
             trustOthers(proxy)
+            CloudMembership.record(nil, of: member)
             return nil
         }
         guard let password = try ReadyLine.firstKey(in: member.directory) else {
@@ -72,6 +75,7 @@ struct MemberRun {
         proxy.users.trust(AwaitedIdentity())
         return try CloudStart(waits: isDatabaseKnown, logger: process.logger) {
             [member, places, cloudDatabase, group = process.group, logger = process.logger] in
+            let database = try membership.join()
             let cloud = try CloudAssembly(
                 beside: proxy, directory: member.directory, places: places, port: cloudPort, database: cloudDatabase,
                 certificates: member.certificates, group: group, logger: logger)
@@ -80,6 +84,7 @@ struct MemberRun {
                 throw error
             }
             member.share(cloud.tokens)
+            try membership.start(cloud.identity, on: database)
             try MemberFile.note(cloudDatabase: cloudDatabase, in: member.directory)
             return cloud
         }

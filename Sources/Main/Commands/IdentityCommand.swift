@@ -34,7 +34,9 @@ struct RotateKeysCommand: ParsableCommand {
 
     func run() throws {
         let directory = CloudAssembly.keys(ClusterDirectory(data))
-        do { try FernetKeys.rotate(directory: directory, endsTokens: force) } catch { throw CommandError("\(error)") }
+        do { try CloudMembership.rotateKeys(in: ClusterDirectory(data), endsTokens: force) } catch {
+            throw CommandError("\(error)")
+        }
         let done = JSONValue.object([JSONMember("rotated", .bool(true)), JSONMember("directory", .string(directory))])
         print(json ? done.text : "New tokens are sealed with another key from now on.")
     }

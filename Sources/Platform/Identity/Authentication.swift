@@ -11,6 +11,7 @@ struct Authentication: Sendable {
     let passwords: Passwords
     let oauth: OAuthTokens
     private let known = KnownTokens()
+    let endpoints = LocalEndpoints()
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
@@ -499,7 +500,7 @@ struct Authentication: Sendable {
                     "OS-OAUTH1", ["access_token_id": .string(access.id), "consumer_id": .string(access.consumer)]))
         }
         if call.query("nocatalog") == nil {
-            members.append(JSONMember("catalog", try database.read { try Catalog.document(for: caller, $0) }))
+            members.append(JSONMember("catalog", try database.read { try Catalog.document(for: caller, endpoints, $0) }))
         }
         return ["token": .object(members)]
     }
@@ -513,7 +514,7 @@ struct Authentication: Sendable {
         return Reply(
             200,
             [
-                "catalog": try database.read { try Catalog.document(for: caller, $0) },
+                "catalog": try database.read { try Catalog.document(for: caller, endpoints, $0) },
                 "links": ["self": .string("\(call.base)/v3/auth/catalog"), "previous": nil, "next": nil],
             ])
     }

@@ -22,13 +22,16 @@ extension IdentityService {
     /// Makes what a new installation needs, and tells the catalog where the services are now. What is there stays.
     ///
     /// - Parameter password: of the first user, `admin`, if he has to be made.
-    package func bootstrap(password: String, places: [Place]) throws {
+    /// - Parameter node: the ID of this node. Of the nodes that share a database, only one updates the stored URLs.
+    package func bootstrap(password: String, node: String? = nil, places: [Place]) throws {
         let isNew = try database.read { try $0.row("SELECT 1 FROM project WHERE id = 'default'") } == nil
         let hash = isNew ? try Password.hash(password) : ""
         try database.write { rows in
-            if isNew { try found(hash, rows) }
+            // Another node may have started at the same time.
+            if isNew, try rows.row("SELECT 1 FROM project WHERE id = 'default'") == nil { try found(hash, rows) }
             try repair(rows)
-            for place in places { try register(place, rows) }
+            let updatesURLs = try DatabaseOwner.catalogFollows(node, rows)
+            for place in places { try register(place, updatesURLs: updatesURLs, rows) }
         }
     }
 
@@ -81,11 +84,13 @@ extension IdentityService {
     }
 
     /// Enters a service the first time. From then on its endpoints follow its address, and all else is the administrators'.
-    private func register(_ place: Place, _ rows: SQLConnection) throws {
+    private func register(_ place: Place, updatesURLs: Bool, _ rows: SQLConnection) throws {
         let known = try rows.row("SELECT service_id FROM own_service WHERE type = ?", [.text(place.type)])
         let service = SQLValue.text(
             try known?.text("service_id") ?? earlierEntry(of: place, rows) ?? enter(place, rows))
         if known == nil { try rows.run("INSERT INTO own_service VALUES (?, ?)", [.text(place.type), service]) }
+        localEndpoints.set(place.url, forService: service.text ?? "")
+        guard updatesURLs else { return }
         try rows.run(
             """
             UPDATE endpoint SET url = CASE WHEN url = usual_url THEN ?1 ELSE url END, usual_url = ?1

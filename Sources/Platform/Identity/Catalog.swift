@@ -8,7 +8,7 @@ enum Catalog {
     static let ownRegion = "RegionOne"
 
     /// The part of a token that tells its owner. What is for projects is left out where the token is for none.
-    static func document(for caller: Caller, _ rows: SQLConnection) throws -> JSONValue {
+    static func document(for caller: Caller, _ local: LocalEndpoints, _ rows: SQLConnection) throws -> JSONValue {
         let shown = try caller.project.flatMap { try EndpointFilter.shown(to: $0.id, rows) }
         let services = try rows.rows("SELECT id, type, name FROM service WHERE enabled = 1 ORDER BY type, id")
         let endpoints = Dictionary(
@@ -22,26 +22,27 @@ enum Catalog {
                 return [
                     "id": .string(id), "type": JSONValue(service.text("type")),
                     "name": .string(service.text("name") ?? ""),
-                    "endpoints": .array((endpoints[id] ?? []).compactMap { endpoint($0, for: caller) }),
+                    "endpoints": .array((endpoints[id] ?? []).compactMap { endpoint($0, local, for: caller) }),
                 ]
             })
     }
 
     /// Where a service is; `nil`: there is none.
     static func url(
-        of type: String, _ interface: String, in region: String, _ rows: SQLConnection
+        of type: String, _ interface: String, in region: String, _ local: LocalEndpoints, _ rows: SQLConnection
     ) throws -> String? {
         try rows.row(
             """
-            SELECT endpoint.url AS url FROM endpoint JOIN service ON service.id = endpoint.service_id
+            SELECT endpoint.* FROM endpoint JOIN service ON service.id = endpoint.service_id
             WHERE service.type = ? AND interface = ? AND region_id = ? AND service.enabled = 1 AND endpoint.enabled = 1
             ORDER BY endpoint.id
             """,
-            [.text(type), .text(interface), .text(region)])?.text("url")
+            [.text(type), .text(interface), .text(region)]
+        ).flatMap { local.url(of: $0) }
     }
 
-    private static func endpoint(_ row: SQLRow, for caller: Caller) -> JSONValue? {
-        guard let url = expand(row.text("url") ?? "", for: caller) else { return nil }
+    private static func endpoint(_ row: SQLRow, _ local: LocalEndpoints, for caller: Caller) -> JSONValue? {
+        guard let url = expand(local.url(of: row) ?? "", for: caller) else { return nil }
         let region = JSONValue(row.text("region_id"))
         return [
             "id": JSONValue(row.text("id")), "interface": JSONValue(row.text("interface")), "region": region,

@@ -48,19 +48,37 @@ package final class FernetKeys: Sendable {
             // The next one has taken over when it got its name.
             var facts = stat()
             let age = stat("\(directory)/\(next)", &facts) == 0 ? time(nil) - facts.st_ctim.tv_sec : 0
-            guard age >= Authentication.lifetime else {
-                throw Damaged(
-                    description: """
-                        tokens that are still good would end: the key that goes now was in use \(max(0, age / 60)) minutes ago, and \
-                        tokens last an hour. Try again in \(max(1, (Int(Authentication.lifetime) - age + 59) / 60)) minutes, or say --force
-                        """)
-            }
+            try expectExpiredTokens(age: Int64(age))
         }
         guard rename("\(directory)/0", "\(directory)/\(highest + 1)") == 0 else {
             throw Damaged(description: "\(directory)/0 can't be renamed: \(String(cString: strerror(errno)))")
         }
         try write(0, in: directory)
         for number in old { unlink("\(directory)/\(number)") }
+    }
+
+    /// Throws unless the tokens of a key that was last used `age` seconds ago have expired.
+    static func expectExpiredTokens(age: Int64) throws {
+        guard age < Authentication.lifetime else { return }
+        throw Damaged(
+            description: """
+                tokens that are still good would end: the key that goes now was in use \(max(0, age / 60)) minutes ago, and \
+                tokens last an hour. Try again in \(max(1, (Authentication.lifetime - age + 59) / 60)) minutes, or say --force
+                """)
+    }
+
+    /// The key files by number, each with the time at which it got its name. Creates a missing directory.
+    static func files(in directory: String) throws -> [Int: (text: [UInt8], changed: Int64)] {
+        mkdir(directory, 0o700)
+        var files: [Int: (text: [UInt8], changed: Int64)] = [:]
+        for number in try numbers(in: directory) {
+            var facts = stat()
+            let path = "\(directory)/\(number)"
+            guard let text = try AtomicFile.read(path, limit: largestFile), stat(path, &facts) == 0 else { continue }
+            guard FernetKey(text) != nil else { throw Damaged(description: "\(path) is no Fernet key") }
+            files[number] = (text, Int64(facts.st_ctim.tv_sec))
+        }
+        return files
     }
 
     func seal(_ message: [UInt8], now: Int64) throws -> String {

@@ -67,8 +67,10 @@ package final class IdentityService: Sendable {
 
     /// Where a service is, such as `image` with the interface `public`; `nil`: the region has none.
     package func url(of service: String, _ interface: String, in region: String) throws -> String? {
-        try database.read { try Catalog.url(of: service, interface, in: region, $0) }
+        try database.read { try Catalog.url(of: service, interface, in: region, localEndpoints, $0) }
     }
+
+    var localEndpoints: LocalEndpoints { authentication.endpoints }
 
     private var routes: [Route] {
         let rights = DomainRights(database: database)

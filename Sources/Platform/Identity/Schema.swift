@@ -234,5 +234,7 @@ enum Schema {
         -- What a start has put into the catalog. It does so once: an administrator may have deleted the service since.
         CREATE TABLE own_service (type TEXT PRIMARY KEY, service_id TEXT NOT NULL);
         """,
+        DatabaseOwner.migration,
+        SharedKeys.migration,
     ]
 }

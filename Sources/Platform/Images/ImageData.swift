@@ -11,6 +11,8 @@ struct ImageData: Sendable {
     private var backends: ImageBackends { images.backends }
     var limits = ImageLimits { _, _ in nil }
     var cache: ImageCache?
+    /// `nil` where nothing else uses the database.
+    var uploads: OpenUploads?
 
     /// Bytes of an object.
     var piece: Int64 = 1 << 30
@@ -71,9 +73,11 @@ struct ImageData: Sendable {
         }
         guard let pipe = call.pipe else { throw Fault(500, "An unexpected error happened.", detail: "no body") }
         let upload = try Upload.make(in: store)
+        defer { uploads?.end(upload.name) }
         let format = try database.write { rows in
-            try expect(upload, rows)
-            return try begin(call, way, rows)
+            let format = try begin(call, way, rows)
+            try expect(upload, for: call["id"], rows)
+            return format
         }
         let events = ImageEvents(images: images)
         if way.state == .there { for event in events.events(["image.prepare"], call["id"]) { call.tell(event) } }
@@ -82,7 +86,8 @@ struct ImageData: Sendable {
                 pipe.next, as: upload, format, expected: call.header("x-openstack-image-size"))
             try database.write { try finish(call["id"], upload, way, found, $0) }
         } catch {
-            giveUp(call["id"], upload, way)
+            discard(upload)
+            let error = error is Lease.Lost ? Self.takenOver : error
             call.tell(events.failedUpload(of: call["id"], error))
             throw error
         }
@@ -123,10 +128,13 @@ struct ImageData: Sendable {
     }
 
     /// Whoever tidies up has to know of objects before they are there.
-    func expect(_ upload: Upload, _ rows: SQLConnection) throws {
+    ///
+    /// - Parameter image: the image that waits for a client's upload.
+    func expect(_ upload: Upload, for image: String? = nil, _ rows: SQLConnection) throws {
+        try uploads?.begin(upload.name, in: rows)
         try rows.run(
-            "INSERT INTO leftover (upload, objects, is_due, store) VALUES (?, 1, 0, ?)",
-            [.text(upload.name), .integer(Int64(upload.store))])
+            "INSERT INTO leftover (upload, objects, is_due, store, image_id) VALUES (?, 1, 0, ?, ?)",
+            [.text(upload.name), .integer(Int64(upload.store)), SQLValue(image)])
     }
 
     /// What was found out about the bytes.
@@ -148,13 +156,18 @@ struct ImageData: Sendable {
         repeat {
             if number > 0 {
                 try database.write { rows in
-                    try rows.run(
+                    try uploads?.check(upload.name, in: rows)
+                    return try rows.run(
                         "UPDATE leftover SET objects = ? WHERE upload = ?",
                         [.integer(Int64(number + 1)), .text(upload.name)])
                 }
             }
             reader.room = piece
-            try objects.write(Self.name(upload, number), hashedBy: md5) { try reader.next() }
+            uploads?.setObjects(number + 1, of: upload.name)
+            try objects.write(Self.name(upload, number), hashedBy: md5) { [uploads] in
+                try uploads?.check(upload.name)
+                return try reader.next()
+            }
             number += 1
         } while !reader.isOver
         let size = reader.size
@@ -168,6 +181,7 @@ struct ImageData: Sendable {
 
     /// The bytes are there.
     func finish(_ id: String, _ upload: Upload, _ way: Way, _ found: Found, _ rows: SQLConnection) throws {
+        try uploads?.check(upload.name, in: rows)
         // Others may have come meanwhile.
         let owner = try rows.row("SELECT owner FROM image WHERE id = ?", [.text(id)])?.text("owner")
         try limits.expectRoom(for: found.size * way.copies, way.resource, of: owner, rows)
@@ -186,6 +200,7 @@ struct ImageData: Sendable {
 
     /// Objects that were expected belong to an image now.
     func keep(_ upload: Upload, _ state: ImageLocation.State, of id: String, _ rows: SQLConnection) throws {
+        try uploads?.check(upload.name, in: rows)
         try ImageLocation.set(state, upload, of: id, rows)
         try rows.run("DELETE FROM leftover WHERE upload = ?", [.text(upload.name)])
     }
@@ -197,22 +212,7 @@ struct ImageData: Sendable {
     }
 
     static let gone = Fault(410, "The image was deleted while its bytes came.")
-
-    /// The bytes don't come: the image waits for them again, and those that have come are to go.
-    /// Nothing changes where the end of the upload had been written down, and only the database's answer had not come.
-    func giveUp(_ id: String, _ upload: Upload, _ way: Way) {
-        note { rows in
-            try rows.run(
-                "UPDATE image SET status = 'queued' WHERE id = ? AND status = ? AND size IS NULL",
-                [.text(id), .text(way.during)])
-            try discard(upload, rows)
-        }
-    }
-
-    /// Objects that were expected are to go.
-    func discard(_ upload: Upload, _ rows: SQLConnection) throws {
-        try rows.run("UPDATE leftover SET is_due = 1 WHERE upload = ?", [.text(upload.name)])
-    }
+    private static let takenOver = Fault(503, "The upload stalled and was discarded. Send the image data again.")
 
     /// Writes down how something has ended: now, or as soon as the database can be written again.
     func note(_ end: @escaping LateNotes.Note) {
@@ -332,21 +332,19 @@ struct ImageData: Sendable {
             [.text(upload.name), .integer(size / piece + 1), .integer(Int64(upload.store))])
     }
 
-    /// To be called before there are clients: images whose bytes a client was sending to a process that was killed wait for them again.
-    func reset() throws {
-        try database.write { rows in
-            try rows.run("UPDATE image SET status = 'queued' WHERE status IN ('saving', 'uploading') AND size IS NULL")
-            return try rows.run("UPDATE leftover SET is_due = 1")
-        }
-    }
-
     /// Removes the bytes that no image has. What fails is left for the next time, and the first reason thrown at the end.
     ///
     /// - Parameter goesOn: asked before each object.
     func sweep(while goesOn: () -> Bool = { true }) throws {
         try late.take { try database.write($0) }
+        try discardAbandonedUploads()
         var failure: (any Error)?
         let due = try database.read { try $0.rows("SELECT upload, objects, store FROM leftover WHERE is_due = 1") }
+        guard !due.isEmpty else { return }
+        // Removing twice is harmless; the lease only saves the other nodes the work.
+        let lease = try uploads?.leases.acquire("remove image data")
+        guard uploads == nil || lease != nil else { return }
+        defer { lease?.release() }
         for row in due {
             do {
                 let upload = Upload(store: Int(row.integer("store") ?? 0), name: row.text("upload") ?? "")
@@ -355,7 +353,9 @@ struct ImageData: Sendable {
                     guard goesOn() else { return }
                     try objects.remove(Self.name(upload, number))
                 }
-                try database.write { try $0.run("DELETE FROM leftover WHERE upload = ?", [.text(upload.name)]) }
+                try database.write {
+                    try $0.run("DELETE FROM leftover WHERE upload = ? AND objects = ?", [row["upload"], row["objects"]])
+                }
             } catch {
                 failure = failure ?? error
             }

@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import JSON
 package import Logging
 package import PlatformKit
@@ -16,6 +17,7 @@ package struct ImagesService: Sendable {
 
     /// - Parameters:
     ///   - path: of the database.
+    ///   - node: the ID of this node, among those that share the database.
     ///   - stores: have the bytes.
     ///   - pages: where images can be imported from.
     ///   - work: has imports done.
@@ -27,7 +29,8 @@ package struct ImagesService: Sendable {
     ///   - caller: who has a token.
     ///   - now: seconds since 1970.
     package init(
-        path: String, stores: any BulkStores, pages: any WebPages, work: @escaping LongWork, logger: Logger,
+        path: String, node: String = "local",
+        stores: any BulkStores, pages: any WebPages, work: @escaping LongWork, logger: Logger,
         services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
         cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
         limit: @escaping @Sendable (_ resource: String, _ project: String) throws -> Int64?,
@@ -40,6 +43,8 @@ package struct ImagesService: Sendable {
             protections: protections, now: now
         )
         var data = ImageData(images: images, limits: ImageLimits(limit: limit))
+        let leases = try Leases(database: images.database, node: node)
+        data.uploads = OpenUploads(leases)
         data.cache = try cache.map { try ImageCache(directory: $0.directory, most: $0.most, now: now) }
         if let cache, let files = data.cache {
             caching = ImageCaching(files, data, work, cache)
@@ -49,8 +54,9 @@ package struct ImagesService: Sendable {
         self.data = data
         imports = ImageImport(
             data: data, tasks: ImageTasks(images: images), pages: pages,
-            workflows: Workflows(database: images.database, work: work, logger: logger), services: services, tell: tell)
-        try data.reset()
+            workflows: Workflows(database: images.database, work: work, leases: leases, logger: logger),
+            services: services, tell: tell)
+        try data.discardAbandonedUploads(always: true)
         try StockDefinitions(definitions: Definitions(namespaces: Namespaces(images: images))).load()
         self.tell = tell
         self.caller = caller

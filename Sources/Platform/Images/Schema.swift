@@ -76,5 +76,11 @@ enum Schema {
         -- An administrator has deactivated it.
         ALTER TABLE image ADD COLUMN is_held INTEGER NOT NULL DEFAULT 0;
         """,
+        Leases.migration,
+        """
+        -- The image that a client is sending the upload to; NULL for imports.
+        ALTER TABLE leftover ADD COLUMN image_id TEXT;
+        CREATE INDEX location_upload ON location(upload);
+        """,
     ]
 }

@@ -123,7 +123,9 @@ package final class Leases: Sendable {
 /// The right to do one piece of work.
 package struct Lease: Sendable {
     /// Another node has taken the work over.
-    package struct Lost: Error {}
+    package struct Lost: Error {
+        package init() {}
+    }
 
     package let name: String
     /// Higher than that of every earlier lease in the database.

@@ -46,20 +46,26 @@ package final class Workflows: Sendable {
     ///   - recorded: is called between the transaction and the first step.
     package func begin(_ prepare: (SQLConnection) throws -> Workflow?, recorded: () -> Void = {}) throws {
         var workflow: Workflow?
+        var lease: Lease?
         do {
             try database.write { rows in
                 guard let new = try prepare(rows), let first = new.steps.first else { return }
                 try rows.run(
                     "INSERT INTO workflow (id, input, step, attempts) VALUES (?, ?, ?, 0)",
                     [.text(new.id), .text(new.input.text), .text(first.name)])
-                if claim(new.id) { workflow = new }
+                guard claim(new.id) else { return }
+                workflow = new
+                // Taken now, so that no other node starts it while it waits for a thread here: this one may have
+                // more than the stored input, such as the caller's token.
+                lease = try leases?.acquire(Self.leaseName(new.id), in: rows)
             }
         } catch {
+            lease?.release()
             if let workflow { release(workflow.id) }
             throw error
         }
         recorded()
-        if let workflow { submit(workflow) }
+        if let workflow { submit(workflow, holding: lease) }
     }
 
     /// Goes on with those that nobody works on: their process has ended, or the database was away. To be called again and again.
@@ -85,11 +91,13 @@ package final class Workflows: Sendable {
 
     private func release(_ id: String) { claimed.withLock { _ = $0.remove(id) } }
 
-    private func submit(_ workflow: Workflow) {
+    private static func leaseName(_ id: String) -> String { "workflow \(id)" }
+
+    private func submit(_ workflow: Workflow, holding held: Lease? = nil) {
         work(workflow.project) { [self] goesOn in
             defer { release(workflow.id) }
             do {
-                let lease = try leases?.acquire("workflow \(workflow.id)")
+                let lease = try held ?? leases?.acquire(Self.leaseName(workflow.id))
                 guard leases == nil || lease != nil else { return }
                 defer { lease?.release() }
                 let goesOn = { goesOn() && lease?.isHeld ?? true }

@@ -59,6 +59,7 @@ struct ImageCaching: Sendable {
     /// Keeps the cache as large as it may be, without what is no image any more, and has the next one come. To be called again and again.
     func goOn() throws {
         guard cache.isOn || !cache.content.images.isEmpty else { return }
+        try removeDeletedImages()
         cache.prune()
         guard cache.isOn, cache.next != nil, isFilling.begin() else { return }
         // No project has to wait for it.
@@ -73,6 +74,15 @@ struct ImageCaching: Sendable {
                 cache.forget(id)
             }
         }
+    }
+
+    /// Images may be deleted through another node.
+    private func removeDeletedImages() throws {
+        let cached = cache.content.images.keys
+        let deleted = try data.images.database.read { rows in
+            try cached.filter { try rows.row("SELECT 1 FROM image WHERE id = ? AND is_deleted = 1", [.text($0)]) != nil }
+        }
+        for id in deleted { cache.remove(id) }
     }
 
     private func find(_ id: String) throws -> Image? {

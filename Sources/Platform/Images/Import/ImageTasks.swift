@@ -147,10 +147,11 @@ struct ImageTasks: Sendable {
             try $0.rows("SELECT id FROM task WHERE expires_at < ? LIMIT \(Self.mostOfAll)", [.integer(images.now())])
         }
         guard !due.isEmpty else { return [] }
-        let events = due.flatMap { self.events(["task.delete"], $0.text("id") ?? "") }
-        try images.database.write { rows in
-            for task in due { try rows.run("DELETE FROM task WHERE id = ?", [task["id"]]) }
+        let events = due.map { self.events(["task.delete"], $0.text("id") ?? "") }
+        // Of several nodes, the one that deletes a task reports it.
+        return try images.database.write { rows in
+            try zip(due, events).filter { try rows.run("DELETE FROM task WHERE id = ?", [$0.0["id"]]) == 1 }
+                .flatMap { $0.1 }
         }
-        return events
     }
 }

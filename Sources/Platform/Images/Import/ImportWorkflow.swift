@@ -139,11 +139,12 @@ struct ImportWorkflow: Sendable {
     /// Each attempt has objects of its own, which go unless `body` gives them to the image.
     private func withUpload(in store: Int, _ body: (ImageData.Upload) throws -> Void) throws {
         let upload = try ImageData.Upload.make(in: store)
+        defer { data.uploads?.end(upload.name) }
         do {
             try database.write { try data.expect(upload, $0) }
             try body(upload)
         } catch {
-            data.note { try data.discard(upload, $0) }
+            data.discard(upload)
             throw error
         }
     }

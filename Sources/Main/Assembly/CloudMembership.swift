@@ -1,0 +1,153 @@
+import Access
+import ClusterMap
+import Daemon
+import Glibc
+import Identity
+import Logging
+import Synchronization
+
+/// Keeps the nodes of a cluster on one cloud: one node with SQLite, or any number on one PostgreSQL database.
+///
+/// The cluster map records each node's database. On PostgreSQL a thread follows changes of the shared keys.
+final class CloudMembership: Sendable {
+    private let member: Member
+    private let server: String?
+    private let logger: Logger
+    private let isClosed = Atomic(false)
+
+    private static let tickMicroseconds: UInt32 = 500_000
+    private static let ticksBetweenMapUpdates = 20
+
+    /// - Parameter server: the PostgreSQL URL; `nil` for SQLite.
+    init(_ member: Member, server: String?, logger: Logger) {
+        self.member = member
+        self.server = server
+        self.logger = logger
+    }
+
+    private var node: String { member.map.nodeID }
+    private var file: String { CloudAssembly.database(of: "identity", member.directory, server: nil) }
+    private var keys: SharedKeys { Self.keys(member.directory, member.identity) }
+
+    /// Checks that the services may run here, and prepares database and keys. Call it before opening them.
+    func join() throws -> CloudDatabase {
+        let hasUsedServer = try MemberFile.openOrCreate(member.directory).cloudDatabase != nil
+        let hasFile = access(file, F_OK) == 0
+        let others = member.map.map?.cloudNodes(except: node) ?? []
+        let isFirstOnServer = others.allSatisfy { $0.cloudDatabase == .sqlite }
+        do {
+            guard let server else {
+                // An earlier release let several nodes run on SQLite, and those keep starting.
+                try register(.sqlite, isEstablished: hasFile && !hasUsedServer)
+                return .sqlite
+            }
+            // Before the database is opened: once it has tables, the other node's rows would not be imported.
+            if let other = others.first, isFirstOnServer, !hasFile, !hasUsedServer { throw Self.refusal(other) }
+            let database = CloudDatabase.postgreSQL(id: try open(server, hasUsedServer: hasUsedServer))
+            try register(database, isEstablished: hasUsedServer || hasFile && isFirstOnServer && !others.isEmpty)
+            return database
+        } catch let error where error is CommandError || error is DatabaseOwner.Refusal {
+            // The port is remembered, and would keep the node from starting without the services.
+            if !hasFile, !hasUsedServer { try forgetPort() }
+            throw CommandError("\(error)")
+        }
+    }
+
+    private func open(_ server: String, hasUsedServer: Bool) throws -> String {
+        let own = CloudAssembly.directory(member.directory)
+        try ClusterDirectory.makeDirectory(own)
+        chmod(own, 0o700)
+        try CloudAssembly.moveTables(member.directory, to: server)
+        let owner = DatabaseOwner(
+            cluster: member.identity.clusterID, node: node, members: Set(member.map.map?.nodes.map(\.id) ?? [node]))
+        return try keys.join(
+            CloudAssembly.database(of: "identity", member.directory, server: server), as: owner,
+            hasUsedServer: hasUsedServer, file: file)
+    }
+
+    /// A node that already runs on its database is never refused, and does not wait for the other nodes.
+    private func register(_ database: CloudDatabase, isEstablished: Bool) throws {
+        func conflict() -> MapNode? { member.map.map?.cloudConflict(for: node, on: database) }
+        guard !isEstablished else {
+            guard let other = conflict() else { return }
+            return logger.error(
+                "Another node runs the OpenStack services on a different database; users, tokens and images are not shared",
+                metadata: ["node": "\(other.name)"])
+        }
+        if conflict() == nil, member.map.map?.node(node)?.cloudDatabase != database {
+            // The change decides between nodes that start together. Without a majority it is made later.
+            _ = try? MapChanger(member.map).change(.setCloudDatabase(node: node, database, force: false))
+        }
+        if let other = conflict() { throw Self.refusal(other) }
+    }
+
+    private static func refusal(_ other: MapNode) -> CommandError {
+        let advice =
+            other.cloudDatabase == .sqlite
+            ? "on its own SQLite database. To run them on several nodes, restart \(other.name) with --cloud-database "
+                + "URL first, then give this node the same database"
+            : "on a PostgreSQL database. Give this node the same database with --cloud-database"
+        return CommandError(
+            "node \(other.name) already runs the OpenStack services \(advice). If \(other.name) is gone for good, "
+                + "remove it with `ringfort node remove`")
+    }
+
+    private func forgetPort() throws {
+        var file = try MemberFile.openOrCreate(member.directory)
+        file.cloudPort = nil
+        try file.write(to: member.directory)
+    }
+
+    // MARK: While the services run
+
+    /// Follows the shared keys and keeps the node's entry in the cluster map, until `close`.
+    func start(_ identity: IdentityService, on database: CloudDatabase) throws {
+        _ = try ServiceThread(named: "cloud member") { [self] in
+            var (revision, isFailing, tick): (UInt64?, Bool, Int) = (nil, false, 0)
+            while !isClosed.load(ordering: .relaxed) {
+                if tick.isMultiple(of: Self.ticksBetweenMapUpdates) { Self.record(database, of: member) }
+                do {
+                    if server != nil { revision = try keys.follow(identity, after: revision) }
+                    isFailing = false
+                } catch {
+                    if !isFailing {
+                        logger.warning("Failed to refresh the token keys", metadata: ["error": "\(error)"])
+                    }
+                    isFailing = true
+                }
+                tick += 1
+                usleep(Self.tickMicroseconds)
+            }
+        }
+    }
+
+    func close() { isClosed.store(true, ordering: .relaxed) }
+
+    /// Corrects the node's entry in the background; `nil` if it runs no services.
+    static func record(_ database: CloudDatabase?, of member: Member) {
+        guard let entry = member.map.map?.node(member.map.nodeID), entry.cloudDatabase != database else { return }
+        member.map.propose(.setCloudDatabase(node: entry.id, database, force: true)) { _ in }
+    }
+
+    // MARK: Commands
+
+    /// Rotates the token keys: those of all nodes if they are shared, else those in the directory.
+    static func rotateKeys(in directory: ClusterDirectory, endsTokens: Bool) throws {
+        let isMember = access(directory.file("member.json"), F_OK) == 0
+        if isMember, let server = try MemberFile.openOrCreate(directory).cloudDatabase,
+            let identity = try directory.load(),
+            try keys(directory, identity).rotate(
+                CloudAssembly.database(of: "identity", directory, server: server), endsTokens: endsTokens,
+                now: WallClock.system.seconds)
+        {
+            return
+        }
+        try FernetKeys.rotate(directory: CloudAssembly.keys(directory), endsTokens: endsTokens)
+    }
+
+    private static func keys(_ directory: ClusterDirectory, _ identity: ClusterIdentity) -> SharedKeys {
+        SharedKeys(
+            clusterKey: identity.accessKey, tokenDirectory: CloudAssembly.keys(directory),
+            credentialDirectory: CloudAssembly.secrets(directory))
+    }
+}
