@@ -51,6 +51,7 @@ let package = Package(
         systemLibrary("CExpat", "expat", "libexpat1-dev"),
         systemLibrary("CRabbitMQ", "librabbitmq", "librabbitmq-dev"),
         systemLibrary("CCurl", "libcurl", "libcurl4-openssl-dev"),
+        systemLibrary("CPCRE2", "libpcre2-8", "libpcre2-dev"),
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
@@ -62,6 +63,7 @@ let package = Package(
         target("Cryptography", "Base/Cryptography", ["Encoding", "CCrypto", "CDigest"]),
         target("Ring", "Ring", ["JSON", "CCrypto", "CZlib"]),
         target("Access", "Base/Access", ["Encoding", "Cryptography", "CCrypto", "CDigest"]),
+        target("Patterns", "Base/Patterns", ["CPCRE2"]),
         target("Daemon", "Base/Daemon", ["CKernel", logging]),
         target("AMQP", "Base/AMQP", ["CRabbitMQ", "CSSL"]),
 
@@ -94,7 +96,7 @@ let package = Package(
             "Proxy", "Proxy",
             [
                 "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
-                "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", nioCore, nioPosix, logging,
+                "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", nioCore, nioPosix, logging,
             ]),
 
         // Floor 3
@@ -106,10 +108,11 @@ let package = Package(
             ]),
 
         target(
-            "Identity", "Platform/Identity", ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "CCrypto", nioCore]),
+            "Identity", "Platform/Identity",
+            ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore]),
         target(
             "Images", "Platform/Images",
-            ["JSON", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "CCrypto", nioCore, logging]),
+            ["JSON", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore, logging]),
 
         // Floor 4
         .executableTarget(

@@ -88,7 +88,9 @@ struct PasswordsCommand: ParsableCommand {
         guard remember ?? 0 <= PasswordRules.mostRemembered else {
             throw ValidationError("--remember is \(PasswordRules.mostRemembered) at most.")
         }
-        if let match, (try? Regex(match)) == nil { throw ValidationError("--match is no regular expression: \(match)") }
+        do { try PasswordRules.check(pattern: match ?? "") } catch {
+            throw ValidationError("--match is no regular expression: \(error)")
+        }
     }
 
     func run() throws {

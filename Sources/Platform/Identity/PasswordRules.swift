@@ -1,4 +1,5 @@
 import JSON
+import Patterns
 import PlatformKit
 import SQL
 
@@ -48,11 +49,14 @@ package struct PasswordRules: Equatable, Sendable {
         }
     }
 
+    /// Throws, with the reason, unless `pattern` is a regular expression that can be used for passwords.
+    package static func check(pattern: String) throws { _ = try RegularExpression(pattern) }
+
     /// Why a password can't be set; `nil` when it can.
     func refusal(of password: String) throws -> Fault? {
         guard !pattern.isEmpty else { return nil }
-        // Some patterns take for ever with a long text.
-        guard password.utf8.count <= Self.longestMatched, try Regex(pattern).wholeMatch(in: password) != nil else {
+        let expression = try RegularExpression(pattern)
+        guard password.utf8.count <= Self.longestMatched, (try? expression.matchesWhole(password)) == true else {
             return .invalid(
                 "The password does not meet the requirements: it has to match \(pattern), with \(Self.longestMatched) bytes at most"
             )

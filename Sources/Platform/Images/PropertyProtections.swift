@@ -1,4 +1,5 @@
 import JSON
+import Patterns
 import PlatformKit
 import Synchronization
 
@@ -20,6 +21,7 @@ package final class PropertyProtections: Sendable {
 
     private struct Section {
         let pattern: String
+        let expression: RegularExpression
         var roles: [Operation: Set<String>] = [:]
     }
 
@@ -38,8 +40,9 @@ package final class PropertyProtections: Sendable {
             guard let first = line.first, !"#;".contains(first) else { continue }
             if first == "[", line.last == "]" {
                 let pattern = String(line.dropFirst().dropLast())
-                guard (try? Regex(pattern)) != nil else { throw fail("\(pattern) is no regular expression") }
-                sections.append(Section(pattern: pattern))
+                do { sections.append(Section(pattern: pattern, expression: try RegularExpression(pattern))) } catch {
+                    throw fail("\(pattern.prefix(200)) is no regular expression: \(error)")
+                }
                 continue
             }
             let sides = line.split(maxSplits: 1) { $0 == "=" || $0 == ":" }.map(\.trimmed)
@@ -65,9 +68,10 @@ package final class PropertyProtections: Sendable {
 
     private func section(of name: String) -> Section? {
         if let index = known.withLock({ $0[name] }) { return index < 0 ? nil : sections[index] }
-        let index = sections.firstIndex { section in
-            (try? Regex(section.pattern).firstMatch(in: name)) != nil
-        }
+        // A name that takes too long to match gets no section, and so no rights: a later one might grant more.
+        var budget = RegularExpression.Budget()
+        let bytes = Array(name.utf8)
+        let index = try? sections.firstIndex { try $0.expression.isFound(in: bytes, budget: &budget) }
         known.withLock { known in
             if known.count >= Self.most { known.removeAll() }
             known[name] = index ?? -1

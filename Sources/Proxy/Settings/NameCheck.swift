@@ -1,5 +1,4 @@
-import Glibc
-import Synchronization
+import Patterns
 
 /// What names of accounts, containers and objects may not be. It is asked when something is made: what is there already can be read and deleted.
 final class NameCheck: Sendable {
@@ -29,7 +28,11 @@ final class NameCheck: Sendable {
         if longest > 0, path.count > longest {
             return SwiftError(400, start + "longer than the allowed maximum \(longest)")
         }
-        if let pattern, pattern.matches(path) {
+        guard let pattern else { return nil }
+        guard let isFound = pattern.matches(path) else {
+            return SwiftError(400, start + "takes too long to check against regular expression \(texts.pattern)")
+        }
+        if isFound {
             return SwiftError(400, start + "contains a forbidden substring from regular expression \(texts.pattern)")
         }
         return nil
@@ -53,7 +56,7 @@ extension ObjectName {
 /// A POSIX extended regular expression. Names come from anybody: back-references, which can take for ever, are refused, and so are repetitions of repetitions that
 /// take all memory.
 private final class Pattern: Sendable {
-    private let compiled: Mutex<regex_t>
+    private let compiled: RegularExpression
     private static let longest = 256
     /// The library writes out what is repeated a number of times.
     private static let longestWrittenOut = 1_000
@@ -62,16 +65,14 @@ private final class Pattern: Sendable {
         guard text.utf8.count <= Self.longest, !Self.hasBackReference(text),
             Self.writtenOut(text) <= Self.longestWrittenOut
         else { return nil }
-        var regex = regex_t()
-        guard regcomp(&regex, text, REG_EXTENDED | REG_NOSUB) == 0 else { return nil }
-        compiled = Mutex(regex)
+        guard let expression = try? RegularExpression.posixExtended(text) else { return nil }
+        compiled = expression
     }
 
-    deinit { compiled.withLock { regfree(&$0) } }
-
-    func matches(_ bytes: [UInt8]) -> Bool {
-        let text = bytes.map { CChar(bitPattern: $0) } + [0]
-        return compiled.withLock { regexec(&$0, text, 0, nil, 0) == 0 }
+    /// `nil` if matching was abandoned at its limit.
+    func matches(_ bytes: [UInt8]) -> Bool? {
+        var budget = RegularExpression.Budget()
+        return try? compiled.isFound(in: bytes, budget: &budget)
     }
 
     /// How many characters and sets there are when everything is written out, at least as far as that is not too many.

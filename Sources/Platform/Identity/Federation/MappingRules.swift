@@ -1,4 +1,5 @@
 import JSON
+import Patterns
 import PlatformKit
 
 /// Which user, groups and projects here the claims of an identity provider stand for: the rules of Keystone's mappings.
@@ -20,6 +21,8 @@ struct MappingRules: Sendable {
     /// Of Keystone's language. With 3.0 projects that are not named any more are taken away.
     static let versions = ["1.0", "2.0", "3.0"]
     private static let mostRules = 1000
+    /// For all regular expressions of a mapping together: bytes when compiled, and matching steps of one sign-in.
+    private static let (maxCompiledSize, maxSteps) = (8 << 20, 10_000_000)
 
     /// Throws for what is no such list.
     init(_ json: JSONValue, version: String) throws(Fault) {
@@ -27,13 +30,14 @@ struct MappingRules: Sendable {
             throw .invalid("Invalid input: 'rules' is a list of 1 to \(Self.mostRules) rules")
         }
         var parsed: [Rule] = []
+        var room = Self.maxCompiledSize
         for rule in rules {
             try rule.expectOnly(["remote", "local"], in: "a rule")
             guard let remote = rule["remote"]?.array, !remote.isEmpty, let local = rule["local"]?.array else {
                 throw .invalid("Invalid input: a rule has 'remote' with a requirement at least, and 'local'")
             }
             var requirements: [Requirement] = []
-            for one in remote { requirements.append(try Requirement(one)) }
+            for one in remote { requirements.append(try Requirement(one, room: &room)) }
             let places = requirements.filter(\.isFound).count
             var parts: [LocalPart] = []
             for one in local { parts.append(try LocalPart(one, places: places)) }
@@ -47,11 +51,12 @@ struct MappingRules: Sendable {
     func apply(to claims: Claims) throws(Fault) -> MappedIdentity {
         var identity = MappedIdentity()
         var isMapped = false
+        var budget = RegularExpression.Budget(steps: Self.maxSteps)
         for rule in rules {
             var found: [[String]] = []
             var isMet = true
             for requirement in rule.remote where isMet {
-                switch try requirement.check(claims) {
+                switch try requirement.check(claims, &budget) {
                 case .failed: isMet = false
                 case .met: break
                 case .found(let values): found.append(values)
@@ -83,13 +88,15 @@ private struct Requirement: Sendable {
     private let type: String
     private let condition: Condition?
     private let values: [String]
-    private let isPattern: Bool
+    /// The compiled values; `nil` if they are plain strings.
+    private let patterns: [RegularExpression]?
 
     /// Some patterns take for ever with a long text.
     private static let longestMatched = 256
     private static let mostValues = 1000
 
-    init(_ json: JSONValue) throws(Fault) {
+    /// - Parameter room: the bytes that compiled regular expressions may still take.
+    init(_ json: JSONValue, room: inout Int) throws(Fault) {
         guard let type = json["type"]?.string, !type.isEmpty else {
             throw .invalid("Invalid input: each part of 'remote' has a 'type'")
         }
@@ -105,21 +112,32 @@ private struct Requirement: Sendable {
             throw .invalid("Invalid input: a condition has a list of \(Self.mostValues) texts at most")
         }
         self.values = values
-        isPattern = json["regex"]?.bool ?? false
-        if isPattern, let bad = values.first(where: { (try? Regex($0)) == nil }) {
-            throw .invalid("Invalid input: this is no regular expression: \(bad.prefix(200))")
+        patterns = json["regex"]?.bool ?? false ? try Self.compile(values, room: &room) : nil
+    }
+
+    private static func compile(_ values: [String], room: inout Int) throws(Fault) -> [RegularExpression] {
+        var patterns: [RegularExpression] = []
+        for value in values {
+            let pattern: RegularExpression
+            do { pattern = try RegularExpression(value) } catch {
+                throw .invalid("Invalid input: invalid regular expression (\(error)): \(value.prefix(200))")
+            }
+            room -= pattern.compiledSize
+            guard room >= 0 else { throw .invalid("Invalid input: the mapping's regular expressions are too large") }
+            patterns.append(pattern)
         }
+        return patterns
     }
 
     /// Whether the local part can refer to it.
     var isFound: Bool { condition != .anyOneOf && condition != .notAnyOf }
 
-    func check(_ claims: Claims) throws(Fault) -> Outcome {
+    func check(_ claims: Claims, _ budget: inout RegularExpression.Budget) throws(Fault) -> Outcome {
         let claimed = claims[type]
         guard !claimed.isEmpty else { return .failed }
         guard let condition else { return .found(claimed) }
         var matches: Set<String> = []
-        for value in claimed where try fits(value) { matches.insert(value) }
+        for value in claimed where try fits(value, &budget) { matches.insert(value) }
         switch condition {
         case .anyOneOf: return matches.isEmpty ? .failed : .met
         case .notAnyOf: return matches.isEmpty ? .met : .failed
@@ -128,14 +146,20 @@ private struct Requirement: Sendable {
         }
     }
 
-    private func fits(_ value: String) throws(Fault) -> Bool {
-        guard isPattern else { return values.contains(value) }
+    private func fits(_ value: String, _ budget: inout RegularExpression.Budget) throws(Fault) -> Bool {
+        guard let patterns else { return values.contains(value) }
         guard value.utf8.count <= Self.longestMatched else {
             throw Fault(401, "A value of \(type) is too long to be looked at by the mapping.")
         }
-        return values.contains { pattern in
-            (try? Regex(pattern)).flatMap { try? $0.firstMatch(in: value) } != nil
+        let bytes = Array(value.utf8)
+        for pattern in patterns {
+            // An unknown result must not count as "no match": `not_any_of` and `blacklist` would let the user in.
+            guard let isFound = try? pattern.isFound(in: bytes, budget: &budget) else {
+                throw Fault(401, "The mapping's regular expressions take too long to match the values of \(type).")
+            }
+            if isFound { return true }
         }
+        return false
     }
 }
 
