@@ -13,9 +13,18 @@ struct FormatInspection {
     private static let length = 36_864
     private static let sector = 512
 
+    /// How many of the first bytes are inspected: all of a VMDK's descriptor is.
+    private var wanted: Int { has("KDMV") ? max(Self.length, VMDKDescription.end(in: start) ?? 0) : Self.length }
+
     /// - Parameter bytes: the next ones.
     mutating func add(_ bytes: some RandomAccessCollection<UInt8>) {
-        if start.count < Self.length { start += bytes.prefix(Self.length - start.count) }
+        // The first bytes can say that more of them are needed.
+        var rest = bytes.dropFirst(0)
+        while start.count < wanted, !rest.isEmpty {
+            let count = min(rest.count, wanted - start.count)
+            start += rest.prefix(count)
+            rest = rest.dropFirst(count)
+        }
         if has("vhdxfile") { vhdx.add(bytes, at: size) }
         // By index: the `suffix` that gives an array goes through all bytes.
         let last = bytes.index(bytes.endIndex, offsetBy: -min(bytes.count, 2 * Self.sector))
@@ -25,7 +34,7 @@ struct FormatInspection {
     }
 
     /// Whether most of what there is to see has been seen: it is looked at again behind the last byte.
-    var isDone: Bool { start.count >= Self.length && (!has("vhdxfile") || vhdx.isDone) }
+    var isDone: Bool { start.count >= wanted && (!has("vhdxfile") || vhdx.isDone) }
 
     private func has(_ text: String, at place: Int = 0) -> Bool {
         start.count >= place + text.utf8.count && start[place...].starts(with: text.utf8)
@@ -83,7 +92,7 @@ struct FormatInspection {
     var virtualSize: Int64? {
         switch format {
         case "qcow2": Int64(exactly: start.bigEndian(at: 24, 8))
-        case "vmdk": Int64(exactly: start.littleEndian(at: 12, 8).multipliedReportingOverflow(by: 512).partialValue)
+        case "vmdk": start.littleEndian(at: 12, 8) < 1 << 54 ? Int64(start.littleEndian(at: 12, 8)) * 512 : nil
         case "vhd": Int64(exactly: start.bigEndian(at: 48, 8))
         case "vhdx": vhdx.virtualSize
         case "vdi": Int64(exactly: start.littleEndian(at: 368, 8))

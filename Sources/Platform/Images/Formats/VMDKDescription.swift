@@ -3,6 +3,14 @@ enum VMDKDescription {
     private static let sector = 512
     /// As many sectors are read by some tools, whatever its head says.
     private static let usual = 20
+    /// 1 MiB, which is also the limit of QEMU and of Glance.
+    private static let maxSectors: UInt64 = 2048
+
+    /// The offset at which a sparse disk's descriptor ends; `nil` if the header gives it more than `maxSectors`.
+    static func end(in start: [UInt8]) -> Int? {
+        let sectors = max(start.littleEndian(at: 36, 8), UInt64(usual))
+        return sectors <= maxSectors ? (1 + Int(sectors)) * sector : nil
+    }
 
     /// Whether a file is nothing but such a text. Tools look for a line with its version, behind comments and empty lines, and differ in what ends a line.
     static func isOne(_ start: [UInt8]) -> Bool {
@@ -18,7 +26,7 @@ enum VMDKDescription {
         return lines(of: start[..<end]).contains { $0.contains("createtype".utf8) }
     }
 
-    private static func isEnd(_ byte: UInt8) -> Bool { [0, 10, 13].contains(byte) }
+    private static func isEnd(_ byte: UInt8) -> Bool { byte == 0 || byte == 10 || byte == 13 }
     private static func isBlank(_ byte: UInt8) -> Bool { [9, 32].contains(byte) }
 
     /// In lower case, without blanks before them. Bytes, not characters: what would join two of them is none here.
@@ -35,11 +43,11 @@ enum VMDKDescription {
         let others = "it describes other files"
         // Without a capacity the description counts alone.
         guard start.littleEndian(at: 12, 8) != 0 else { return others }
-        let length = max(start.littleEndian(at: 36, 8), UInt64(usual))
+        guard let end = end(in: start) else { return "its descriptor is larger than 1 MiB" }
         // Some read it there, wherever it is said to be.
-        guard start.littleEndian(at: 28, 8) == 1, length < 64 else { return "its description is not where it belongs" }
+        guard start.littleEndian(at: 28, 8) == 1 else { return "its description is not where it belongs" }
         var isSparse = false
-        for line in lines(of: start.dropFirst(sector).prefix(Int(length) * sector)) {
+        for line in lines(of: start.prefix(end).dropFirst(sector)) {
             if line.contains("parentfilenamehint".utf8) { return "it has a backing file" }
             if let name = line.firstRange(of: "createtype".utf8) {
                 let kind = line[name.upperBound...].drop { !(97...122).contains($0) }.prefix { (97...122).contains($0) }
