@@ -17,7 +17,8 @@ package struct Workflow: Sendable {
         /// - Parameters:
         ///   - name: once in a workflow. It is stored: later programs have to know it.
         ///   - act: what it throws fails the workflow, except for `Fault.ending` and a database that is away.
-        ///   - undo: also of the step that has failed, however far that had come. It is tried until it succeeds.
+        ///   - undo: also of the step that has failed, however far that had come. It is tried until it succeeds, or
+        ///     until the process has died under it `Workflows.mostAttempts` times in a row.
         package init(_ name: String, act: @escaping Action, undo: @escaping Action = { _ in }) {
             self.name = name
             self.act = act

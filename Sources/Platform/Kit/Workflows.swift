@@ -20,8 +20,14 @@ package final class Workflows: Sendable {
             problem TEXT);
         """
 
-    /// Of one step: what ends the process each time is given up.
-    static let mostAttempts: Int64 = 10
+    /// An action is given up once its process has died under it this many times in a row. `attempts` is raised before
+    /// an action and cleared when it returns or throws, so only a crash or a kill leaves it raised.
+    static let mostAttempts: Int64 = 3
+
+    /// Workflows that were interrupted here while the database was unavailable, so that `attempts` is still raised.
+    private let uncleared = Mutex<Set<String>>([])
+    /// The one workflow that may make its last attempt now. If it crashes the process, others keep theirs.
+    private let onLastAttempt = Mutex<String?>(nil)
 
     private let database: Database
     private let work: LongWork
@@ -89,7 +95,28 @@ package final class Workflows: Sendable {
 
     private func claim(_ id: String) -> Bool { claimed.withLock { $0.insert(id).inserted } }
 
-    private func release(_ id: String) { claimed.withLock { _ = $0.remove(id) } }
+    private func release(_ id: String) {
+        onLastAttempt.withLock { if $0 == id { $0 = nil } }
+        claimed.withLock { _ = $0.remove(id) }
+    }
+
+    /// False if this would be the workflow's last attempt while another workflow is making its own.
+    private func mayAttempt(_ id: String) throws -> Bool {
+        if uncleared.withLock({ $0.contains(id) }) { try clearAttempts(id) }
+        let row = try database.read { try $0.row("SELECT attempts FROM workflow WHERE id = ?", [.text(id)]) }
+        guard row?.integer("attempts") == Self.mostAttempts - 1 else { return true }
+        return onLastAttempt.withLock { current in
+            current = current ?? id
+            return current == id
+        }
+    }
+
+    /// Records that the process has survived the last action.
+    private func clearAttempts(_ id: String) throws {
+        uncleared.withLock { _ = $0.insert(id) }
+        try database.write { try $0.run("UPDATE workflow SET attempts = 0 WHERE id = ?", [.text(id)]) }
+        uncleared.withLock { _ = $0.remove(id) }
+    }
 
     private static func leaseName(_ id: String) -> String { "workflow \(id)" }
 
@@ -101,10 +128,12 @@ package final class Workflows: Sendable {
                 guard leases == nil || lease != nil else { return }
                 defer { lease?.release() }
                 let goesOn = { goesOn() && lease?.isHeld ?? true }
+                guard try mayAttempt(workflow.id) else { return }
                 while goesOn(), try advance(workflow, lease, goesOn) {}
             } catch let wait as Workflow.Wait {
                 postpone(workflow.id, wait)
             } catch {
+                try? clearAttempts(workflow.id)
                 logger.warning("A workflow goes on later", metadata: ["id": "\(workflow.id)", "reason": "\(error)"])
             }
         }
@@ -115,7 +144,7 @@ package final class Workflows: Sendable {
             waiting.updateValue(Workflow.Backoff(after: waiting[id], now: MonotonicClock.system.nanoseconds), forKey: id)
         }
         if previous == nil { logger.info("A workflow is waiting", metadata: ["id": "\(id)", "for": "\(wait.reason)"]) }
-        _ = try? database.write { try $0.run("UPDATE workflow SET attempts = 0 WHERE id = ?", [.text(id)]) }
+        try? clearAttempts(id)
     }
 
     // MARK: One step
@@ -137,20 +166,32 @@ package final class Workflows: Sendable {
             return try rows.row("SELECT step, attempts, problem FROM workflow WHERE id = ?", [id])
         }
         guard let row else { return false }
+        let isGivenUp = row.integer("attempts") ?? 0 > Self.mostAttempts
+        func unlessGivenUp(_ action: @escaping Workflow.Action) -> Workflow.Action {
+            guard isGivenUp else { return action }
+            logger.error(
+                "Skipping a workflow's cleanup: the process died during every attempt",
+                metadata: ["id": "\(workflow.id)", "step": "\(row.text("step") ?? "fail")"])
+            return { _ in }
+        }
         guard let name = row.text("step") else {
-            try perform({ try workflow.fail(row.text("problem") ?? "", $0) }, id, then: .over, lease, goesOn)
+            let fail = unlessGivenUp { try workflow.fail(row.text("problem") ?? "", $0) }
+            try perform(fail, id, then: .over, lease, goesOn)
             return false
         }
         guard let index = steps.firstIndex(where: { $0.name == name }) else {
             throw Fault(500, "The step \(name) is of another version of Ringfort.")
         }
         guard row.text("problem") == nil else {
-            try perform(steps[index].undo, id, then: index > 0 ? .step(steps[index - 1].name) : .undone, lease, goesOn)
+            let undo = unlessGivenUp(steps[index].undo)
+            try perform(undo, id, then: index > 0 ? .step(steps[index - 1].name) : .undone, lease, goesOn)
             return true
         }
         do {
-            guard row.integer("attempts") ?? 0 <= Self.mostAttempts else {
-                throw Fault(500, "The work was interrupted \(Self.mostAttempts) times, and is given up.")
+            guard !isGivenUp else {
+                let reason =
+                    "The server crashed or was killed \(Self.mostAttempts) times in a row during this operation."
+                throw Fault(500, reason, detail: reason)
             }
             let next: Place = index + 1 < steps.count ? .step(steps[index + 1].name) : .over
             try perform(steps[index].act, id, then: next, lease, goesOn)
@@ -189,7 +230,9 @@ package final class Workflows: Sendable {
         }
         try database.write {
             try lease?.check(in: $0)
-            return try $0.run("UPDATE workflow SET problem = ? WHERE id = ?", [.text(fault.message), .text(workflow.id)])
+            return try $0.run(
+                "UPDATE workflow SET problem = ?, attempts = 0 WHERE id = ?",
+                [.text(fault.message), .text(workflow.id)])
         }
     }
 }
