@@ -61,6 +61,20 @@ class CloudNodeTests(JoinTestCase):
             self.assertEqual(call(node.port, "HEAD", f"/v1/AUTH_{self.project}", headers=both).status, 204)
             self.assertEqual(self.ask(node, "HEAD", expired), 401)
 
+    def test_all_nodes_know_where_acls_may_use_names(self):
+        own = {"X-Auth-Token": self.token}
+        other = json.loads(self.identity("POST", "/v3/domains", {"domain": {"name": "other"}}, **own).body)["domain"]["id"]
+        role = json.loads(self.identity("GET", "/v3/roles?name=member", **own).body)["roles"][0]["id"]
+        for domain, status in (("default", 204), (other, 403)):
+            made = self.identity("POST", "/v3/projects", {"project": {"name": "p", "domain_id": domain}}, **own)
+            project = json.loads(made.body)["project"]["id"]
+            self.identity("PUT", f"/v3/projects/{project}/users/{self.user}/roles/{role}", **own)
+            auth = {"identity": {"methods": ["token"], "token": {"id": self.token}}, "scope": {"project": {"id": project}}}
+            owner = self.identity("POST", "/v3/auth/tokens", {"auth": auth}).headers["X-Subject-Token"]
+            path, headers = f"/v1/AUTH_{project}/c", {"X-Auth-Token": owner, "X-Container-Read": "admin:admin"}
+            self.assertEqual(call(self.nodes[0].port, "PUT", path, headers=headers).status, 201)
+            self.assertEqual([call(node.port, "HEAD", path, headers=own).status for node in self.nodes], [status] * 3)
+
     def test_all_nodes_know_who_has_signed_in(self):
         for node in self.nodes:
             self.assertEqual(self.ask(node, "PUT", container=f"/{node.name}"), 201)

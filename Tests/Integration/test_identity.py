@@ -471,7 +471,7 @@ class IdentityTests(CloudTestCase):
         self.store.ask("POST", "/v3/users", self.store.token(), {"user": {"name": "passer-by", "password": "x"}})
         stranger = self.store.token("passer-by", "x")
         self.assertEqual(self.store.ask("GET", "/v3/limits", stranger)[2]["limits"], [])
-        self.assertEqual(self.store.ask("GET", f"/v3/limits/{limit['id']}", stranger)[0], 404)
+        self.assertEqual(self.store.ask("GET", f"/v3/limits/{limit['id']}", stranger)[0], 403)
         self.openstack("limit", "delete", limit["id"])
         self.openstack("registered", "limit", "delete", registered["id"])
 

@@ -128,7 +128,7 @@ class DetourTests(AdminTestCase):
     def test_programs_get_the_roles_that_were_named(self):
         user, token = self.user("manager", "project", self.make("project")["id"])
         path = f"users/{user['id']}/application_credentials"
-        for wrong in ({"roles": "reader"}, {"secret": ""}):
+        for wrong in ({"roles": "reader"}, {"secret": "x" * 5000}):
             self.assertEqual(self.status("POST", path, token, application_credential={"name": "p", **wrong}), 400)
         named = {"name": "p", "secret": "s", "roles": [{"name": "member"}]}
         self.assertEqual(self.status("POST", path, token, application_credential=named), 201)

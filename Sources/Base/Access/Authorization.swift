@@ -36,6 +36,9 @@ package enum Authorization: Sendable, Equatable {
         package var referrer: [UInt8]?
         /// For an account that a service keeps for somebody.
         package var service: Service?
+        /// Whether the account's ACLs may refer to Keystone's projects and users by name. Those of the caller's own
+        /// project always may.
+        package var acceptsNames = false
 
         package init(
             action: Action, target: Target, managesAccount: Bool = false, account: [UInt8], referrer: [UInt8]? = nil
@@ -91,6 +94,7 @@ package enum Authorization: Sendable, Equatable {
         var identity = identity
         if let account = identity?.accountOfGroups, account != question.service?.account ?? question.account {
             identity?.groups = []
+            if !question.acceptsNames, let ids = identity?.memberships.first { identity?.memberships = [ids] }
         }
         switch (question.action, question.target) {
         case (.read, .container), (.read, .object):

@@ -2,8 +2,8 @@
 ///
 /// Names are UTF-8 bytes and compared as bytes. Two sources fill it: the v1 users file, and Keystone.
 package struct Identity: Sendable, Hashable {
-    /// A project and a user in it, for the `project:user` form of container ACLs. Keystone adds one entry for ids and
-    /// one for names.
+    /// A project and a user in it, for the `project:user` form of container ACLs. Keystone's first entry has the ids;
+    /// any others use the name of the project, of the user, or of both.
     package struct Membership: Sendable, Hashable {
         package var project: [UInt8]
         package var user: [UInt8]
@@ -62,6 +62,10 @@ package protocol IdentityProvider: TokenVerifier {
 
     /// When a token ends that was just verified, in seconds since 1970.
     func expiry(of token: [UInt8]) -> UInt64
+
+    /// Whether the container ACLs of a storage account may refer to projects and users by name. Names are unique only
+    /// within a domain, so they count only in accounts of the default domain and in accounts that are no project's.
+    func acceptsNames(in account: [UInt8], now: UInt64) -> Bool
 }
 
 extension TokenVerifier {

@@ -4,6 +4,8 @@ package enum IdentityQuestion: Hashable, Sendable {
     case token([UInt8])
     /// Who signs with this access key, and with which secret.
     case accessKey([UInt8])
+    /// Whether the container ACLs of this storage account may use names. See `IdentityAnswer(acceptsNames:)`.
+    case namesInAccount([UInt8])
 }
 
 /// What that node says: `identity` is `nil` for nobody.
@@ -18,6 +20,13 @@ package struct IdentityAnswer: Equatable, Sendable {
         self.identity = identity
         self.secret = secret
         self.expiry = expiry
+    }
+
+    /// The answer to `namesInAccount`: an identity without any rights for yes, and none for no.
+    package init(acceptsNames: Bool) {
+        let empty = Identity(
+            user: [], ownedAccounts: [], groups: [], memberships: [], isResellerAdmin: false, isService: false)
+        self.init(identity: acceptsNames ? empty : nil)
     }
 }
 
@@ -34,6 +43,7 @@ package struct IdentityEnvelope: Sendable {
             switch question {
             case .token(let token): [[0], token]
             case .accessKey(let key): [[1], key]
+            case .namesInAccount(let account): [[2], account]
             }
         return try box.seal(ByteStrings.encode(texts), context: Self.question)
     }
@@ -46,6 +56,7 @@ package struct IdentityEnvelope: Sendable {
         return switch texts[0] {
         case [0]: .token(texts[1])
         case [1]: .accessKey(texts[1])
+        case [2]: .namesInAccount(texts[1])
         default: nil
         }
     }

@@ -214,6 +214,11 @@ package final class UserDirectory: TokenVerifier {
         return distant.withLock { $0 }
     }
 
+    /// See `IdentityProvider.acceptsNames(in:now:)`. A distant service must have been asked first.
+    package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
+        identityService.withLock { $0 }?.acceptsNames(in: account, now: now) ?? false
+    }
+
     /// Whether a token looks like one of the identity service.
     package static func isOfIdentityService(_ token: UnsafeRawBufferPointer) -> Bool {
         token.first == UInt8(ascii: "g") && token.count <= longestFernet && token.starts(with: fernet)

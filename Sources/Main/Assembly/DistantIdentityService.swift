@@ -45,6 +45,10 @@ final class DistantIdentityService: DistantIdentityProvider {
         return answer.flatMap { answer in answer.identity.map { ($0, answer.secret) } }
     }
 
+    func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
+        answers.answer(.namesInAccount(account), now: now)?.identity != nil
+    }
+
     func knows(_ question: IdentityQuestion, now: UInt64) -> Bool {
         answers.isFresh(question, now: now) || state.withLock { now < $0.rests }
     }

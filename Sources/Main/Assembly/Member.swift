@@ -304,6 +304,8 @@ final class MemberDoor: StorageHandler {
             case .accessKey(let key):
                 let signer = provider.signer(key, now: now)
                 answer = IdentityAnswer(identity: signer?.identity, secret: signer?.secret ?? [])
+            case .namesInAccount(let account):
+                answer = IdentityAnswer(acceptsNames: provider.acceptsNames(in: account, now: now))
             }
             return try? envelope.seal(answer)
         }

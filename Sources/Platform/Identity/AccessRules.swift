@@ -75,7 +75,7 @@ struct AccessRules: Sendable {
     }
 
     private static func id(of rule: JSONValue, _ user: String, _ rows: SQLConnection) throws -> String {
-        if let id = rule["id"]?.string {
+        if let id = rule[nonEmpty: "id"]?.string {
             let isThere = try rows.row(
                 "SELECT 1 FROM access_rule WHERE id = ? AND user_id = ?", [.text(id), .text(user)])
             guard isThere != nil else { throw Fault.missing("access rule", id) }

@@ -9,6 +9,9 @@ struct ApplicationCredentials: Sendable {
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
+    private static let maxPerUser: Int64 = 1000
+    private static let maxDescriptionSize = 65_535
+
     var routes: [Route] {
         let isOwn: @Sendable (Caller, Call) -> Bool = { $0.user.id == $1["user"] }
         let all = "/v3/users/{user}/application_credentials"
@@ -70,10 +73,9 @@ struct ApplicationCredentials: Sendable {
     }
 
     private func find(_ call: Call, _ rows: SQLConnection) throws -> SQLRow {
-        let row = try rows.row(
-            "SELECT * FROM application_credential WHERE id = ? AND user_id = ?",
-            [.text(call["id"]), .text(call["user"])])
+        let row = try rows.row("SELECT * FROM application_credential WHERE id = ?", [.text(call["id"])])
         guard let row else { throw Fault.missing("application credential", call["id"]) }
+        guard row.text("user_id") == call["user"] else { throw Fault.forbidden("identity:get_application_credential") }
         return row
     }
 
@@ -102,16 +104,25 @@ struct ApplicationCredentials: Sendable {
         guard let name = wanted["name"]?.string, (1...255).contains(name.unicodeScalars.count) else {
             throw Fault.invalid("Invalid input: 'name' is a required property")
         }
-        let expiry = try Self.expiry(wanted["expires_at"])
+        guard wanted["description"]?.string?.utf8.count ?? 0 <= Self.maxDescriptionSize else {
+            throw Fault.invalid("Invalid input: 'description' is limited to \(Self.maxDescriptionSize) bytes")
+        }
+        let expiry = try Self.expiry(wanted[nonEmpty: "expires_at"])
         guard expiry.map({ $0.seconds > now() }) ?? true else { throw Fault.invalid("expires_at is over already.") }
         let secret =
-            try wanted["secret"]?.string ?? String(decoding: ByteText.base64URL(RandomBytes.make(64)), as: UTF8.self)
+            try wanted[nonEmpty: "secret"]?.string
+            ?? String(decoding: ByteText.base64URL(RandomBytes.make(64)), as: UTF8.self)
         guard (1...Password.longest).contains(secret.utf8.count) else {
             throw Fault.invalid("A secret has 1 to \(Password.longest) bytes.")
         }
         let hash = try Password.hash(secret)
         let id = try Resources.makeID()
         return try database.write { rows in
+            let existing = try rows.row(
+                "SELECT count(*) AS count FROM application_credential WHERE user_id = ?", [.text(caller.user.id)])
+            guard existing?.integer("count") ?? 0 < Self.maxPerUser else {
+                throw Fault(403, "A user can have at most \(Self.maxPerUser) application credentials.")
+            }
             let roles = try roles(wanted["roles"], of: caller, in: project.id, rows)
             do throws(SQLFailure) {
                 try rows.run(
@@ -160,12 +171,18 @@ struct ApplicationCredentials: Sendable {
         }
     }
 
-    /// `2026-12-24T10:00:00.123456`, with or without a Z.
+    /// The text is in Keystone's one form, whatever was given: `2026-12-24T10:00:00.123456`, in UTC.
     private static func expiry(_ json: JSONValue?) throws(Fault) -> (text: String, seconds: Int64)? {
         guard let json, json != .null else { return nil }
-        guard let text = json.string, let seconds = Moment.seconds(text)
+        guard let text = json.string, let time = Moment.parse(text)
         else { throw .invalid("expires_at is a time such as 2026-12-24T10:00:00.000000Z") }
-        return (text.last == "Z" ? String(text.dropLast()) : text, seconds)
+        return (Moment.textWithoutZone(time.seconds, microseconds: time.microseconds), time.seconds)
+    }
+
+    /// Earlier versions stored the client's own spelling, so only the fraction is taken from the stored text.
+    private static func expiryText(_ row: SQLRow) -> String? {
+        let microseconds = row.text("expires_at").flatMap { Moment.parse($0) }?.microseconds ?? 0
+        return row.integer("expires").map { Moment.textWithoutZone($0, microseconds: microseconds) }
     }
 
     private func view(_ row: SQLRow, _ call: Call, _ rows: SQLConnection) throws -> JSONValue {
@@ -178,7 +195,7 @@ struct ApplicationCredentials: Sendable {
         let credential: JSONValue = [
             "id": .string(id), "name": JSONValue(row.text("name")), "description": JSONValue(row.text("description")),
             "project_id": JSONValue(row.text("project_id")), "user_id": JSONValue(row.text("user_id")), "system": nil,
-            "expires_at": JSONValue(row.text("expires_at")), "unrestricted": .bool(row.bool("unrestricted")),
+            "expires_at": JSONValue(Self.expiryText(row)), "unrestricted": .bool(row.bool("unrestricted")),
             "roles": .array(
                 roles.map {
                     [

@@ -67,6 +67,10 @@ package final class AskedTokens: DistantIdentityProvider {
         return answer.flatMap { answer in answer.identity.map { ($0, answer.secret) } }
     }
 
+    package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
+        answer(.namesInAccount(account), now: now)?.identity != nil
+    }
+
     package func expiry(of token: [UInt8]) -> UInt64 {
         state.withLock { $0.known[.token(token)]?.answer.expiry ?? 0 }
     }

@@ -190,9 +190,31 @@ struct Assignments: Sendable {
         """
     }
 
-    /// Whether a user has a role for a project or domain: the time, its kind and his id are to be given.
-    static let isReachable =
-        "id IN (SELECT target_id FROM (\(effective())) AS given WHERE target_kind = ? AND actor_id = ?)"
+    /// The SQL condition for the projects, or the domains, in which a user has a role.
+    ///
+    /// It starts from the assignments of that user and their groups, so its cost does not depend on anybody else's.
+    static func reachable(
+        _ target: Grants.Target, by user: String, now: Int64
+    ) -> (sql: String, values: [SQLValue]) {
+        let inherited = target == .project ? " UNION SELECT id FROM below" : ""
+        let sql = """
+            id IN (WITH RECURSIVE
+                given(target_kind, target_id, is_inherited, role_id) AS (
+                    SELECT target_kind, target_id, is_inherited, role_id FROM assignment WHERE actor_id IN (
+                        SELECT ? UNION SELECT group_id FROM membership WHERE user_id = ?
+                        UNION SELECT group_id FROM expiring_membership WHERE user_id = ? AND until > ?)
+                    UNION SELECT target_kind, target_id, is_inherited, implied
+                        FROM implied_role JOIN given ON prior = role_id),
+                held(target_kind, target_id, is_inherited) AS (
+                    SELECT target_kind, target_id, is_inherited FROM given JOIN role ON role.id = role_id
+                    WHERE role.domain_id IS NULL),
+                below(id) AS (
+                    SELECT id FROM project WHERE parent_id IN (SELECT target_id FROM held WHERE is_inherited = 1)
+                    UNION SELECT project.id FROM project JOIN below ON project.parent_id = below.id)
+                SELECT target_id FROM held WHERE is_inherited = 0 AND target_kind = ?\(inherited))
+            """
+        return (sql, [.text(user), .text(user), .text(user), .integer(now), .text(target.rawValue)])
+    }
 
     private func assignments(_ call: Call) throws -> Reply {
         let isEffective = call.isWanted("effective")

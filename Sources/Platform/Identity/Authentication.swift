@@ -148,7 +148,10 @@ struct Authentication: Sendable {
     /// The token of somebody who has shown all that he has to.
     private func issue(for proof: Proof, _ auth: JSONValue, _ call: Call) throws -> Reply {
         let credential = proof.applicationCredential
-        guard credential == nil || auth["scope"] == nil else {
+        let wanted = auth[nonEmpty: "scope"].flatMap {
+            $0.members?.isEmpty == true ? Optional<JSONValue>.none : .some($0)
+        }
+        guard credential == nil || wanted == nil else {
             throw Fault.unauthorized
         }
         let access = proof.accessToken
@@ -163,7 +166,7 @@ struct Authentication: Sendable {
         }
         let place: Token.Scope =
             try (lent?.project ?? credential?.project ?? access?.project).map { .project($0) }
-            ?? (trust == nil ? database.read { try scope(auth["scope"], of: proof.user, $0) } : .nothing)
+            ?? (trust == nil ? database.read { try scope(wanted, of: proof.user, $0) } : .nothing)
         for user in (lent?.people ?? []).union([proof.user]) { try waitForTokens(of: user, in: place) }
         let issued = now()
         func make(_ rows: SQLConnection, with trust: Trusts.Facts? = nil) throws -> (TokenFacts, String) {
@@ -260,7 +263,7 @@ struct Authentication: Sendable {
     /// Who is meant, by his id or by his name in a domain.
     private func find(_ user: JSONValue) throws -> SQLRow? {
         try database.read { rows in
-            if let id = user["id"]?.string {
+            if let id = user[nonEmpty: "id"]?.string {
                 return try rows.row("SELECT \(Passwords.columns) FROM user WHERE id = ?", [.text(id)])
             }
             guard let name = user["name"]?.string, let domain = try Self.domain(user["domain"], rows) else {
@@ -288,9 +291,9 @@ struct Authentication: Sendable {
             throw Fault.invalid("Invalid input: 'secret' is required")
         }
         let (known, stored) = try database.read { rows -> (ApplicationCredentials.Facts?, String?) in
-            var id = json["id"]?.string
+            var id = json[nonEmpty: "id"]?.string
             if id == nil, let name = json["name"]?.string, let user = json["user"] {
-                var owner = user["id"]?.string
+                var owner = user[nonEmpty: "id"]?.string
                 if owner == nil, let name = user["name"]?.string, let domain = try Self.domain(user["domain"], rows) {
                     owner = try rows.row(
                         "SELECT id FROM user WHERE name = ? AND domain_id = ?", [.text(name), .text(domain)])?.text(
@@ -349,7 +352,7 @@ struct Authentication: Sendable {
 
     /// What a domain or project is called by: its id, or a name.
     private static func domain(_ json: JSONValue?, _ rows: SQLConnection) throws -> String? {
-        if let id = json?["id"]?.string { return id }
+        if let id = json?[nonEmpty: "id"]?.string { return id }
         guard let name = json?["name"]?.string else { return nil }
         return try rows.row("SELECT id FROM project WHERE name = ? AND is_domain = 1", [.text(name)])?.text("id")
     }
@@ -359,7 +362,7 @@ struct Authentication: Sendable {
         if json.string == "unscoped" || json["unscoped"] != nil { return .nothing }
         guard json.members?.count == 1 else { throw Fault.invalid("Invalid input: one scope is expected") }
         if let project = json["project"] {
-            if let id = project["id"]?.string { return .project(id) }
+            if let id = project[nonEmpty: "id"]?.string { return .project(id) }
             guard let name = project["name"]?.string, let domain = try Self.domain(project["domain"], rows),
                 let row = try rows.row(
                     "SELECT id FROM project WHERE name = ? AND domain_id = ? AND is_domain = 0",
@@ -521,9 +524,8 @@ struct Authentication: Sendable {
 
     private func reach(_ call: Call, _ target: Grants.Target) throws -> Reply {
         let kind = target == .project ? Kind.project : Kind.domain
-        return try Resources(kind: kind, database: database).list(
-            call, where: "enabled = 1 AND \(Assignments.isReachable)",
-            [.integer(now()), .text(target.rawValue), .text(call.caller?.user.id ?? "")])
+        let own = Assignments.reachable(target, by: call.caller?.user.id ?? "", now: now())
+        return try Resources(kind: kind, database: database).list(call, where: "enabled = 1 AND \(own.sql)", own.values)
     }
 
     private func system(_ call: Call) throws -> Reply {

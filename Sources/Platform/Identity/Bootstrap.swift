@@ -71,13 +71,15 @@ extension IdentityService {
     }
 
     private func appoint(_ role: SQLValue, _ rows: SQLConnection) throws {
-        guard try rows.row("SELECT 1 FROM assignment WHERE role_id = ?", [role]) == nil,
+        // The role on a domain itself does not make anybody an administrator of the cloud.
+        let cloudAdmin = "SELECT 1 FROM assignment WHERE role_id = ? AND (target_kind <> 'domain' OR is_inherited = 1)"
+        guard try rows.row(cloudAdmin, [role]) == nil,
             let user = try rows.row("SELECT id FROM user WHERE name = 'admin' AND domain_id = 'default'")
         else { return }
         for target in [("project", Self.firstProject), ("domain", "default"), ("system", "")] {
             try rows.run(
                 """
-                INSERT INTO assignment (actor_kind, actor_id, target_kind, target_id, role_id)
+                INSERT OR IGNORE INTO assignment (actor_kind, actor_id, target_kind, target_id, role_id)
                 VALUES ('user', ?, ?, ?, ?)
                 """, [user["id"], .text(target.0), .text(target.1), role])
         }

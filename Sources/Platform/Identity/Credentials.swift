@@ -59,12 +59,13 @@ struct Credentials: Sendable {
 
     // MARK: Of any type
 
-    /// Those of others are not there, but for administrators.
+    /// Only administrators learn whether one exists that is not their own.
     private func find(_ call: Call, _ rows: SQLConnection) throws -> SQLRow {
         let row = try rows.row("SELECT * FROM credential WHERE id = ?", [.text(call["id"])])
-        guard let row, let caller = call.caller, caller.isAdmin || row.text("user_id") == caller.user.id else {
-            throw Fault.missing("credential", call["id"])
+        guard let caller = call.caller, caller.isAdmin || row?.text("user_id") == caller.user.id else {
+            throw Fault.forbidden("identity:get_credential")
         }
+        guard let row else { throw Fault.missing("credential", call["id"]) }
         return row
     }
 
@@ -96,13 +97,15 @@ struct Credentials: Sendable {
         else {
             throw Fault.invalid("Invalid input: 'type' and 'blob' are required, which are texts")
         }
-        let user = credential["user_id"]?.string ?? call.caller?.user.id ?? ""
+        let user = credential[nonEmpty: "user_id"]?.string ?? call.caller?.user.id ?? ""
         guard let caller = call.caller, caller.isAdmin || user == caller.user.id else {
             throw Fault.forbidden("identity:create_credential")
         }
+        let project = credential[nonEmpty: "project_id"]?.string
+        try Self.checkLengths(type: type, project: project)
         var id = try Resources.makeID()
         if type == Self.ec2 {
-            guard let access = Self.member("access", of: blob), credential["project_id"]?.string != nil else {
+            guard let access = Self.member("access", of: blob), project != nil else {
                 throw Fault.invalid("A credential of type ec2 has a project, and a blob with access and secret")
             }
             id = Self.id(of: access)
@@ -111,8 +114,14 @@ struct Credentials: Sendable {
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(user)]) != nil else {
                 throw Fault.missing("user", user)
             }
-            try insert(id, user, credential["project_id"]?.string, type, blob, rows)
+            try insert(id, user, project, type, blob, rows)
             return Reply(201, ["credential": try view(try find(id, rows), call)])
+        }
+    }
+
+    private static func checkLengths(type: String, project: String?) throws(Fault) {
+        guard type.utf8.count <= 255, project?.utf8.count ?? 0 <= 64 else {
+            throw .invalid("Invalid input: 'type' is limited to 255 bytes and 'project_id' to 64")
         }
     }
 
@@ -148,7 +157,8 @@ struct Credentials: Sendable {
             guard let type = wanted["type"]?.string, let blob = wanted["blob"]?.string, blob.utf8.count <= 65_535,
                 wanted["user_id"] == present["user_id"]
             else { throw Fault.invalid("Invalid input: 'type' and 'blob' are texts, and 'user_id' stays as it is") }
-            let project = wanted["project_id"]?.string
+            let project = wanted[nonEmpty: "project_id"]?.string
+            try Self.checkLengths(type: type, project: project)
             guard type != Self.ec2 || project != nil && Self.member("access", of: blob) != nil else {
                 throw Fault.invalid("A credential of type ec2 has a project, and a blob with access and secret")
             }
@@ -209,8 +219,9 @@ struct Credentials: Sendable {
         }
         let (access, secret) = (try Resources.makeID(), try Resources.makeID())
         return try database.write { rows in
-            let roles = try Grants.roles(of: call["user"], in: .project(project), rows, now: now())
-            guard !roles.isEmpty else { throw Fault.forbidden("identity:ec2_create_credential") }
+            // The user needs no role yet: `signer` looks up the roles each time the pair is used.
+            _ = try Resources(kind: .user, database: database).find(call["user"], rows)
+            _ = try Resources(kind: .project, database: database).find(project, rows)
             let blob: JSONValue = ["access": .string(access), "secret": .string(secret), "trust_id": nil]
             let id = Self.id(of: access)
             try insert(id, call["user"], project, Self.ec2, blob.text, rows)

@@ -74,7 +74,8 @@ package final class IdentityService: Sendable {
 
     private var routes: [Route] {
         let rights = DomainRights(database: database)
-        let routes = allRoutes.map { rights.extend(Self.openToReaders($0)) }
+        let rules = IdentityRules(database: database)
+        let routes = allRoutes.map { rules.apply(to: rights.extend(Self.openToReaders($0))) }
         return About(others: routes).routes + routes
     }
 
@@ -149,7 +150,7 @@ package final class IdentityService: Sendable {
     private var domains: Resources {
         var domains = Resources(kind: .domain, database: database)
         domains.complete = { columns, call, _ in
-            if let id = call.body["domain"]?["explicit_domain_id"]?.string {
+            if let id = call.body["domain"]?[nonEmpty: "explicit_domain_id"]?.string {
                 guard (1...64).contains(id.utf8.count),
                     id.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") })
                 else { throw Fault.invalid("Invalid input for field 'explicit_domain_id': \(id.prefix(100))") }
@@ -273,9 +274,8 @@ package final class IdentityService: Sendable {
         var endpoints = Resources(kind: .endpoint, database: database)
         endpoints.amend = { columns, call, rows in
             // Older clients call it so, and expect it to be made.
-            guard columns["region_id"]?.text == nil, let region = call.body["endpoint"]?["region"]?.string else {
-                return
-            }
+            guard columns["region_id"]?.text == nil, let region = call.body["endpoint"]?[nonEmpty: "region"]?.string
+            else { return }
             try rows.run(
                 "INSERT OR IGNORE INTO region (id, description, extra) VALUES (?, '', '{}')", [.text(region)])
             columns["region_id"] = .text(region)

@@ -145,7 +145,8 @@ struct Limits: Sendable {
     // MARK: What some may have
 
     private static let select = """
-        SELECT project_limit.*, service_id, region_id, resource_name, project.is_domain FROM project_limit
+        SELECT project_limit.*, service_id, region_id, resource_name, project.is_domain, project.domain_id
+        FROM project_limit
         JOIN registered_limit ON registered_limit.id = registered_id JOIN project ON project.id = project_id
         """
 
@@ -157,8 +158,8 @@ struct Limits: Sendable {
             values.append(.text(id))
         }
         if let caller = call.caller, !caller.mayRead {
-            condition += " AND project_id = ?"
-            values.append(.text(Self.own(caller)))
+            condition += " AND (project_id = ? OR project.domain_id = ?)"
+            values += [.text(Self.own(caller)), .text(Self.own(caller))]
         }
         let rows = try database.read {
             try $0.rows("\(Self.select) WHERE \(condition) ORDER BY project_limit.id LIMIT \(Self.most)", values)
@@ -175,16 +176,17 @@ struct Limits: Sendable {
         return .array(rows.map { ["limit": Self.limit($0, call)] })
     }
 
-    /// The project or domain that a caller may know the limits of.
+    /// The project or domain that a caller may know the limits of. A domain includes its projects.
     private static func own(_ caller: Caller) -> String {
         if case .domain(let domain) = caller.scope { domain.id } else { caller.project?.id ?? "" }
     }
 
     private func find(_ call: Call, _ rows: SQLConnection) throws -> SQLRow {
         let row = try rows.row("\(Self.select) WHERE project_limit.id = ?", [.text(call["id"])])
-        guard let row, let caller = call.caller, caller.mayRead || row.text("project_id") == Self.own(caller) else {
-            throw Fault.missing("limit", call["id"])
-        }
+        guard let row else { throw Fault.missing("limit", call["id"]) }
+        guard let caller = call.caller,
+            caller.mayRead || [row.text("project_id"), row.text("domain_id")].contains(Self.own(caller))
+        else { throw Fault.forbidden("identity:get_limit") }
         return row
     }
 
@@ -192,7 +194,7 @@ struct Limits: Sendable {
         let wanted = try Self.objects("limits", call)
         return try database.write { rows in
             let made = try wanted.map { object in
-                let (project, domain) = (object["project_id"]?.string, object["domain_id"]?.string)
+                let (project, domain) = (object[nonEmpty: "project_id"]?.string, object[nonEmpty: "domain_id"]?.string)
                 guard let owner = project ?? domain, project == nil || domain == nil else {
                     throw Fault.invalid("Invalid input: a limit is for one of project_id and domain_id")
                 }
@@ -252,7 +254,7 @@ struct Limits: Sendable {
         guard let service = object["service_id"]?.string,
             try rows.row("SELECT 1 FROM service WHERE id = ?", [.text(service)]) != nil
         else { throw Fault.invalid("Invalid input: 'service_id' is that of a service") }
-        let region = object["region_id"]
+        let region = object[nonEmpty: "region_id"]
         guard region == nil || region == .null || region?.string != nil else {
             throw Fault.invalid("Invalid input: 'region_id' is a text")
         }

@@ -44,7 +44,9 @@ struct People: Sendable {
             guard columns["id"] == nil, columns["password"] != nil || columns["enabled"] == 0 else { return }
             columns["tokens_since"] = .integer(now() + 1)
         }
-        users.filters = { name, value in name == "password_expires_at" ? try Passwords.filter(expiry: value) : nil }
+        users.filters = { name, value in
+            name == "password_expires_at" && !value.isEmpty ? try Passwords.filter(expiry: value) : nil
+        }
         users.follow = { id, user, rows in
             if let links = user["federated"] { try FederatedLinks.set(links, of: id, rows) }
         }
@@ -157,9 +159,8 @@ struct People: Sendable {
 
     private func projects(_ call: Call) throws -> Reply {
         _ = try database.read { try users.find(call["id"], $0) }
-        return try Resources(kind: .project, database: database).list(
-            call, where: Assignments.isReachable,
-            [.integer(now()), .text(Grants.Target.project.rawValue), .text(call["id"])])
+        let own = Assignments.reachable(.project, by: call["id"], now: now())
+        return try Resources(kind: .project, database: database).list(call, where: own.sql, own.values)
     }
 
     // MARK: Members

@@ -91,7 +91,8 @@ struct ProjectTags: Sendable {
         guard let json = object["tags"] else { return }
         let tags = Set((json.array ?? []).compactMap(\.string))
         let isValid = tags.allSatisfy { tag in
-            (1...longest).contains(tag.count) && !tag.contains { $0 == "/" || $0 == "," || $0.isNewline }
+            (1...longest).contains(tag.unicodeScalars.count)
+                && !tag.contains { $0 == "/" || $0 == "," || $0.isNewline }
         }
         guard let array = json.array, array.count <= most, array.allSatisfy({ $0.string != nil }), isValid else {
             throw Fault.invalid(

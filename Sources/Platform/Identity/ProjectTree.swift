@@ -64,9 +64,8 @@ struct ProjectTree: Sendable {
     private func list(_ call: Call, isAbove: Bool) throws -> JSONValue {
         let project = SQLValue.text(call["id"])
         let ids = try projects.database.read { try $0.rows(isAbove ? Self.above : Self.below, [project]) }
-        let reachable = try projects.list(
-            call.with(query: []), where: Assignments.isReachable,
-            [.integer(now()), .text(Grants.Target.project.rawValue), .text(call.caller?.user.id ?? "")])
+        let own = Assignments.reachable(.project, by: call.caller?.user.id ?? "", now: now())
+        let reachable = try projects.list(call.with(query: []), where: own.sql, own.values)
         let known = Dictionary(
             (reachable.body?["projects"]?.array ?? []).map { ($0["id"]?.string ?? "", $0) }, uniquingKeysWith: { $1 })
         // A program has its owner's rights in one project only.

@@ -53,7 +53,7 @@ struct Resources: Sendable {
             var columns = try columns(of: object, isNew: true)
             columns.merge(prepared) { $1 }
             columns["id"] = .text(try Self.makeID())
-            columns["extra"] = .text(extras(of: object, over: nil).text)
+            columns["extra"] = .text(try extras(of: object, over: nil))
             if kind.mayBeImmutable { columns["immutable"] = SQLValue(try ImmutableOption.wanted(object) ?? false) }
             try complete(&columns, call, rows)
             // Projects are in the same table.
@@ -89,7 +89,7 @@ struct Resources: Sendable {
             let present = try find(id, rows)
             var columns = try columns(of: object, isNew: false, present: present)
             columns.merge(prepared) { $1 }
-            columns["extra"] = .text(extras(of: object, over: present).text)
+            columns["extra"] = .text(try extras(of: object, over: present))
             if kind.mayBeImmutable {
                 try ImmutableOption.expectNone(present, object)
                 if let value = try ImmutableOption.wanted(object) { columns["immutable"] = SQLValue(value) }
@@ -159,7 +159,12 @@ struct Resources: Sendable {
     ) throws(Fault) -> [String: SQLValue] {
         var columns: [String: SQLValue] = [:]
         for field in kind.fields {
-            guard let json = object[field.name] else {
+            var given = object[field.name]
+            if given == .string(""), field.name.hasSuffix("_id"), !field.isRequired {
+                // An empty reference is no reference. In an update it clears one that can be changed.
+                given = isNew || field.isFixed ? Optional<JSONValue>.none : .some(.null)
+            }
+            guard let json = given else {
                 guard isNew else { continue }
                 guard !field.isRequired else { throw .invalid("Invalid input: '\(field.name)' is a required property") }
                 columns[field.name] = field.fallback ?? .null
@@ -174,11 +179,18 @@ struct Resources: Sendable {
         return columns
     }
 
+    /// Bytes of JSON. Larger extras that are already stored may stay, but not grow.
+    private static let maxExtrasSize = 64 << 10
+
     /// What has no column is kept as it came.
-    private func extras(of object: JSONValue, over present: SQLRow?) -> JSONValue {
+    private func extras(of object: JSONValue, over present: SQLRow?) throws(Fault) -> String {
         let known = (present?.text("extra")).flatMap { try? JSONValue(parsing: $0.utf8) } ?? [:]
         let own = Set(kind.fields.map(\.name)).union(kind.reserved).union(["id", "links"])
-        return known.with((object.members ?? []).filter { !own.contains($0.name) })
+        let text = known.with((object.members ?? []).filter { !own.contains($0.name) }).text
+        guard text.utf8.count <= max(Self.maxExtrasSize, present?.text("extra")?.utf8.count ?? 0) else {
+            throw .invalid("The extra attributes of a \(kind.singular) are limited to \(Self.maxExtrasSize) bytes.")
+        }
+        return text
     }
 
     /// `name=x`, `name__contains=x`, `enabled`

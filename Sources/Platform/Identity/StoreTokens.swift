@@ -20,6 +20,7 @@ package final class StoreTokens: IdentityProvider {
     private let authentication: Authentication
     private let credentials: Credentials
     private let known = Mutex<[[UInt8]: Known]>([:])
+    private let accounts = Mutex<[[UInt8]: (acceptsNames: Bool, revision: UInt64)]>([:])
 
     init(_ authentication: Authentication, _ credentials: Credentials) {
         self.authentication = authentication
@@ -34,6 +35,27 @@ package final class StoreTokens: IdentityProvider {
     package func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
         let found = try? credentials.signer(String(decoding: accessKey, as: UTF8.self))
         return found.map { (Self.identity($0.caller), Array($0.secret.utf8)) }
+    }
+
+    package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
+        let revision = authentication.database.revision
+        if let found = accounts.withLock({ $0[account] }), found.revision == revision { return found.acceptsNames }
+        guard let acceptsNames = try? lookUpAcceptsNames(in: account) else { return false }
+        accounts.withLock { accounts in
+            if accounts.count >= Self.most { accounts.removeAll() }
+            accounts[account] = (acceptsNames, revision)
+        }
+        return acceptsNames
+    }
+
+    private func lookUpAcceptsNames(in account: [UInt8]) throws -> Bool {
+        let id = String(decoding: account.dropFirst(StorageAccount.resellerPrefix.count), as: UTF8.self)
+        let project = try authentication.database.lookUp {
+            try $0.row("SELECT domain_id FROM project WHERE id = ?", [.text(id)])
+        }
+        if let project { return project.text("domain_id") == "default" }
+        // The account of a deleted project may have been in any domain.
+        return !(id.utf8.count == 32 && id.allSatisfy(\.isHexDigit))
     }
 
     package func expiry(of token: [UInt8]) -> UInt64 {
@@ -72,6 +94,7 @@ package final class StoreTokens: IdentityProvider {
             return IdentityAnswer(
                 identity: signer.map { Self.identity($0.caller) }, secret: Array((signer?.secret ?? "").utf8),
                 expiry: UInt64(clamping: signer?.end ?? 0))
+        case .namesInAccount(let account): return IdentityAnswer(acceptsNames: try lookUpAcceptsNames(in: account))
         }
     }
 
@@ -93,7 +116,7 @@ package final class StoreTokens: IdentityProvider {
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         var identity = Identity(
             user: bytes(caller.user.id), ownedAccounts: [], groups: [], memberships: [],
-            isResellerAdmin: caller.roles.contains("ResellerAdmin"), isService: caller.isService,
+            isResellerAdmin: caller.hasCloudRole("ResellerAdmin"), isService: caller.isService,
             allowedRequests: caller.allowedRequests)
         guard case .project(let project, let domain) = caller.scope else { return identity }
         identity.groups = caller.roles.sorted().map(bytes)
@@ -102,7 +125,9 @@ package final class StoreTokens: IdentityProvider {
         identity.memberships = [.init(project: bytes(project.id), user: bytes(user.id))]
         // Names say only in the first domain who is meant.
         if domain.id == "default", caller.domain.id == "default" {
-            identity.memberships.append(.init(project: bytes(project.name), user: bytes(user.name)))
+            for pair in [(project.name, user.name), (project.name, user.id), (project.id, user.name)] {
+                identity.memberships.append(.init(project: bytes(pair.0), user: bytes(pair.1)))
+            }
         }
         if !caller.roles.isDisjoint(with: operators) {
             identity.ownedAccounts = [StorageAccount.name(of: project.id.utf8)]

@@ -116,15 +116,11 @@ struct Trusts: Sendable {
     /// Only both sides see one, and administrators. What is used up is not there, except to be deleted: its last token may be good still.
     private func find(_ call: Call, _ rows: SQLConnection, isUsedUp: Bool = false) throws -> SQLRow {
         let row = try rows.row(
-            """
-            SELECT * FROM trust WHERE id = ?1 AND (?4 OR remaining_uses IS NULL OR remaining_uses > 0)
-            AND (?2 OR trustor_user_id = ?3 OR trustee_user_id = ?3)
-            """,
-            [
-                .text(call["id"]), SQLValue(call.caller?.mayRead ?? false), SQLValue(call.caller?.user.id),
-                SQLValue(isUsedUp),
-            ])
+            "SELECT * FROM trust WHERE id = ? AND (? OR \(Self.isUsable))", [.text(call["id"]), SQLValue(isUsedUp)])
         guard let row else { throw Fault.missing("trust", call["id"]) }
+        guard let caller = call.caller,
+            caller.mayRead || [row.text("trustor_user_id"), row.text("trustee_user_id")].contains(caller.user.id)
+        else { throw Fault.forbidden("identity:get_trust") }
         return row
     }
 
@@ -182,15 +178,15 @@ struct Trusts: Sendable {
         guard let trustee = wanted["trustee_user_id"]?.string,
             let isImpersonation = wanted["impersonation"]?.bool
         else { throw Fault.invalid("Invalid input: 'trustee_user_id' and 'impersonation' are required") }
-        let project = wanted["project_id"]?.string
-        guard project != nil || wanted["project_id"] ?? .null == .null else {
+        let project = wanted[nonEmpty: "project_id"]?.string
+        guard project != nil || wanted[nonEmpty: "project_id"] == nil else {
             throw Fault.invalid("project_id is a text")
         }
         let uses = wanted["remaining_uses"] ?? .null
         guard uses == .null || uses.integer.map({ $0 > 0 }) ?? false else {
             throw Fault.invalid("remaining_uses is a number above 0, or null")
         }
-        var expires = try expiry(wanted["expires_at"])
+        var expires = try expiry(wanted[nonEmpty: "expires_at"])
         let id = try Resources.makeID()
         return try database.write { rows in
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(trustee)]) != nil else {

@@ -70,7 +70,7 @@ struct Image: Sendable {
                 if let text = json.string, text.unicodeScalars.count <= 255 { return .text(text) }
             case .choice(let words): if let text = json.string, words.contains(text) { return .text(text) }
             case .choiceOrNull(let words):
-                if json == .null { return .null }
+                if json == .null || json == .string("") { return .null }
                 if let text = json.string, words.contains(text) { return .text(text) }
             case .number:
                 if case .integer(let number) = json, (0...Int(Int32.max)).contains(number) {

@@ -22,6 +22,7 @@ struct ImageList {
     mutating private func add(_ condition: String, _ values: SQLValue...) { wanted.add(condition, values) }
 
     static func run(_ call: Call, _ store: ImageStore, _ rows: SQLConnection) throws -> Reply {
+        let call = call.ignoringEmpty(own.subtracting(["tag"]).union(numbers + ["size_min", "size_max", "protected"]))
         var list = ImageList()
         try list.limitToVisible(call)
         let withDeleted = list.wanted

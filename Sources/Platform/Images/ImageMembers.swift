@@ -57,7 +57,7 @@ struct ImageMembers: Sendable {
     }
 
     private func add(_ call: Call) throws -> Reply {
-        guard let member = call.body["member"]?.string, (1...255).contains(member.count) else {
+        guard let member = call.body["member"]?.string, (1...255).contains(member.unicodeScalars.count) else {
             throw Fault.invalid("'member' is the id of a project.")
         }
         return try images.database.write { rows in

@@ -65,6 +65,7 @@ struct ImageStore: Sendable {
             if member.name == "tags" {
                 try setTags(member.value, of: id, rows)
             } else if let field = Image.fields.first(where: { $0.name == member.name }) {
+                if isNew, member.value == .string(""), ["owner", "visibility"].contains(field.name) { continue }
                 let value = try field.shape.value(member.value, of: member.name)
                 try check(member.name, value, call)
                 if !isNew, ["disk_format", "container_format"].contains(field.name) {

@@ -83,7 +83,7 @@ package struct ImagesService: Sendable {
 
     package var service: Service {
         var service = Service(
-            name: "image", routes: routes, caller: caller,
+            name: "image", routes: routes.map(ImageRules(images: images).apply), caller: caller,
             challenge: { "Keystone uri=\"\($0.dropLast("image".count))identity\"" },
             countsLastSlash: true
         ) { fault, title in
@@ -109,6 +109,7 @@ package struct ImagesService: Sendable {
     private var routes: [Route] {
         let one = "/v2/images/{id}"
         let namespaces = Namespaces(images: images)
+        let download = Rule("download_image") { $0.isService || Rule.member("download_image").allows($0, $1) }
         return ImageVersions(backends: backends, cache: data.cache).routes + ImageSchemas(backends: backends).routes
             + backends.routes
             + ImageMembers(images: images).routes + namespaces.routes
@@ -131,7 +132,7 @@ package struct ImagesService: Sendable {
                 Route("PUT", "\(one)/stage", .member("upload_image"), isStreaming: true, data.stage),
                 Route("POST", "\(one)/import", .member("import_image"), imports.run),
                 Route("DELETE", "/v2/stores/{store}/{id}", .member("delete_image_location"), data.deleteCopy),
-                Route("GET", "\(one)/file", .anybody("download_image"), data.download),
+                Route("GET", "\(one)/file", download, data.download),
                 Route("PUT", "\(one)/tags/{tag}", .member("modify_image"), addTag),
                 Route("DELETE", "\(one)/tags/{tag}", .member("modify_image"), removeTag),
                 Route("POST", "\(one)/actions/deactivate", .member("deactivate")) {
@@ -159,7 +160,7 @@ package struct ImagesService: Sendable {
     /// A new image that waits for its bytes.
     private func make(_ call: Call, _ rows: SQLConnection) throws -> Image {
         guard let members = call.body.members else { throw Fault.invalid("An image is described by a JSON object.") }
-        let made = call.body["id"]?.string?.lowercased() ?? UUIDText.make()
+        let made = call.body[nonEmpty: "id"]?.string?.lowercased() ?? UUIDText.make()
         guard UUIDText.isOne(made) else { throw Fault.invalid("The id of an image is a UUID.") }
         try data.limits.expectRoom(for: 1, .count, of: call.caller?.project?.id, rows)
         do throws(SQLFailure) {
@@ -199,7 +200,7 @@ package struct ImagesService: Sendable {
         let address = try imports.address(input["import_from"]?.string)
         let properties = input["image_properties"]?.members ?? []
         let isNamed = properties.contains { $0.name == "disk_format" }
-        let format = isNamed ? [] : [JSONMember("disk_format", input["import_from_format"] ?? "raw")]
+        let format = isNamed ? [] : [JSONMember("disk_format", input[nonEmpty: "import_from_format"] ?? "raw")]
         let hasContainer = properties.contains { $0.name == "container_format" }
         let container = hasContainer ? [] : [JSONMember("container_format", "bare")]
         let described = call.with(body: .object(properties + format + container))

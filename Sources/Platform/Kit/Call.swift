@@ -83,8 +83,8 @@ package struct Call: Sendable {
         String(url(with: others).dropFirst(base.count))
     }
 
-    /// A header's value as text.
-    package func header(_ name: StaticString) -> String? { head.string(name) }
+    /// A header's value as text. An empty header counts as absent.
+    package func header(_ name: StaticString) -> String? { head.string(name).flatMap { $0.isEmpty ? nil : $0 } }
 
     /// The object that the body has under this name.
     package func object(_ name: String) throws(Fault) -> JSONValue {

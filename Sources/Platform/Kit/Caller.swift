@@ -53,11 +53,17 @@ package struct Caller: Hashable, Sendable {
         self.allowedRequests = allowedRequests
     }
 
-    /// Whether he may do everything.
-    package var isAdmin: Bool { roles.contains("admin") }
+    /// Whether the caller may do everything in the cloud: `admin` on a project or on the system, but not on a domain.
+    package var isAdmin: Bool { hasCloudRole("admin") }
+
+    /// Whether the caller has a role that reaches beyond its scope. No role on a domain does.
+    package func hasCloudRole(_ name: String) -> Bool { scopedDomain == nil && roles.contains(name) }
+
+    /// The domain of a domain-scoped token.
+    package var scopedDomain: Named? { if case .domain(let domain) = scope { domain } else { nil } }
 
     /// Whether he is a service, which works for others.
-    package var isService: Bool { roles.contains("service") }
+    package var isService: Bool { hasCloudRole("service") }
 
     /// Whether he may look at everything, except for secrets.
     package var mayRead: Bool { isAdmin || scope == .system && roles.contains("reader") }

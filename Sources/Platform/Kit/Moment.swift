@@ -15,29 +15,6 @@ package enum Moment {
             + "T\(digits(date.hour)):\(digits(date.minute)):\(digits(date.second))\(hasFraction ? ".000000" : "")Z"
     }
 
-    /// Of such a text, with or without a fraction and a zone (`Z`, `+02:00`); `nil` for another one.
-    package static func seconds(_ text: String) -> Int64? {
-        guard text.utf8.count <= 32 else { return nil }
-        let places = text.split(maxSplits: 1) { $0 == "T" || $0 == " " }
-        guard places.count == 2 else { return nil }
-        let sign = places[1].lastIndex { $0 == "+" || $0 == "-" }
-        let zone = numbers(in: sign.map { places[1][$0...] } ?? "")
-        let numbers = numbers(in: places[0]) + numbers(in: places[1][..<(sign ?? places[1].endIndex)])
-        guard (6...7).contains(numbers.count), zone.allSatisfy({ $0 < 60 }), (sign == nil) == zone.isEmpty else {
-            return nil
-        }
-        let offset = Int64((zone.first ?? 0) * 3600 + (zone.count > 1 ? zone[1] * 60 : 0))
-        return date(numbers).map { sign.map { text[$0] == "+" } ?? true ? $0 - offset : $0 + offset }
-    }
-
-    private static func numbers(in text: Substring) -> [Int] {
-        text.split { !$0.isASCII || !$0.isNumber }.compactMap { Int($0) }
-    }
-
-    private static func date(_ numbers: [Int]) -> Int64? {
-        CivilDate(
-            year: numbers[0], month: numbers[1], day: numbers[2], hour: numbers[3], minute: numbers[4],
-            second: numbers[5]
-        )?.epochSeconds
-    }
+    /// Seconds since 1970 of a date that `parse` accepts; `nil` for another text.
+    package static func seconds(_ text: String) -> Int64? { parse(text)?.seconds }
 }

@@ -66,6 +66,7 @@ package struct Page {
 
     /// - Throws: 400 for a limit or an order that is none.
     package init(_ call: Call, _ listing: Listing) throws(Fault) {
+        let call = call.ignoringEmpty(["limit", "marker", "sort", "sort_key", "sort_dir"])
         let text = call.query("limit") ?? String(listing.limits.usual)
         // More than can be counted is more than a page has, too.
         let isNumber = !text.isEmpty && text.allSatisfy { $0.isASCII && $0.isNumber }

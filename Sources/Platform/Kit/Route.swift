@@ -12,7 +12,7 @@ package struct Route: Sendable {
 
     package let method: String
     package let path: String
-    package let rule: Rule
+    package var rule: Rule
     let segments: [Segment]
     /// Whether the handler takes the body while it comes (`Call.pipe`), however long it is.
     let isStreaming: Bool
@@ -50,11 +50,22 @@ package struct Rule: Sendable {
     package let action: String
     /// Whether somebody may who is no administrator.
     package let allows: @Sendable (Caller, Call) -> Bool
+    /// A condition that administrators must meet too, such as the scope of the token.
+    package var accepts: @Sendable (Caller, Call) -> Bool = { _, _ in true }
+    /// May throw another fault instead of the 403, such as 404 for a resource that the caller cannot see.
+    package var beforeRefusal: @Sendable (Call) throws -> Void = { _ in }
 
     /// - Parameter allows: whether somebody may who is no administrator.
     package init(_ action: String, or allows: @escaping @Sendable (Caller, Call) -> Bool = { _, _ in false }) {
         self.action = action
         self.allows = allows
+    }
+
+    /// Throws unless the caller may use the route.
+    package func authorize(_ caller: Caller, _ call: Call) throws {
+        if accepts(caller, call), caller.isAdmin || allows(caller, call) { return }
+        try beforeRefusal(call)
+        throw Fault.forbidden(action)
     }
 
     /// Everybody, without a token.

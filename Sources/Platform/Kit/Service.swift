@@ -243,7 +243,7 @@ package final class ServiceApplication: HTTPApplication {
         call.isByService = isByService
         call.address = address?.ipAddress
         call.tell = { [tell, name = service.name] in tell($0, name) }
-        if let caller, !caller.isAdmin, !route.rule.allows(caller, call) { throw Fault.forbidden(route.rule.action) }
+        if let caller { try route.rule.authorize(caller, call) }
         return (route, call)
     }
 

@@ -68,6 +68,14 @@ struct IdentityProviders: Sendable {
             try Self.checkID(call["id"])
             columns["id"] = .text(call["id"])
         }
+        providers.amend = { columns, _, _ in
+            for name in ["auth_url", "sp_url"] {
+                guard let url = columns[name]?.text?.lowercased() else { continue }
+                guard ["http://", "https://"].contains(where: { url.hasPrefix($0) && url != $0 }) else {
+                    throw Fault.invalid("Invalid input: '\(name)' must be an http or https URL")
+                }
+            }
+        }
         return providers
     }
 

@@ -175,7 +175,7 @@ final class OAuthTokens: Sendable {
             IdentityEvents(now: now).event("OS-OAUTH1:\(isAccess ? "access" : "request")_token", "created", id, call))
         let text = [
             "oauth_token=\(id)", "oauth_token_secret=\(secret)",
-            "oauth_expires_at=\(RequestTarget.encoded(Moment.text(expires, hasFraction: true)))",
+            "oauth_expires_at=\(Moment.text(expires, hasFraction: true))",
         ].joined(separator: "&")
         return .text(201, text, type: "application/x-www-form-urlencoded")
     }

@@ -35,7 +35,7 @@ extension ImageImport {
         guard let other = method?["glance_image_id"]?.string, UUIDText.isOne(other.lowercased()) else {
             throw Fault.invalid("'glance_image_id' needs to be set: the remote image id does not look like a UUID")
         }
-        let interface = String((method?["glance_service_interface"]?.string ?? "public").prefix(50))
+        let interface = String((method?[nonEmpty: "glance_service_interface"]?.string ?? "public").prefix(50))
         let input = Self.input(
             "glance-download", ["glance_region": .string(region), "glance_image_id": .string(other)])
         _ = try fetch(

@@ -66,7 +66,9 @@ struct ImageImport: Sendable {
     }
 
     private func targets(of call: Call) throws(Fault) -> Targets {
-        let named = call.body["stores"].flatMap { $0 == .null ? nil : $0 }
+        let named = call.body[nonEmpty: "stores"].flatMap {
+            $0.array?.isEmpty == true ? Optional<JSONValue>.none : .some($0)
+        }
         // Some clients say it both ways.
         let header = call.header("x-image-meta-store").flatMap { named == [.string($0)] ? nil : $0 }
         let areAll = call.body["all_stores"]?.bool ?? false

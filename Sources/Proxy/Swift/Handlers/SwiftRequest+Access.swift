@@ -159,7 +159,12 @@ extension SwiftRequest {
                 if isGranted(question, facts) {
                     return then(.success(Judgement(decision: .allow(owner: false), facts: facts)))
                 }
-                judgeByAccount(question, identity, facts, then: then)
+                isGrantedByName(question, facts) { [self] result in
+                    guard case .success(false) = result else {
+                        return then(result.map { _ in Judgement(decision: .allow(owner: false), facts: facts) })
+                    }
+                    judgeByAccount(question, identity, facts, then: then)
+                }
             }
         }
     }
