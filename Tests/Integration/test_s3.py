@@ -114,7 +114,7 @@ class ObjectTests(S3TestCase):
             "ContentLanguage": "de, en",
             "ContentType": "text/plain; charset=utf-8",
         }
-        metadata = {"color": "light  blue", "with_underscore": "1", "with-dash": "=?UTF-8?B?4piD?="}
+        metadata = {"color": "light  blue", "with_underscore": "1", "with-dash": "=?UTF-8?Q?=E2=98=83?="}
         self.put("o", b"x", Metadata=metadata, Expires=expires, **headers)
         for answer in (self.bucket.get_object(Key="o"), self.bucket.head_object(Key="o")):
             self.assertEqual(answer["Metadata"], metadata)
