@@ -182,6 +182,7 @@ let package = Package(
                 logging,
             ]),
         tests("DeviceLogTests", ["DeviceLog", "Ring", nioCore, logging]),
+        tests("HTTPClientTests", ["HTTPClient", "Daemon"]),
         tests("S3ProtocolTests", ["S3Protocol", "Access", nioCore]),
         tests("HTTPServerTests", ["HTTPServer", nioCore, nioPosix, logging]),
         tests(

@@ -4,6 +4,7 @@ import Daemon
 import Glibc
 import Identity
 import Logging
+import SQL
 import Synchronization
 
 /// Keeps the nodes of a cluster on one cloud: one node with SQLite, or any number on one PostgreSQL database.
@@ -27,24 +28,30 @@ final class CloudMembership: Sendable {
 
     private var node: String { member.map.nodeID }
     private var file: String { CloudAssembly.database(of: "identity", member.directory, server: nil) }
+    private var others: [MapNode] { member.map.map?.cloudNodes(except: node) ?? [] }
     private var keys: SharedKeys { Self.keys(member.directory, member.identity) }
 
     /// Checks that the services may run here, and prepares database and keys. Call it before opening them.
     func join() throws -> CloudDatabase {
         let hasUsedServer = try MemberFile.openOrCreate(member.directory).cloudDatabase != nil
         let hasFile = access(file, F_OK) == 0
-        let others = member.map.map?.cloudNodes(except: node) ?? []
-        let isFirstOnServer = others.allSatisfy { $0.cloudDatabase == .sqlite }
         do {
             guard let server else {
                 // An earlier release let several nodes run on SQLite, and those keep starting.
-                try register(.sqlite, isEstablished: hasFile && !hasUsedServer)
+                try register(.sqlite) { hasFile && !hasUsedServer }
                 return .sqlite
             }
-            // Before the database is opened: once it has tables, the other node's rows would not be imported.
-            if let other = others.first, isFirstOnServer, !hasFile, !hasUsedServer { throw Self.refusal(other) }
+            // Checked before the database is opened: once it has tables, the other node's rows would not be imported.
+            if let other = others.first, !hasFile, !hasUsedServer,
+                try !Database.hasTables(at: CloudAssembly.database(of: "identity", member.directory, server: server))
+            {
+                throw Self.refusal(other)
+            }
             let database = CloudDatabase.postgreSQL(id: try open(server, hasUsedServer: hasUsedServer))
-            try register(database, isEstablished: hasUsedServer || hasFile && isFirstOnServer && !others.isEmpty)
+            // Nodes on SQLite move to the server one by one, and without a majority the map does not show it yet.
+            try register(database) {
+                hasUsedServer || !others.isEmpty && others.allSatisfy { $0.cloudDatabase == .sqlite }
+            }
             return database
         } catch let error where error is CommandError || error is DatabaseOwner.Refusal {
             // The port is remembered, and would keep the node from starting without the services.
@@ -66,9 +73,9 @@ final class CloudMembership: Sendable {
     }
 
     /// A node that already runs on its database is never refused, and does not wait for the other nodes.
-    private func register(_ database: CloudDatabase, isEstablished: Bool) throws {
+    private func register(_ database: CloudDatabase, isEstablished: () -> Bool) throws {
         func conflict() -> MapNode? { member.map.map?.cloudConflict(for: node, on: database) }
-        guard !isEstablished else {
+        guard !isEstablished() else {
             guard let other = conflict() else { return }
             return logger.error(
                 "Another node runs the OpenStack services on a different database; users, tokens and images are not shared",
@@ -78,7 +85,7 @@ final class CloudMembership: Sendable {
             // The change decides between nodes that start together. Without a majority it is made later.
             _ = try? MapChanger(member.map).change(.setCloudDatabase(node: node, database, force: false))
         }
-        if let other = conflict() { throw Self.refusal(other) }
+        if let other = conflict(), !isEstablished() { throw Self.refusal(other) }
     }
 
     private static func refusal(_ other: MapNode) -> CommandError {

@@ -14,6 +14,14 @@ extension Database {
             try TableMove(file: file, server: server).run()
         }
     }
+
+    /// Whether the schema at a PostgreSQL address has been set up. Creates nothing.
+    package static func hasTables(at address: String) throws -> Bool {
+        guard let address = try PostgreSQLAddress(address) else { return false }
+        let table = SQLValue.text(PostgreSQLConnection.lockedTable)
+        let found = try PostgreSQLServer.open(address).run("SELECT 1 WHERE to_regclass(?) IS NOT NULL", [table])
+        return !found.rows.isEmpty
+    }
 }
 
 /// Copies all rows of all tables.
