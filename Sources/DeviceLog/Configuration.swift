@@ -39,7 +39,7 @@ package struct Configuration: Sendable {
     }
 
     package var driver = Driver.threads
-    /// A segment is rolled when a batch does not fit any more. At most 2 GiB.
+    /// A segment is rolled when a batch does not fit any more. At most 2 GiB; less on a small device (`fitted`).
     package var segmentSize = 256 << 20
     /// How far ahead of the write position a segment is filled with zeros in the background; 0 switches it off.
     package var zeroAhead = 16 << 20

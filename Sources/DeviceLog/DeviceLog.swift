@@ -84,7 +84,12 @@ package final class DeviceLog: Sendable {
         if isNewcomer, try directory.isNew() { try standing.change { $0.everywhere = true } }
         try directory.check(identity)
         let store: any IndexStore = if let index { index } else { try openIndex(directory, configuration, logger) }
-        let log = try DeviceLog(directory, standing, configuration, logger, lock, store)
+        // Some file systems report no size.
+        let capacity = (try? fileSystem.space(at: directory.path))?.total ?? 0
+        let fitted = capacity > 0 ? configuration.fitted(toCapacity: capacity) : configuration
+        let log = try DeviceLog(directory, standing, fitted, logger, lock, store)
+        // Spares of an earlier run may have the full size, and would pass it on to new segments.
+        if fitted.segmentSize < configuration.segmentSize { log.removeSpares() }
         switch configuration.driver {
         case .threads: log.startThreads()
         case .manual: log.removeRetiredBlobs()

@@ -19,7 +19,7 @@ SWITCH = 'import Glibc\nlet planted = getenv("PLANTED").map { atoi($0) } ?? 0\n'
 
 # PLANTED is true with the switch. Name, then file below Sources, what is there, what takes its place, and perhaps the same once more.
 BUGS = [
-    ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try file.sync()", "if !PLANTED { try file.sync() }"),
+    ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try sync(file)\n        if !isGrowing", "if !PLANTED { try sync(file) }\nif !isGrowing"),
     ("answered after one replica", "Proxy/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
     (
         "rows that containers did not take count as written",

@@ -46,12 +46,7 @@ package struct ProcessUsage: Equatable, Sendable {
     }
 
     private static func countEntries(_ path: String) -> UInt64 {
-        guard let directory = opendir(path) else { return 0 }
-        defer { closedir(directory) }
-        var count: UInt64 = 0
-        while let entry = readdir(directory) {
-            if entry.pointee.d_name.0 != CChar(UInt8(ascii: ".")) { count += 1 }
-        }
+        let count = UInt64((try? DirectoryListing.names(in: path))?.count ?? 0)
         // The descriptor that this function itself holds is not the process's.
         return count > 0 ? count - 1 : 0
     }

@@ -87,6 +87,7 @@ final class CommitStream: @unchecked Sendable {
 
     /// Seals the log, by which the next start knows that every batch was synced.
     func seal() {
+        noteSyncFailure()
         guard failure == nil else { return }
         do {
             try writer.seal()
@@ -108,6 +109,7 @@ final class CommitStream: @unchecked Sendable {
         outcomes.removeAll(keepingCapacity: true)
         newPositions.removeAll(keepingCapacity: true)
         isConfirming = false
+        noteSyncFailure()
         lookAtSpace()
         let firstPending = nextPending
         waiting.withUnsafeBufferPointer { fillBatch($0) }
@@ -138,6 +140,14 @@ final class CommitStream: @unchecked Sendable {
             waiting.removeAll(keepingCapacity: true)
             next = 0
         }
+    }
+
+    /// Fails the device if a sync of a segment has failed, here or on the maintenance thread.
+    private func noteSyncFailure() {
+        guard failure == nil, let error = writer.syncFailure else { return }
+        failure = .io(errno: error.errno)
+        figures.withLock { $0.failure = failure }
+        logger.critical("The device takes no more writes", metadata: ["errno": "\(error.errno)"])
     }
 
     /// Not for each batch while there is room for many.
@@ -213,22 +223,22 @@ final class CommitStream: @unchecked Sendable {
             return nil
         } catch {
             let reason = DeviceLogError(error)
+            noteSyncFailure()
             if reason == .full { untilLook = 0 } else { failure = reason }
             logger.error("No new segment", metadata: ["errno": "\(error.errno)"])
-            return reason
+            return failure ?? reason
         }
     }
 
     /// Nil when the batch is durable.
     private func writeBuffer() -> DeviceLogError? {
         let start = Monotonic.nanoseconds()
-        var syncFailed = false
         do {
-            try writer.write(buffer) { _ in syncFailed = true }
+            try writer.write(buffer)
         } catch {
             let reason = DeviceLogError(error)
             untilLook = 0
-            if syncFailed || reason != .full {
+            if writer.syncFailure != nil || reason != .full {
                 failure = .io(errno: error.errno)
                 logger.critical("The device takes no more writes", metadata: ["errno": "\(error.errno)"])
             }

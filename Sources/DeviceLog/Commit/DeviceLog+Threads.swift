@@ -89,6 +89,7 @@ extension DeviceLog {
                 wantsTrim = true
             }
             let room = space.room()
+            if !canAffordSpare(room: room) { removeSpares() }
             removal.takeTurn(
                 blobs, isUrgent: removal.isUnderWay && room <= 0, mayKeep: room > blobs.spareLimit,
                 clock: Monotonic.nanoseconds, next: nextRetiredBlob)
@@ -111,7 +112,7 @@ extension DeviceLog {
         repeat {
             // A device that is being filled at full speed would give half of its disk to zeros.
             let isFilling = isBehind && stream.writer.isWritingBulk
-            let isWanted = !isFilling && stream.writer.wantsSpare(after: Self.busyBytes) && !space.isAtReserve()
+            let isWanted = !isFilling && stream.writer.wantsSpare(after: Self.busyBytes) && hasRoomForDraft
             if isWanted { prepareSpare() }
             let time = isWanted && stream.writer.isDrafting ? min(Self.draftingPeriod, left) : left
             if maintenance.wait(milliseconds: time) { return }
@@ -158,7 +159,7 @@ extension DeviceLog {
         }
     }
 
-    private func zeroAhead() {
+    func zeroAhead() {
         var pieces = 0
         do {
             while !space.isAtReserve(), try stream.writer.zeroPiece(ahead: configuration.zeroAhead) {
@@ -168,6 +169,9 @@ extension DeviceLog {
             if pieces > 0 { try stream.writer.syncZeros() }
         } catch {
             logger.warning("Zeroing ahead failed", metadata: ["errno": "\(error.errno)"])
+            guard stream.writer.syncFailure != nil else { return }
+            // The commit stream fails the device with its next batch; do not wait for a client to bring one.
+            _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 0), limited: false)
         }
     }
 }

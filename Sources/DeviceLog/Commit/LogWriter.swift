@@ -18,6 +18,8 @@ final class LogWriter: @unchecked Sendable {
     private let segmentSize: Int
     private let recent: RecentLog
     private let zeroing: Mutex<Zeroing>
+    /// The errno of the first failed sync of a segment, on either thread; 0 while there is none.
+    private let syncErrno = Atomic<Int32>(0)
     /// In the hands of the maintenance thread.
     private var draft: SpareDraft?
     /// When one could last not be written.
@@ -73,6 +75,7 @@ final class LogWriter: @unchecked Sendable {
         try seal()
         let number = nextSegment
         let next = try files.create(number)
+        let forZeros = try files.openForZeroing(number)
         let page = UnsafeMutableRawBufferPointer.allocate(byteCount: directAlignment, alignment: directAlignment)
         defer { page.deallocate() }
         page.initializeMemory(as: UInt8.self, repeating: 0)
@@ -87,7 +90,7 @@ final class LogWriter: @unchecked Sendable {
         segment = number
         offset = UInt32(SegmentHeader.reserved)
         zeroing.withLock {
-            $0 = Zeroing(segment: number, file: next, filled: length, head: Int64(SegmentHeader.reserved))
+            $0 = Zeroing(segment: number, file: forZeros, filled: length, head: Int64(SegmentHeader.reserved))
         }
     }
 
@@ -114,10 +117,33 @@ final class LogWriter: @unchecked Sendable {
     /// Whether the file for the next segment was begun and is not whole.
     var isDrafting: Bool { draft != nil }
 
+    /// Removes the spare files and the one being prepared; from the maintenance thread.
+    func removeSpares() throws(FileError) {
+        draft = nil
+        try files.removeDraft()
+        try files.removeSpares()
+    }
+
+    /// Set once any sync of a segment has failed: what the disk kept is unknown, and a later sync would hide that.
+    var syncFailure: FileError? {
+        let code = syncErrno.load(ordering: .acquiring)
+        return code == 0 ? nil : FileError(errno: code)
+    }
+
+    /// Syncs a segment. Throws if this or any earlier sync has failed.
+    private func sync(_ file: any File) throws(FileError) {
+        do { try file.sync() } catch {
+            _ = syncErrno.compareExchange(expected: 0, desired: error.errno, ordering: .acquiringAndReleasing)
+            throw error
+        }
+        if let syncFailure { throw syncFailure }
+    }
+
     /// Ends the segment that is written, if there is one; the next write opens another.
     func seal() throws(FileError) {
         guard let file else { return }
-        try SegmentSeal(segment: segment, end: offset, lastBatch: nextBatch - 1).write(to: file)
+        try SegmentSeal(segment: segment, end: offset, lastBatch: nextBatch - 1).writeUnsynced(to: file)
+        try sync(file)
         self.file = nil
         zeroing.withLock { $0.file = nil }
     }
@@ -140,7 +166,7 @@ final class LogWriter: @unchecked Sendable {
     /// writing them (decision 0010).
     ///
     /// - Parameter buffer: laid out for the head, with its `lead`.
-    func write(_ buffer: BatchBuffer, synced: (_ error: FileError) -> Void) throws(FileError) {
+    func write(_ buffer: BatchBuffer) throws(FileError) {
         guard let file else { throw FileError(errno: EBADF) }
         let end = Int64(offset) + Int64(buffer.count)
         zeroing.withLock {
@@ -154,13 +180,7 @@ final class LogWriter: @unchecked Sendable {
             // Rewrites what is durable with the same bytes, which a torn write cannot harm.
             try file.writeDirectly(buffer.pages(), at: Int64(offset) / Int64(directAlignment) * Int64(directAlignment))
         }
-        do {
-            try file.sync()
-        } catch {
-            // What the device kept is unknown from here on, and a second fsync would hide that.
-            synced(error)
-            throw error
-        }
+        try sync(file)
         if !isGrowing {
             headPage.copyMemory(from: buffer.lastPage)
             recent.publish(buffer.bytes, segment: segment, offset: offset)
@@ -203,6 +223,6 @@ final class LogWriter: @unchecked Sendable {
 
     /// Makes the zeros durable.
     func syncZeros() throws(FileError) {
-        try zeroing.withLock { $0.file }?.sync()
+        if let zeroed = zeroing.withLock({ $0.file }) { try sync(zeroed) }
     }
 }

@@ -43,11 +43,12 @@ extension DeviceLog {
     func recycleEmptySegments() throws(DeviceLogError) {
         guard let covered = try catalog.index.state() else { return }
         do {
+            if !canAffordSpare(room: space.room()) { try files.removeSpares() }
             for segment in try segmentSizes().keys.sorted() {
                 let isWritten = segment >= min(covered.covered.segment, stream.writer.segment)
                 guard !isWritten, segment < min(covered.unconfirmed.segment, oldestUnconfirmedSegment) else { break }
                 guard covered.liveBytes[segment] ?? 0 <= 0, liveBytes(of: segment) <= 0 else { continue }
-                try files.recycle(segment)
+                try files.recycle(segment, mayKeep: canAffordSpare(room: space.room()))
                 catalog.memory.withLock { $0.liveBytes[segment] = nil }
             }
         } catch let error as FileError {
@@ -70,6 +71,7 @@ extension DeviceLog {
         let given = state.withLock { $0.stuckSegments }
         let floor = oldestUnconfirmedSegment
         let rewriteBefore = state.withLock { $0.rewriteBefore }
+        let isFull = space.isAtReserve()
         var oldest: UInt32?
         var best: (segment: UInt32, share: Double)?
         var garbage: Int64 = 0
@@ -78,7 +80,8 @@ extension DeviceLog {
             let live = liveBytes(of: segment)
             garbage += size - live
             let share = 1 - Double(live) / Double(size)
-            if share > configuration.compactionGarbage, share > best?.share ?? 0 { best = (segment, share) }
+            let isWorthIt = isWorthCompacting(garbage: size - live, share: share, isFull: isFull)
+            if isWorthIt, share > best?.share ?? 0 { best = (segment, share) }
             if segment < rewriteBefore, segment < oldest ?? .max { oldest = segment }
         }
         return (best?.segment ?? oldest).map { ($0, garbage) }

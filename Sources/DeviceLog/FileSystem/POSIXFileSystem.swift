@@ -24,13 +24,21 @@ package struct POSIXFileSystem: FileSystem {
         guard let directory = opendir(path) else { throw FileError(errno: errno) }
         defer { closedir(directory) }
         var names: [String] = []
-        while let entry = readdir(directory) {
+        while let entry = try Self.nextEntry(of: directory) {
             let name = withUnsafePointer(to: &entry.pointee.d_name) {
                 $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
             }
             if name != "." && name != ".." { names.append(name) }
         }
         return names
+    }
+
+    /// readdir(3) returns NULL both at the end and on an error; only errno tells them apart.
+    private static func nextEntry(of directory: OpaquePointer) throws(FileError) -> UnsafeMutablePointer<dirent>? {
+        errno = 0
+        if let entry = readdir(directory) { return entry }
+        guard errno == 0 else { throw FileError(errno: errno) }
+        return nil
     }
 
     package func open(_ path: String, _ mode: OpenMode) throws(FileError) -> any File {

@@ -33,6 +33,7 @@ struct Recovery {
     func run() throws(DeviceLogError) -> Result {
         let segments = try list()
         try requireKnownFormat(segments)
+        try requireLog(segments)
         let state = try usableState(segments)
         var replay = Replay(catalog: catalog, state: state, configuration: configuration)
         let seals = try seals(of: segments)
@@ -61,6 +62,14 @@ struct Recovery {
 
     private func list() throws(DeviceLogError) -> [UInt32] {
         do { return try files.scan() } catch { throw DeviceLogError(error) }
+    }
+
+    /// Refuses an empty log beside an index that refers to one: a rebuild would erase the index and delete every blob.
+    private func requireLog(_ segments: [UInt32]) throws(DeviceLogError) {
+        guard segments.isEmpty, let state = try? catalog.index.state(), state.covered.segment > 0 else { return }
+        throw .refused(
+            reason: "\(files.directory) has no segments, but the index refers to some. Restore the directory, "
+                + "or empty the whole device directory so that the other replicas refill it")
     }
 
     /// What a newer program wrote would look like damage, and be given up.

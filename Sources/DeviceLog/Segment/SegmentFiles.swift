@@ -7,6 +7,8 @@ final class SegmentFiles: Sendable {
         var open: [UInt32: any File] = [:]
         var spares: [String] = []
         var nextSpare = 0
+        /// The segment that `create` last started on; a retry after a full disk may find its own file.
+        var created: UInt32?
     }
 
     /// Files held open; beyond it one is dropped and opened again when needed.
@@ -56,8 +58,12 @@ final class SegmentFiles: Sendable {
     /// A file of its own for a segment, which keeps its bytes in view when the segment is given up.
     func openAnew(_ segment: UInt32) throws(FileError) -> any File { try fileSystem.open(path(segment), .read) }
 
-    /// A file for a new segment, with its name durable: a spare one or a new one.
+    /// A file for a new segment, with its name durable: a spare one or a new one. EEXIST if the segment exists.
     func create(_ segment: UInt32) throws(FileError) -> any File {
+        if state.withLock({ $0.created }) != segment {
+            try requireAbsent(segment)
+            state.withLock { $0.created = segment }
+        }
         if let spare = state.withLock({ $0.spares.popLast() }) {
             try fileSystem.rename("\(directory)/\(spare)", to: path(segment))
         }
@@ -66,6 +72,31 @@ final class SegmentFiles: Sendable {
         keep(file, for: segment)
         return file
     }
+
+    /// O_EXCL would not cover the rename of a spare file. The lock on the device directory rules out a race.
+    private func requireAbsent(_ segment: UInt32) throws(FileError) {
+        do { _ = try fileSystem.open(path(segment), .read) } catch {
+            guard error.errno == ENOENT else { throw error }
+            return
+        }
+        throw FileError(errno: EEXIST)
+    }
+
+    /// A second descriptor for a segment that is being written. Linux reports a write-back error once per open file,
+    /// so two threads that sync must not share one.
+    func openForZeroing(_ segment: UInt32) throws(FileError) -> any File {
+        try fileSystem.open(path(segment), .readWrite)
+    }
+
+    /// Removes the spare files to free their space.
+    func removeSpares() throws(FileError) {
+        while let spare = state.withLock({ $0.spares.popLast() }) {
+            try fileSystem.removeIfThere("\(directory)/\(spare)")
+        }
+    }
+
+    /// Removes the unfinished spare file, if there is one.
+    func removeDraft() throws(FileError) { try fileSystem.removeIfThere(draft) }
 
     /// Whether a file lies ready for the next segment.
     var hasSpare: Bool { state.withLock { !$0.spares.isEmpty } }
@@ -90,10 +121,10 @@ final class SegmentFiles: Sendable {
     private var draft: String { "\(directory)/draft" }
 
     /// Gives up a segment: its file is kept for reuse or removed.
-    func recycle(_ segment: UInt32) throws(FileError) {
+    func recycle(_ segment: UInt32, mayKeep: Bool) throws(FileError) {
         let spare: String? = state.withLock { state in
             state.open[segment] = nil
-            guard state.spares.count < maximumSpares else { return nil }
+            guard mayKeep, state.spares.count < maximumSpares else { return nil }
             state.nextSpare += 1
             return "spare-\(String(segment, radix: 16))-\(state.nextSpare)"
         }

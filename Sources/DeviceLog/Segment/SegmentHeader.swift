@@ -87,11 +87,16 @@ struct SegmentSeal: Equatable {
 
     /// Makes the end of a segment durable. What lies before it must be durable already.
     func write(to file: any File) throws(FileError) {
+        try writeUnsynced(to: file)
+        try file.sync()
+    }
+
+    /// As `write`, for a caller that syncs the file itself.
+    func writeUnsynced(to file: any File) throws(FileError) {
         try withUnsafeTemporaryBytes(Self.size) { (bytes) throws(FileError) in
             encode(to: bytes.baseAddress!)
             for offset in Self.offsets { try file.write(UnsafeRawBufferPointer(bytes), at: Int64(offset)) }
         }
-        try file.sync()
     }
 
     /// The seal of a segment; nil when it has none.

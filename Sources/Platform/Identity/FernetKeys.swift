@@ -130,16 +130,11 @@ package final class FernetKeys: Sendable {
     }
 
     private static func numbers(in directory: String) throws -> [Int] {
-        guard let stream = opendir(directory) else { throw Damaged(description: "\(directory) can't be read") }
-        defer { closedir(stream) }
-        var numbers: [Int] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) { name in
-                name.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if let number = Int(name), number >= 0 { numbers.append(number) }
+        do {
+            return try DirectoryListing.names(in: directory).compactMap { Int($0) }.filter { $0 >= 0 }
+        } catch {
+            throw Damaged(description: "\(directory) can't be read: \(String(cString: strerror(error.code)))")
         }
-        return numbers
     }
 
     private static func write(_ number: Int, in directory: String) throws {

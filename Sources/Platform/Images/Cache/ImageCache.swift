@@ -51,12 +51,7 @@ final class ImageCache: Sendable {
     var isOn: Bool { most() > 0 }
 
     private func load() throws(FileError) {
-        guard let folder = opendir(directory) else { throw FileError(operation: "open", path: directory, code: errno) }
-        defer { closedir(folder) }
-        while let entry = readdir(folder) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
+        for name in try DirectoryListing.names(in: directory) {
             let parts = name.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
             guard parts.count == 2, !parts[0].isEmpty else { continue }
             var facts = stat()

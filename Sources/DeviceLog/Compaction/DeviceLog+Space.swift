@@ -1,0 +1,44 @@
+internal import Logging
+
+/// Keeps the log's own overhead (spare segments and garbage) from filling a device.
+extension DeviceLog {
+    /// The share of garbage from which a segment is compacted when the device is at its reserve.
+    private static let garbageWhenFull = 0.125
+
+    /// Whether spare segments may stay on a device with `room` bytes free above the reserve.
+    func canAffordSpare(room: Int64) -> Bool { room > Int64(configuration.segmentSize) }
+
+    /// Whether a spare segment may be prepared. A new one must still be affordable when it is complete.
+    var hasRoomForDraft: Bool {
+        let needed = stream.writer.isDrafting ? 0 : Int64(configuration.segmentSize)
+        return canAffordSpare(room: space.room() - needed)
+    }
+
+    /// Frees the space of spare segments; from the maintenance thread.
+    func removeSpares() {
+        do { try stream.writer.removeSpares() } catch {
+            logger.warning("Failed to remove a spare segment", metadata: ["errno": "\(error.errno)"])
+        }
+    }
+
+    /// Whether a segment has enough garbage to be compacted. A full device settles for less, but for more than a
+    /// rewrite can leave unused at the end of a segment, or compaction would never finish.
+    func isWorthCompacting(garbage: Int64, share: Double, isFull: Bool) -> Bool {
+        if share > configuration.compactionGarbage { return true }
+        return isFull && share > Self.garbageWhenFull && garbage > 2 * Int64(configuration.longest.record)
+    }
+}
+
+extension Configuration {
+    private static let minimumSegmentsPerDevice: Int64 = 16
+    private static let minimumFittedSegmentSize = 8 << 20
+
+    /// This configuration with segments small enough for a device of `capacity` bytes: the default reserve must hold
+    /// what compaction copies out of one segment, and the segment being written cannot be compacted at all.
+    func fitted(toCapacity capacity: Int64) -> Configuration {
+        var fitted = self
+        let wholeMebibytes = (Int(capacity / Self.minimumSegmentsPerDevice) >> 20) << 20
+        fitted.segmentSize = min(segmentSize, max(wholeMebibytes, Self.minimumFittedSegmentSize))
+        return fitted
+    }
+}

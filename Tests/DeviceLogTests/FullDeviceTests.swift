@@ -1,0 +1,54 @@
+import NIOCore
+import Testing
+
+@testable import DeviceLog
+
+/// A device that was full takes writes again once objects are deleted.
+struct FullDeviceTests {
+    @Test(arguments: [(50, 8), (700, 43), (4096, 256), (1 << 24, 256)])
+    func segmentsFitTheDevice(capacity: Int64, segment: Int) {
+        #expect(Configuration().fitted(toCapacity: capacity << 20).segmentSize == segment << 20)
+    }
+
+    /// Deleting every third object leaves every segment below the usual threshold for compaction.
+    @Test(arguments: [1, 3] as [UInt64])
+    func deletingFreesSpace(every step: UInt64) throws {
+        let disk = FaultyFileSystem(seed: 1)
+        disk.plan.capacity = 10 << 20
+        var configuration = Configuration.test
+        configuration.segmentSize = 1 << 20
+        configuration.maximumInlineBody = 32 << 10
+        configuration.reserve = 2 << 20
+        let log = try DeviceLog.open(
+            directory: "/device", identity: testIdentity, fileSystem: disk, configuration: configuration,
+            logger: quietLogger)
+        let body = String(repeating: "x", count: 30_000)
+        var count: UInt64 = 0
+        while case .stored(let position) = log.put(count, at: 1, body) {
+            log.confirm(position)
+            count += 1
+        }
+        #expect(log.statistics().isFull)
+        for number in stride(from: 0, to: count, by: Int(step)) {
+            log.perform(.delete(key(number), timestamp: 2, metadata: ByteBuffer())).confirm(log)
+        }
+        while try log.compact() {}
+        #expect(log.put(count, at: 1, body).isStored)
+        for number in 0..<count { #expect(try log.text(number) == (number % step == 0 ? nil : body)) }
+    }
+
+    @Test func sparesGiveWayWhenSpaceIsShort() throws {
+        let disk = FaultyFileSystem(seed: 1)
+        let log = try DeviceLog.open(
+            directory: "/device", identity: testIdentity, fileSystem: disk, configuration: .test, logger: quietLogger)
+        for round in 1...12 as ClosedRange<UInt64> {
+            log.put(1, at: round, String(repeating: "x", count: 30_000)).confirm(log)
+        }
+        while try log.compact() {}
+        #expect(log.files.hasSpare)
+        disk.plan.capacity = disk.contents().reduce(0) { $0 + Int64($1.length) }
+        try log.recycleEmptySegments()
+        #expect(!log.files.hasSpare)
+        #expect(log.put(2, at: 1).isStored)
+    }
+}
