@@ -68,8 +68,8 @@ class ArchiveTests(ClientTestCase):
         for format, option in [("tar", "c"), ("tar.gz", "cz"), ("tar.bz2", "cj")]:
             archive = subprocess.run(["tar", option, "--sort=name", "folder"], cwd=self.work, capture_output=True, check=True).stdout
             report = self.put(archive, f"{self.container}/{format}/", format)
-            self.assertReport(report, "201 Created", 2)
-            for name, body in [("large", large), ("small.html", b"<p>")]:
+            self.assertReport(report, "201 Created", 3)
+            for name, body in [("large", large), ("small.html", b"<p>"), ("zz%20hard%20link", b"<p>")]:
                 self.assertEqual(self.get(f"{self.container}/{format}/folder/{name}").body, body)
         self.assertEqual(self.get(f"{self.container}/tar/folder/small.html").headers["Content-Type"], "text/html")
 

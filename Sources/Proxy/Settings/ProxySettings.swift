@@ -106,11 +106,10 @@ package final class ProxySettings: Sendable {
         return Array(
             """
             <?xml version="1.0"?>
-            <!DOCTYPE \(type) SYSTEM "http://www.adobe.com/xml/dtds/\(type).dtd">
+            <!DOCTYPE \(type) SYSTEM "http://www.adobe.com/xml/dtds/\(type).dtd" >
             <\(type)>
             \(crossDomain)
             </\(type)>
-
             """.utf8)
     }
 

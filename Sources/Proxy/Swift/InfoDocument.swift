@@ -68,6 +68,11 @@ package struct InfoDocument: Sendable {
                 + "\"outgoing_allow_headers\":[\"x-object-meta-public-*\"],\"allowed_digests\":[\(digests)],"
                 + "\"deprecated_digests\":[\"sha1\"]}")
         sections.append("\"formpost\":{\"allowed_digests\":[\(digests)],\"deprecated_digests\":[\"sha1\"]}")
+        sections.append(
+            "\"s3api\":{\"max_bucket_listing\":\(S3ListQuery.mostKeys),\"max_parts_listing\":\(S3ListQuery.mostKeys),"
+                + "\"max_upload_part_num\":10000,"
+                + "\"max_multi_delete_objects\":1000,\"allow_multipart_uploads\":true,"
+                + "\"min_segment_size\":5242880,\"s3_acl\":true}")
         if hasUsers { sections.append("\"tempauth\":{\"account_acls\":true}") }
         sections += settings?.info ?? []
         return Array("{\(sections.joined(separator: ","))}".utf8)

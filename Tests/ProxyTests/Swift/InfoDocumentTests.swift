@@ -32,6 +32,7 @@ import Testing
         #expect(document["formpost"]?["allowed_digests"]?.array?.count == 3)
         #expect(document["symlink"]?["symloop_max"]?.integer == 2)
         #expect(document["tempauth"] != nil)
+        #expect(document["s3api"]?["max_bucket_listing"]?.integer == 1000)
     }
 
     /// Clients and test suites skip what is not listed.
@@ -39,7 +40,7 @@ import Testing
         var document = InfoDocument(version: "1", policies: [], constraints: Constraints())
         document.hasUsers = false
         let sections = try json(document)
-        for name in ["tempauth", "s3api"] {
+        for name in ["tempauth"] {
             #expect(sections[name] == nil, "\(name)")
         }
     }

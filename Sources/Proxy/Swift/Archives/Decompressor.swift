@@ -35,6 +35,8 @@ final class Decompressor: @unchecked Sendable {
     private var isFull = false
     /// What comes next can't be unpacked.
     private var isDamaged = false
+    /// Whether the checksums at the end of a stream have confirmed every byte given so far.
+    private(set) var isVerified = true
 
     /// - Returns: `nil` for an archive that is not compressed.
     init?(_ format: ArchiveFormat) {
@@ -52,9 +54,11 @@ final class Decompressor: @unchecked Sendable {
         if input.readableBytes == 0 { input = bytes } else { input.writeImmutableBuffer(bytes) }
     }
 
-    /// Some more bytes, or `nil` when more has to be fed. What comes before something that can't be unpacked is given: archives may have anything behind their end.
+    /// Some more bytes, or `nil` when more has to be fed. Stops at the end of a stream, even with no bytes to give:
+    /// archives may have anything behind their end. Bytes that are unpacked together with damage are withheld.
     func next() throws(TarProblem) -> ByteBuffer? {
         var output = ByteBuffer()
+        var hasEndedStream = false
         output.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.piece) { target in
             var written = 0
             input.readWithUnsafeReadableBytes { source in
@@ -69,15 +73,19 @@ final class Decompressor: @unchecked Sendable {
                     isDamaged = step.state == .failed
                     isBetweenStreams = step.state == .ended
                     isFull = step.state == .goesOn && written == Self.piece
+                    if step.written > 0 { isVerified = false }
+                    if isBetweenStreams, !isVerified {
+                        (isVerified, hasEndedStream) = (true, true)
+                        break
+                    }
                     if step.state == .goesOn, step.taken == 0, step.written == 0 { break }
                 }
                 return taken
             }
             return written
         }
-        if output.readableBytes > 0 { return output }
-        if isDamaged { throw .compression }
-        return nil
+        if isDamaged { throw isVerified ? .compression : .damaged }
+        return output.readableBytes > 0 || hasEndedStream ? output : nil
     }
 }
 

@@ -10,6 +10,7 @@ struct TarAttributes: Equatable {
     static let longestHeaders = 64 << 10
 
     var path: [UInt8]?
+    var linkPath: [UInt8]?
     var size: Int64?
     /// The empty parts of the file are left out.
     var isSparse = false
@@ -39,6 +40,8 @@ struct TarAttributes: Equatable {
     private mutating func set(_ name: String, _ value: [UInt8]) throws(TarProblem) {
         if name == "path" {
             path = value
+        } else if name == "linkpath" {
+            linkPath = value
         } else if name == "size" {
             guard let size = value.decimal, size <= Int64.max else { throw .attributes }
             self.size = Int64(size)

@@ -6,9 +6,13 @@ struct TarHeader: Equatable {
         case sparseFile
         /// The name of the next file, too long for its own header.
         case longName
+        /// Another name for a file earlier in the archive; nothing follows it.
+        case hardLink
+        /// The target of the next link, too long for its own header.
+        case longLinkName
         /// Attributes of the next file, or of all that follow.
         case attributes(forAll: Bool)
-        /// Folders, links, devices: nothing follows them, whatever their size is.
+        /// Folders, symbolic links, devices: nothing follows them, whatever their size is.
         case node
         /// Something with a body that is no file.
         case other
@@ -18,6 +22,8 @@ struct TarHeader: Equatable {
 
     let kind: Kind
     let name: [UInt8]
+    /// The target of a link.
+    let linkName: [UInt8]
     let size: Int64
     /// Whether blocks follow that tell more of where the parts of a sparse file belong.
     let isMapContinued: Bool
@@ -32,6 +38,7 @@ struct TarHeader: Equatable {
             name = Self.text(block[345..<500]) + [UInt8(ascii: "/")] + name
         }
         self.name = name
+        linkName = Self.text(block[157..<257])
         isMapContinued = Self.isMapContinued(at: 482, in: block)
         self.size = size
         kind =
@@ -39,7 +46,9 @@ struct TarHeader: Equatable {
             // Before there was a type for folders they had a slash at their end.
             case 0: name.last == UInt8(ascii: "/") ? .node : .file
             case UInt8(ascii: "0"), UInt8(ascii: "7"): .file
-            case UInt8(ascii: "1")...UInt8(ascii: "6"): .node
+            case UInt8(ascii: "1"): .hardLink
+            case UInt8(ascii: "2")...UInt8(ascii: "6"): .node
+            case UInt8(ascii: "K"): .longLinkName
             case UInt8(ascii: "S"): .sparseFile
             case UInt8(ascii: "L"): .longName
             case UInt8(ascii: "x"), UInt8(ascii: "X"): .attributes(forAll: false)
@@ -93,4 +102,6 @@ enum TarProblem: String, Error {
     case attributes = "invalid attributes"
     case truncated = "unexpected end of data"
     case compression = "it can't be decompressed"
+    case damaged = "the compressed data is damaged, so files already extracted from it may be wrong"
+    case trailingData = "too much data follows the end of the archive"
 }

@@ -6,7 +6,7 @@ import NIOCore
 ///     reader.feed(bytes)
 ///     while let event = reader.next() { ... }      // file, bytes..., fileEnd; at last end, or a failure
 ///
-/// Only files are told of. Keeps what was fed and not asked for yet, and the attributes of the next file.
+/// Only files and hard links are reported. Keeps what was fed and not asked for yet, and the attributes of the next file.
 struct TarReader {
     enum Event: Equatable {
         case file(File)
@@ -26,6 +26,8 @@ struct TarReader {
         var isSparse = false
         /// Extended attributes, as headers.
         var headers: [MetadataItem] = []
+        /// Of a hard link: the name of the earlier file whose content it has. Its own size is 0.
+        var linkTarget: [UInt8]?
     }
 
     private enum State: Equatable {
@@ -49,6 +51,7 @@ struct TarReader {
     private var input = ByteBuffer()
     private var isInputWhole = false
     private var longName: [UInt8]?
+    private var longLinkName: [UInt8]?
     private var attributes: TarAttributes?
     private var attributesOfAll = TarAttributes()
     /// Since the last file.
@@ -130,7 +133,7 @@ struct TarReader {
         guard let header = try result.get() else { return end() }
         input.moveReaderIndex(forwardBy: TarHeader.length)
         switch header.kind {
-        case .longName, .attributes:
+        case .longName, .longLinkName, .attributes:
             let isForAll = header.kind == .attributes(forAll: true)
             guard header.size < Self.longestExtension - bytesOfExtensions - (isForAll ? bytesForAll : 0) else {
                 throw .extensionTooLong
@@ -141,7 +144,7 @@ struct TarReader {
             padding = Self.padding(header.size)
             state = .reading(header.kind, length: Int(header.size))
             return nil
-        case .file, .sparseFile, .node, .other: return begin(header)
+        case .file, .sparseFile, .node, .other, .hardLink: return begin(header)
         }
     }
 
@@ -150,12 +153,13 @@ struct TarReader {
     private mutating func take(_ body: [UInt8], _ kind: TarHeader.Kind) throws(TarProblem) {
         switch kind {
         case .longName: longName = Array(body.prefix { $0 != 0 })
+        case .longLinkName: longLinkName = Array(body.prefix { $0 != 0 })
         case .attributes(forAll: true): try attributesOfAll.read(body)
         case .attributes(forAll: false):
             var own = attributes ?? attributesOfAll
             try own.read(body)
             attributes = own
-        case .file, .sparseFile, .node, .other: break
+        case .file, .sparseFile, .node, .other, .hardLink: break
         }
     }
 
@@ -163,19 +167,24 @@ struct TarReader {
     private mutating func begin(_ header: TarHeader) -> Event? {
         let attributes = attributes ?? attributesOfAll
         let name = attributes.path ?? longName ?? header.name
+        let linkName = attributes.linkPath ?? longLinkName ?? header.linkName
         self.attributes = nil
+        longLinkName = nil
         longName = nil
         bytesOfExtensions = 0
-        let size = header.kind == .node ? 0 : attributes.size ?? header.size
+        let size = header.kind == .node || header.kind == .hardLink ? 0 : attributes.size ?? header.size
         padding = Self.padding(size)
         var file = File(name: name, size: size, isSparse: attributes.isSparse, headers: attributes.headers)
         switch header.kind {
         case .file: return open(file)
+        case .hardLink:
+            file.linkTarget = linkName
+            return open(file)
         case .sparseFile:
             file.isSparse = true
             guard header.isMapContinued else { return open(file) }
             state = .map(file)
-        case .longName, .attributes, .node, .other: skip(size)
+        case .longName, .longLinkName, .attributes, .node, .other: skip(size)
         }
         return nil
     }

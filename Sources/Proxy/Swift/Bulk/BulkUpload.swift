@@ -17,6 +17,8 @@ final class BulkUpload {
         var upload: ObjectUpload?
         /// Bytes that it takes at most.
         var memory: Int
+        /// Of a hard link: the file that it copies.
+        var source: ExtractedFile?
     }
 
     private enum Container {
@@ -34,6 +36,10 @@ final class BulkUpload {
     private var hasServerError = false
     private var transfers: [ObjectName: Transfer] = [:]
     private var bytesInMemory = 0
+    /// Objects that are older did not come from this request.
+    private let began: Timestamp
+    /// How many transfers are hard links.
+    private var copies = 0
     private var containers: [[UInt8]: Container] = [:]
     /// Told whenever something that was waited for may be there.
     private let onChange: () -> Void
@@ -42,6 +48,7 @@ final class BulkUpload {
         self.request = request
         self.account = account
         self.onChange = onChange
+        began = request.loop.timestamps.next()
     }
 
     /// Why it goes no further.
@@ -56,9 +63,38 @@ final class BulkUpload {
         case nil, .isSought: return false
         case .isThere, .isMissing: break
         }
+        if copies > 0, transfers.values.contains(where: { $0.source?.name == name }) { return false }
         // Of two files of the same name the later one counts.
         return transfers[name] == nil && transfers.count < Self.width
             && (bytesInMemory == 0 || bytesInMemory + memory(for: length) <= Self.memory)
+    }
+
+    /// As `isReady(for:length:)`, for a hard link: its source has to be stored first.
+    func isReady(for name: ObjectName, copyOf source: ObjectName) -> Bool {
+        isReady(for: name, length: .max) && transfers[source] == nil
+    }
+
+    /// Stores a hard link as a copy of a file that this request has stored.
+    func copy(_ source: ObjectName, to name: ObjectName, _ headers: [MetadataItem]) {
+        let file = ExtractedFile(source, of: request, since: began)
+        transfers[name] = Transfer(memory: memory(for: .max), source: file)
+        bytesInMemory += memory(for: .max)
+        copies += 1
+        file.open { [self] result in
+            switch result {
+            case .failure(let error): end(name, error)
+            case .success(let object):
+                // The names of one file share its extended attributes, which tar writes only with the first.
+                let inherited = object.metadata.items.filter { item in
+                    item.name.hasPrefixIgnoringCase(MetadataTarget.object.prefix)
+                }
+                let own = headers.filter { item in !inherited.contains { $0.name == item.name } }
+                open(name, inherited + own, length: object.size) { [self] upload in
+                    guard let upload else { return }
+                    file.send(to: upload) { [self] in end(name, SwiftError(503)) }
+                }
+            }
+        }
     }
 
     private func memory(for length: Int64) -> Int { min(Int(clamping: length), request.loop.limits.uploadWindow) }
@@ -81,6 +117,12 @@ final class BulkUpload {
         let memory = memory(for: length)
         transfers[name] = Transfer(memory: memory)
         bytesInMemory += memory
+        open(name, headers, length: length, then: then)
+    }
+
+    private func open(
+        _ name: ObjectName, _ headers: [MetadataItem], length: Int64, then: @escaping (ObjectUpload?) -> Void
+    ) {
         do throws(SwiftError) {
             let metadata = try ObjectMetadata(
                 put: headers, object: name.object, now: request.loop.timestamps.wallTicks(),
@@ -126,6 +168,11 @@ final class BulkUpload {
     private func end(_ name: ObjectName, _ error: SwiftError?) {
         guard let transfer = transfers.removeValue(forKey: name) else { return }
         bytesInMemory -= transfer.memory
+        if let source = transfer.source {
+            copies -= 1
+            source.close()
+            if error != nil { transfer.upload?.cancel() }
+        }
         // What did not take more takes nothing now, and whoever feeds it may go on.
         transfer.upload?.onPause?(false)
         if let error { fail(name, error) } else { created += 1 }
@@ -150,7 +197,11 @@ final class BulkUpload {
     }
 
     /// Gives up a file that does not come to its end: nothing is left of it.
-    func cancel(_ name: ObjectName) { transfers.removeValue(forKey: name)?.upload?.cancel() }
+    func cancel(_ name: ObjectName) {
+        let transfer = transfers.removeValue(forKey: name)
+        transfer?.source?.close()
+        transfer?.upload?.cancel()
+    }
 
     /// The client has gone away.
     func cancel() {

@@ -18,6 +18,8 @@ final class ArchivePut: SwiftRequest {
 
     /// Files that begin before others have their turn on the event loop.
     private static let filesPerTurn = 32
+    /// Bytes behind the end of the tar data that are unpacked to reach the checksum; tar pads to its record size.
+    private static let maximumPadding = 64 << 20
 
     private var reader = TarReader()
     private var decompressor: Decompressor?
@@ -26,6 +28,8 @@ final class ArchivePut: SwiftRequest {
     /// There is nothing left to decompress.
     private var isDry = true
     private var isDecompressing = false
+    /// Bytes that were unpacked behind the end of the tar data; nil before that end.
+    private var padding: Int?
 
     private var uploads: BulkUpload?
     private var answer: SlowAnswer?
@@ -104,6 +108,8 @@ final class ArchivePut: SwiftRequest {
                 next = nil
                 begun += 1
                 if begun == Self.filesPerTurn { rest() }
+            } else if padding != nil, decompressor?.isVerified ?? true {
+                stop(uploads)
             } else if let event = reader.next() {
                 take(event, uploads)
             } else if !readMore(uploads) {
@@ -166,7 +172,10 @@ extension ArchivePut {
         isDecompressing = false
         guard let uploads else { return }
         switch result {
-        case .success(let bytes?): reader.feed(bytes)
+        case .success(let bytes?):
+            reader.feed(bytes)
+            padding? += bytes.readableBytes
+            if padding ?? 0 > Self.maximumPadding { stop(uploads, .trailingData) }
         case .success(nil): isDry = packed.isEmpty
         case .failure(let problem): stop(uploads, problem)
         }
@@ -188,7 +197,8 @@ extension ArchivePut {
             isHeldBack = false
             upload?.finish()
         case (.bytes, .none), (.fileEnd, .none): break
-        case (.end, _): stop(uploads)
+        // The checksum of a compressed archive is still to come.
+        case (.end, _): padding = 0
         case (.failure(let problem), _): stop(uploads, problem)
         }
     }
@@ -196,7 +206,7 @@ extension ArchivePut {
     /// Begins a file; `false` when that has to wait.
     private func begin(_ file: TarReader.File, _ uploads: BulkUpload) -> Bool {
         self.file = .none
-        guard let name = name(of: file) else { return true }
+        guard let name = name(of: file.name) else { return true }
         do throws(SwiftError) {
             try name.check(api.constraints)
             try file.headers.checkFields()
@@ -206,15 +216,32 @@ extension ArchivePut {
             uploads.fail(name, error)
             return true
         }
+        if let target = file.linkTarget { return link(name, to: target, headers(of: file), uploads) }
         guard uploads.isReady(for: name, length: file.size) else { return false }
-        let headers =
-            common.filter { item in !file.headers.contains { $0.name == item.name } } + file.headers
+        let headers = headers(of: file)
         if file.size <= Int64(loop.limits.inlineBody) {
             self.file = .small(name, headers)
             content.reserveCapacity(Int(file.size))
         } else {
             stream(name, headers, file.size, uploads)
         }
+        return true
+    }
+
+    private func headers(of file: TarReader.File) -> [MetadataItem] {
+        common.filter { item in !file.headers.contains { $0.name == item.name } } + file.headers
+    }
+
+    /// Begins a hard link; `false` when that has to wait.
+    private func link(_ name: ObjectName, to path: [UInt8], _ headers: [MetadataItem], _ uploads: BulkUpload) -> Bool {
+        guard let source = self.name(of: path), (try? source.check(api.constraints)) != nil else {
+            uploads.fail(name, SwiftError(404))
+            return true
+        }
+        // tar writes a file that is named twice as a link to itself.
+        guard source != name else { return true }
+        guard uploads.isReady(for: name, copyOf: source) else { return false }
+        uploads.copy(source, to: name, headers)
         return true
     }
 
@@ -235,9 +262,9 @@ extension ArchivePut {
     }
 
     /// Where a file belongs: below the path of the request. `nil` for one that is in no folder, where those are the containers.
-    private func name(of file: TarReader.File) -> ObjectName? {
+    private func name(of member: [UInt8]) -> ObjectName? {
         let slash = UInt8(ascii: "/")
-        var path = (file.name.starts(with: Array("./".utf8)) ? file.name.dropFirst(2) : file.name[...])
+        var path = (member.starts(with: Array("./".utf8)) ? member.dropFirst(2) : member[...])
             .drop { $0 == slash }
         if let container {
             var base = container

@@ -17,6 +17,8 @@ class ObjectCopy: ObjectRequest {
     /// Behind a symbolic link.
     private var linked: LinkedRead?
     private(set) var source: (name: ObjectName, object: ObjectHead, timestamp: Timestamp)?
+    /// What the copy is stored with, which the response shows.
+    private var storedMetadata: ObjectMetadata?
 
     /// The source comes first: who may not read it, or finds nothing there, learns nothing of the destination.
     override func run() {
@@ -184,8 +186,10 @@ class ObjectCopy: ObjectRequest {
 
     /// The metadata of the copy.
     func metadata(of object: ObjectHead, keepsManifest: Bool) throws(SwiftError) -> ObjectMetadata {
-        try object.metadata.copied(
+        let metadata = try object.metadata.copied(
             head, keepsManifest: keepsManifest, now: loop.timestamps.wallTicks(), constraints: api.constraints)
+        storedMetadata = metadata
+        return metadata
     }
 
     /// Is shown the bytes of the copy, in order.
@@ -346,10 +350,9 @@ class ObjectCopy: ObjectRequest {
             headers.append("X-Copied-From", bytes: PercentEncoding.encoded(path))
             headers.append("X-Copied-From-Account", bytes: PercentEncoding.encoded(source.name.account))
             headers.append("X-Copied-From-Last-Modified", bytes: SwiftTimestamp.lastModified(source.timestamp.ticks))
-            for item in source.object.headers where !S3Item.isOne(item.name) {
-                headers.append(MetadataItem(name: item.name, value: item.value))
-            }
         }
+        for item in storedMetadata?.items ?? [] where !S3Item.isOne(item.name) { headers.append(item) }
+        if let deleteAt = storedMetadata?.deleteAt { headers.append("X-Delete-At", Int64(clamping: deleteAt)) }
         respond(.created, headers)
     }
 }

@@ -5,10 +5,16 @@ import NIOCore
 /// What needs no token: `/info`, `/healthcheck`, and the way to a token.
 final class PublicRequest: SwiftRequest {
     override func run() {
+        if case .info = endpoint, head.method == .options {
+            var headers = infoHeaders()
+            headers.append("Allow", "HEAD, GET, OPTIONS")
+            headers.append("Content-Type", "text/html; charset=UTF-8")
+            return respond(.ok, headers)
+        }
         guard head.method == .get || head.method == .head else { return fail(SwiftError(405)) }
         switch endpoint {
         case .info:
-            var headers = headers()
+            var headers = infoHeaders()
             headers.append("Content-Type", "application/json; charset=UTF-8")
             respond(.ok, headers, body: ByteBuffer(bytes: api.info(loop.cluster, loop.settings)))
         case .healthcheck:
@@ -18,6 +24,16 @@ final class PublicRequest: SwiftRequest {
         case .auth: authenticate()
         case .account, .container, .object: fail(SwiftError(404))
         }
+    }
+
+    /// `/info` is public, so pages of any origin may read it; same as OpenStack Swift.
+    private func infoHeaders() -> ResponseHeaders {
+        var headers = headers()
+        guard let origin = head.value(of: "origin"), !origin.isEmpty else { return headers }
+        headers.append("Access-Control-Allow-Origin", bytes: origin)
+        headers.append("Access-Control-Expose-Headers", "x-trans-id")
+        headers.append("Vary", "Origin")
+        return headers
     }
 
     /// v1 authentication: user and key in, token and storage URL out.

@@ -161,13 +161,30 @@ final class VersionPost: ObjectRequest {
 final class VersionDelete: ObjectRequest {
     override func run() {
         guard let (target, choice) = choice() else { return }
-        guard case .version(let id) = choice else {
-            return ObjectRemoval.runUnversioned(loop, target) { [self] in answer($0) }
-        }
+        guard case .version(let id) = choice else { return removeName(target) }
         versionID = id.text
         ObjectRemoval.run(loop, target, id) { [self] outcome, current in
             currentVersionID = current?.text ?? Array("null".utf8)
             answer(outcome)
+        }
+    }
+
+    /// `null` deletes whatever is under the object's own name, as in OpenStack Swift: an unversioned object, or the
+    /// link to the current version. Every version stays, and no delete marker is written.
+    private func removeName(_ target: ObjectTarget) {
+        guard facts?.hasVersions ?? false else {
+            return ObjectRemoval.runUnversioned(loop, target) { [self] in answer($0) }
+        }
+        ObjectRemoval.find(loop, target) { [self] found in
+            guard case .found(_, let object) = found, let current = object.currentVersion else {
+                return ObjectRemoval.runUnversioned(loop, target) { [self] in answer($0) }
+            }
+            ObjectRemoval.announce(loop, target, found) { [self] failure in
+                if let failure { return fail(failure) }
+                NameRemoval.run(loop, target, ifLeadsTo: current) { [self] failure, _ in
+                    answer(failure.map { .unavailable($0) } ?? .removed(loop.timestamps.next(after: found.timestamp)))
+                }
+            }
         }
     }
 

@@ -52,7 +52,7 @@ import Testing
         #expect(throws: TarProblem.compression) { try unpack(format, Self.text, piece: 7) }
         var damaged = packed
         damaged[packed.count - 3] ^= 0x55
-        #expect(throws: TarProblem.compression) { try unpack(format, damaged, piece: 1000) }
+        #expect(throws: TarProblem.damaged) { try unpack(format, damaged, piece: 1000) }
     }
 
     /// As `tar` leaves it on tapes. What the archive itself holds has come by then.
