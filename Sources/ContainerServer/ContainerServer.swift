@@ -18,6 +18,11 @@ package final class ContainerServer: StorageHandler {
     /// Set while one runs.
     let replicator = Mutex<TableReplicator?>(nil)
 
+    /// Bytes of pages that workers have built and event loops have not taken yet.
+    let queuedPageBytes = Atomic<Int>(0)
+    /// Past it a large page is dropped, and its caller is told that the server is busy.
+    static let maximumQueuedPageBytes = 64 << 20
+
     /// A page longer than this is put together on a worker: the event loop has others to serve.
     static let rowsOnEventLoop = 1_000
 

@@ -62,6 +62,8 @@ package enum DisconnectReason: Sendable, Equatable {
     case writeStalled
     /// The server is shutting down and the deadline has passed.
     case shutdown
+    /// The `BufferBudget` had no room for the request; the client got 503 if no response had begun.
+    case outOfMemory
 }
 
 /// Ignores everything: for requests that are answered at once.

@@ -43,8 +43,19 @@ package struct HTTPConfiguration: Sendable {
     /// The largest buffer for one read from a socket.
     package var readBuffer = 256 * 1024
 
+    /// Limits buffered bytes. Give all listeners of a process the same one.
+    package var budget = BufferBudget(limit: 1 << 30)
+    /// While the budget is short, a client that transfers less than `stallBytes` in this time loses its connection.
+    package var stallTimeout = TimeAmount.seconds(3)
+    /// See `stallTimeout`.
+    package var stallBytes = 32 * 1024
+
     /// Seconds since 1970, for the `Date` header.
     package var wallClock: @Sendable () -> Int = { time(nil) }
 
     package init() {}
+
+    var receiveAllocator: AdaptiveRecvByteBufferAllocator {
+        AdaptiveRecvByteBufferAllocator(minimum: 2048, initial: 4096, maximum: readBuffer)
+    }
 }

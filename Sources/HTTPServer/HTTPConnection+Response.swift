@@ -52,7 +52,12 @@ extension HTTPConnection {
     func respond(_ status: HTTPStatus, headers: ResponseHeaders, body: ByteBuffer?) {
         guard !response.isStarted else { return }
         begin(status, headers: headers, contentLength: Int64(body?.readableBytes ?? 0))
-        if let body, body.readableBytes > 0, response.encoder.piece(body.readableBytes) == .plain { send(body) }
+        if let body, body.readableBytes > 0, response.encoder.piece(body.readableBytes) == .plain {
+            send(body)
+            if body.readableBytes > BufferBudget.largestPiece {
+                buffers.sentDocuments = (body.readableBytes, buffers.sentDocuments.last)
+            }
+        }
         completeResponse()
     }
 
@@ -147,6 +152,7 @@ extension HTTPConnection {
         exchange = nil
         handler = nil
         request.head = nil
+        buffers.endRequest()
     }
 }
 
@@ -180,7 +186,8 @@ extension HTTPConnection {
     }
 
     private func sendError(_ error: HTTPRequestError, head: RequestHead?) {
-        let answer = loop.application.errorResponse(error, head: head)
+        var answer = loop.application.errorResponse(error, head: head)
+        if error.status == .serviceUnavailable { answer.headers.append("Retry-After", "1") }
         response.isStarted = true
         let status = answer.status ?? error.status
         writeHead(status, headers: answer.headers, contentLength: Int64(answer.body?.readableBytes ?? 0))
@@ -286,6 +293,7 @@ extension HTTPConnection {
         guard output.isUnflushed, let context else { return }
         output.isUnflushed = false
         context.flush()
+        account()
     }
 
     private func handOver() {

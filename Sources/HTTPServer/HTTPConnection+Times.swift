@@ -63,6 +63,7 @@ extension HTTPConnection {
         guard let context else { return }
         let pending = times.pendingBytes(context.channel)
         times.noteSent(handedOver: output.handedOver, pending: pending, loop.now)
+        noteProgress(pending: pending)
         if pending > 0 {
             if hasPassed(loop.configuration.writeTimeout, since: times.sentSince) { cut(.writeStalled) }
             return

@@ -37,6 +37,7 @@ final class HTTPConnection: ChannelInboundHandler {
     var response = ResponseProgress()
     var output = ConnectionOutput()
     var times = ConnectionTimes()
+    var buffers = ConnectionBuffers()
 
     /// The client has closed its side.
     var isInputClosed = false
@@ -86,6 +87,7 @@ extension HTTPConnection {
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
         phase = .closed
+        account()
         count.decrement()
         loop.remove(self)
     }
@@ -97,6 +99,7 @@ extension HTTPConnection {
         }
         loop.add(self)
         times.begin(loop.now)
+        buffers.progressAt = loop.now
         requestRead()
     }
 
@@ -104,6 +107,8 @@ extension HTTPConnection {
         let bytes = unwrapInboundIn(data)
         output.isInTurn = true
         times.received(bytes.readableBytes)
+        buffers.received += bytes.readableBytes
+        buffers.receiveBuffer = bytes.storageCapacity
         switch phase {
         case .awaiting, .exchanging, .draining:
             parser.feed(bytes)
@@ -118,6 +123,7 @@ extension HTTPConnection {
     func channelReadComplete(context: ChannelHandlerContext) {
         output.isInTurn = false
         isReadRequested = false
+        accountForInput()
         flushWithOthers()
         requestRead()
     }
@@ -193,7 +199,7 @@ extension HTTPConnection {
         switch event {
         case .head(let head): begin(head)
         case .body(let chunk):
-            if phase == .exchanging { handler?.body(chunk) } else { drop(chunk.readableBytes) }
+            if phase == .exchanging { deliver(chunk) } else { drop(chunk.readableBytes) }
         case .end:
             request.isBodyEnded = true
             if phase == .exchanging { handler?.bodyEnded() } else { awaitNextRequest() }
@@ -211,6 +217,8 @@ extension HTTPConnection {
         request.awaitsContinue = head.expectsContinue
         response = ResponseProgress(head, closes: !head.isKeepAlive || loop.isDraining)
         times.beginBody(loop.now)
+        buffers.headBytes = head.bytes.readableBytes
+        buffers.progressAt = loop.now
         let exchange = HTTPExchange(
             connection: self, connectionID: id, eventLoop: loop.eventLoop, allocator: context.channel.allocator)
         self.exchange = exchange
@@ -239,6 +247,7 @@ extension HTTPConnection {
         }
         phase = .awaiting
         if times.bodyBytes > RequestProgress.large { shrinkReceiveBuffers() }
+        letReceiveBufferGrow()
         times.beginIdle(loop.now)
         parser.startNextRequest()
         advance()
@@ -256,12 +265,12 @@ extension HTTPConnection {
     }
 
     private func drop(_ count: Int) {
-        request.dropped += Int64(count)
+        noteDropped(count)
         if request.dropped > loop.configuration.drainBytes { closeOutput(lingers: true) }
     }
 
     private func dropWhileLingering(_ count: Int) {
-        request.dropped += Int64(count)
+        noteDropped(count)
         if request.dropped > loop.configuration.drainBytes { close() }
     }
 }

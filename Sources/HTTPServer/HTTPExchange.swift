@@ -63,6 +63,27 @@ package final class HTTPExchange: @unchecked Sendable {
     /// Cuts the connection, so that the client sees a truncated response and cannot take it for a whole one.
     package func abort() { active?.abort() }
 
+    /// Counts `bytes` as held whole by this request, in place of any smaller earlier amount, until the exchange ends.
+    /// False when the `BufferBudget` has no room or the client is gone: drop them and respond with 503.
+    package func reserveDocument(_ bytes: Int) -> Bool { active?.reserveDocument(bytes) ?? false }
+
+    /// `reserveDocument` for a request body of which `bytes` have arrived, and which is collected up to `maximum`.
+    package func reserveBody(_ bytes: Int, maximum: Int) -> Bool {
+        active?.reserveBody(bytes, maximum: maximum) ?? false
+    }
+
+    /// Counts a response that is sent at the client's pace; `length` is nil when unknown. False: respond with 503.
+    package func reserveStream(_ length: Int64?) -> Bool { active?.reserveStream(length) ?? true }
+
+    /// Whether the budget has room for a response that is sent in one piece. False: respond with 503 instead.
+    package func reserveResponse(_ bytes: Int) -> Bool {
+        guard bytes > BufferBudget.smallBytes, let active else { return true }
+        return bytes > BufferBudget.largestPiece ? active.reserveDocument(bytes) : active.reserveStream(Int64(bytes))
+    }
+
+    /// Moves what `reserveDocument` has counted to an object that can outlive the exchange; nil when that is nothing.
+    package func leaseDocument() -> BufferLease? { active?.leaseDocument() }
+
     func detach() { connection = nil }
 
     private var active: HTTPConnection? {

@@ -39,10 +39,7 @@ package final class HTTPListener: Sendable {
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.maxMessagesPerRead, value: messagesPerRead)
-            .childChannelOption(
-                .recvAllocator,
-                value: AdaptiveRecvByteBufferAllocator(minimum: 2048, initial: 4096, maximum: configuration.readBuffer)
-            )
+            .childChannelOption(.recvAllocator, value: configuration.receiveAllocator)
             .childChannelOption(
                 .writeBufferWaterMark,
                 value: .init(low: configuration.writeLowWater, high: configuration.writeHighWater)

@@ -18,6 +18,7 @@ final class HTTPLoop: @unchecked Sendable {
     /// `Date: ...` with its CRLF, as of the last sweep.
     private(set) var dateLine = ByteBuffer()
     private(set) var isDraining = false
+    var ledger: BufferLedger
 
     private var connections: [HTTPConnection] = []
     private var sweeping: RepeatedTask?
@@ -34,6 +35,7 @@ final class HTTPLoop: @unchecked Sendable {
         self.application = application
         self.configuration = configuration
         self.logger = logger
+        ledger = BufferLedger(configuration.budget)
     }
 }
 
@@ -56,6 +58,7 @@ extension HTTPLoop {
             last.tableIndex = index
         }
         if connections.isEmpty {
+            ledger.report()
             sweeping?.cancel()
             sweeping = nil
             drained?.succeed()
@@ -88,6 +91,14 @@ extension HTTPLoop {
     private func sweep() {
         updateTime()
         forEachConnection { $0.sweep() }
+        evictStalled()
+        ledger.report()
+    }
+
+    /// Closes stalled connections, the longest stalled first, until the budget has room again.
+    private func evictStalled() {
+        let stalled = connections.filter(\.isEvictable).sorted { $0.buffers.progressAt < $1.buffers.progressAt }
+        for connection in stalled where connection.isEvictable { connection.evict() }
     }
 
     /// Backwards: a connection that goes away meanwhile is replaced by one that was visited before.

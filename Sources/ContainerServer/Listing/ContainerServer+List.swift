@@ -2,6 +2,7 @@ import Daemon
 import DeviceLog
 import NIOCore
 import StorageWire
+import Synchronization
 
 extension ContainerServer {
     func listTable(_ list: ListTable, call: ServerCall) {
@@ -9,9 +10,22 @@ extension ContainerServer {
         guard list.limit >= 0, list.limit <= ListTable.maximumLimit, !list.includesDeleted || list.delimiter.isEmpty
         else { return call.reply(.failed(StorageFailure(.malformed, "listing out of bounds"))) }
         if list.limit <= Self.rowsOnEventLoop { return call.reply(Self.page(list, log)) }
-        workers.submit { _ in
-            let reply = Self.page(list, log)
-            call.eventLoop.execute { call.reply(reply) }
+        workers.submit { [self] _ in queue(Self.page(list, log), for: call) }
+    }
+
+    /// Hands a page to its event loop. Workers can build pages faster than a loop renders them.
+    private func queue(_ reply: StorageReply, for call: ServerCall) {
+        guard case .listing(let listing) = reply, listing.entries.readableBytes > 256 << 10 else {
+            return call.eventLoop.execute { call.reply(reply) }
+        }
+        let bytes = listing.entries.readableBytes
+        guard queuedPageBytes.wrappingAdd(bytes, ordering: .relaxed).oldValue < Self.maximumQueuedPageBytes else {
+            queuedPageBytes.wrappingSubtract(bytes, ordering: .relaxed)
+            return call.eventLoop.execute { call.reply(.failed(StorageFailure(.busy, "too many large listings"))) }
+        }
+        call.eventLoop.execute { [self] in
+            call.reply(reply)
+            queuedPageBytes.wrappingSubtract(bytes, ordering: .relaxed)
         }
     }
 

@@ -98,6 +98,7 @@ final class CloudAssembly: Sendable {
             throw error
         }
         var configuration = HTTPConfiguration()
+        configuration.budget = proxy.buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
         var imagesService = images.service
         imagesService.formerCaller = identity.formerCaller

@@ -139,7 +139,7 @@ final class Member: Sendable {
             proxy = try ProxyAssembly(
                 directory: directory, identity: identity, rings: rings.now, nodes: nodes, settings: map.proxySettings,
                 listen: places.listen, port: places.port, certificates: certificates, group: process.group,
-                workers: process.workers,
+                workers: process.workers, buffers: process.buffers,
                 registry: process.registry,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
                 joins: JoinService(directory: directory, identity: identity, map: self.map, workers: process.workers),

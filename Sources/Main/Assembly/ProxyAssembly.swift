@@ -16,6 +16,7 @@ import Synchronization
 final class ProxyAssembly: Sendable {
     let listener: HTTPListener
     let users: UserDirectory
+    let buffers: BufferBudget
     private let inUse: RingsInUse
     private let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
@@ -27,11 +28,12 @@ final class ProxyAssembly: Sendable {
         directory: ClusterDirectory, identity: ClusterIdentity, rings: ClusterRings, nodes: any NodeDirectory,
         settings values: ClusterSettings, listen: String, port: Int, certificates: ClientCertificates?,
         group: MultiThreadedEventLoopGroup,
-        workers: WorkerPool,
+        workers: WorkerPool, buffers: BufferBudget,
         registry: MetricsRegistry, tieBreak: UInt64, joins: JoinService? = nil,
         storage: StorageAssembly? = nil, logger: Logger
     ) throws {
         self.logger = logger
+        self.buffers = buffers
         let settings: SettingsInForce
         do { settings = try SettingsInForce(values) } catch {
             throw CommandError("the settings of the cluster can't be in force here: \(error)")
@@ -82,6 +84,7 @@ final class ProxyAssembly: Sendable {
             return ("text/plain; version=0.0.4; charset=utf-8", registry.render())
         }
         var configuration = HTTPConfiguration()
+        configuration.budget = buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
         do {
             listener = try HTTPListener.bind(

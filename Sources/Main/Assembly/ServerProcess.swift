@@ -1,6 +1,7 @@
 import CKernel
 import Daemon
 import Glibc
+import HTTPServer
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -14,6 +15,8 @@ final class ServerProcess {
     let group: MultiThreadedEventLoopGroup
     let workers: WorkerPool
     let registry = MetricsRegistry()
+    /// Shared by all HTTP listeners.
+    let buffers: BufferBudget
     let log: StructuredLog
     let logger: Logger
     private let lock: DirectoryLock
@@ -22,11 +25,12 @@ final class ServerProcess {
     private static let workerThreads = 8
 
     /// - Parameter directory: only one process at a time may serve from it.
-    init(directory: ClusterDirectory, log: StructuredLog) throws {
+    init(directory: ClusterDirectory, log: StructuredLog, bufferMemory: Int?) throws {
         HugePages.restartWithThem()
         try ClusterDirectory.makeDirectory(directory.path)
         do { lock = try DirectoryLock(directory: directory.path) } catch { throw CommandError("\(error)") }
         self.log = log
+        buffers = try BufferBudget.make(mebibytes: bufferMemory, cores: System.coreCount, registry: registry)
         logger = Logger(label: "ringfort", factory: log.handler)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
         workers = WorkerPool(

@@ -55,7 +55,8 @@ struct JoinCommand: ServingCommand {
 
     func run() throws {
         let directory = ClusterDirectory(data)
-        let process = try ServerProcess(directory: directory, log: try server.makeLog())
+        let process = try ServerProcess(
+            directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         var file = try MemberFile.openOrCreate(directory)
         let places = places.settle(&file, listen: server.givenListen)
         let database = try cloud.settle(&file)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import NIOCore
 import Daemon
+import HTTPServer
 import Logging
 import Storage
 import StorageWire
@@ -25,6 +26,19 @@ struct ServerOptions: ParsableArguments {
 
     @Option(help: "The form of log lines: logfmt or json.")
     var logFormat: LogFormat = .logfmt
+
+    @Option(
+        help: ArgumentHelp(
+            "The memory for buffered requests and responses, in MiB; past it, large ones get 503.",
+            discussion: "The default is a quarter of the memory available to the process.", valueName: "MiB"))
+    var bufferMemory: Int?
+
+    func validate() throws {
+        let range = BufferBudget.mebibytes
+        guard let bufferMemory, !range.contains(bufferMemory) else { return }
+        throw ValidationError(
+            "--buffer-memory is a number of MiB from \(range.lowerBound) to \(range.upperBound), not \(bufferMemory)")
+    }
 
     func makeLog() throws -> StructuredLog {
         try StructuredLog.standardError(format: logFormat, level: logLevel.level)

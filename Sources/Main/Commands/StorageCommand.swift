@@ -40,7 +40,8 @@ struct StorageCommand: ServingCommand {
     func run() throws {
         let directory = ClusterDirectory(cluster)
         let identity = try directory.open()
-        let process = try ServerProcess(directory: ClusterDirectory(data), log: try server.makeLog())
+        let process = try ServerProcess(
+            directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let rings = try ClusterRings(directory, hasher: identity.hasher)
         let credentials = try identity.wireCredentials()
         let nodes = NodeTable()
@@ -126,7 +127,8 @@ struct ProxyCommand: ServingCommand {
     func run() throws {
         let directory = ClusterDirectory(data)
         let identity = try directory.open()
-        let process = try ServerProcess(directory: directory, log: try server.makeLog())
+        let process = try ServerProcess(
+            directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let rings = try ClusterRings(directory, hasher: identity.hasher)
         let nodes = NodeTable()
         let remote = DeviceTable(rings).connect(
@@ -140,7 +142,7 @@ struct ProxyCommand: ServingCommand {
         let proxy = try ProxyAssembly(
             directory: directory, identity: identity, rings: rings, nodes: nodes, settings: settings,
             listen: server.listen, port: port, certificates: certificates, group: process.group,
-            workers: process.workers, registry: process.registry,
+            workers: process.workers, buffers: process.buffers, registry: process.registry,
             tieBreak: try RandomBytes.makeUInt64(),
             logger: process.logger)
         let address = "\(encryption.scheme)://\(server.listen):\(proxy.listener.address.port ?? port)"

@@ -79,7 +79,8 @@ struct UpCommand: ServingCommand {
 
     func run() throws {
         let directory = ClusterDirectory(data)
-        let process = try ServerProcess(directory: directory, log: try server.makeLog())
+        let process = try ServerProcess(
+            directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
         let places = places.settle(&file, listen: server.givenListen)

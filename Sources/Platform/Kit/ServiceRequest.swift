@@ -91,6 +91,13 @@ final class ServiceRequest: HTTPRequestHandler {
 
     private static let gone = Fault(400, "The client went away.")
 
+    /// For a body, in or out, that the buffer budget has no room for.
+    private static var outOfMemory: Response {
+        var response = Response(Fault(503, "The service is out of buffer memory. Try again later."), nil)
+        response.headers.append(("Retry-After", "1"))
+        return response
+    }
+
     init(_ application: ServiceApplication, _ head: RequestHead, _ exchange: HTTPExchange) {
         self.application = application
         self.head = head
@@ -117,6 +124,10 @@ final class ServiceRequest: HTTPRequestHandler {
             return Self.send(
                 Response(Fault(413, "The body is too large."), nil), output, application, to: exchange, head)
         }
+        guard exchange.reserveBody(bytes.count + chunk.readableBytes, maximum: ServiceApplication.largestBody) else {
+            isOver = true
+            return Self.send(Self.outOfMemory, output, application, to: exchange, head)
+        }
         bytes.append(contentsOf: chunk.readableBytesView)
     }
 
@@ -125,6 +136,7 @@ final class ServiceRequest: HTTPRequestHandler {
         guard !isOver else { return }
         isOver = true
         answer(bytes, pipe: nil)
+        bytes = []
     }
 
     func writabilityChanged(_ writable: Bool) { if writable { output.openWide() } }
@@ -136,8 +148,11 @@ final class ServiceRequest: HTTPRequestHandler {
     }
 
     private func answer(_ body: [UInt8], pipe: Inbox?) {
+        // The body waits for a worker thread even if its client disconnects.
+        let lease = exchange.leaseDocument()
         application.answer(head, body, pipe: pipe, from: exchange.remoteAddress) {
             [exchange, head, output, application] response in
+            withExtendedLifetime(lease) {}
             exchange.eventLoop.execute { Self.send(response, output, application, to: exchange, head) }
         }
     }
@@ -146,6 +161,10 @@ final class ServiceRequest: HTTPRequestHandler {
         _ response: Response, _ output: Gate, _ application: ServiceApplication, to exchange: HTTPExchange,
         _ head: RequestHead
     ) {
+        // Only a read is refused this late: a write has already happened.
+        if head.method == .get, response.stream == nil, !exchange.reserveResponse(response.body?.count ?? 0) {
+            return send(outOfMemory, output, application, to: exchange, head)
+        }
         var headers = ResponseHeaders()
         for (name, value) in response.headers {
             _ = Array(name.utf8).withUnsafeBytes { name in

@@ -19,6 +19,7 @@ package final class MergedListing: DeadlineQueue.Entry {
     private var entries = ByteBuffer()
     private var count = 0
     private var isRunning = false
+    private var reserve: ((Int) -> Bool)?
 
     private struct Page {
         var rows: [TableRow]
@@ -43,9 +44,11 @@ package final class MergedListing: DeadlineQueue.Entry {
 
     static func run(
         _ loop: ProxyLoop, _ target: TableTarget, _ query: ListTable, atLeast needed: Int,
-        completion: @escaping (Result<(Int, ByteBuffer), StorageFailure>) -> Void
+        reserve: ((Int) -> Bool)? = nil, completion: @escaping (Result<(Int, ByteBuffer), StorageFailure>) -> Void
     ) {
-        MergedListing(loop, target, query, atLeast: needed, completion: completion).run()
+        let listing = MergedListing(loop, target, query, atLeast: needed, completion: completion)
+        listing.reserve = reserve
+        listing.run()
     }
 
     /// Replicas in this process answer within `ask`: the loop is here and not in a recursion.
@@ -58,6 +61,7 @@ package final class MergedListing: DeadlineQueue.Entry {
 
     private func fetch() {
         guard count < query.limit else { return finish(.success((count, entries))) }
+        guard reserve?(entries.readableBytes) ?? true else { return finish(.failure(TableListing.outOfMemory)) }
         answered = 0
         pages = Array(repeating: nil, count: target.primaries.count)
         let fanOut = FanOut(loop) { reply, index in self.receive(reply, from: index) }

@@ -25,6 +25,9 @@ package final class TableListing: DeadlineQueue.Entry {
     private var pageSources: Set<Int> = [0]
     private var lastFailure = StorageFailure(.unreachable)
     private let acceptsMinority: ((TableState) -> Bool)?
+    private var reserve: ((Int) -> Bool)?
+
+    static let outOfMemory = StorageFailure(.busy, "no buffer memory for a listing")
 
     private init(
         _ loop: ProxyLoop, _ target: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)?,
@@ -42,11 +45,13 @@ package final class TableListing: DeadlineQueue.Entry {
     /// - Parameters:
     ///   - query: its table's device is filled in here.
     ///   - acceptsMinority: as for `TableRead`.
+    ///   - reserve: is given the bytes of the page so far; false ends the listing as unavailable.
     package static func run(
         _ loop: ProxyLoop, _ target: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
-        completion: @escaping (Outcome) -> Void
+        reserve: ((Int) -> Bool)? = nil, completion: @escaping (Outcome) -> Void
     ) {
         let listing = TableListing(loop, target, query, acceptsMinority: acceptsMinority, completion: completion)
+        listing.reserve = reserve
         let fanOut = FanOut(loop) { reply, index in listing.receive(reply, from: index) }
         listing.fanOut = fanOut
         loop.watch(listing, for: loop.listingTimes.patience)
@@ -74,6 +79,7 @@ package final class TableListing: DeadlineQueue.Entry {
         if pageSource == index { pageSource = nil }
         switch reply {
         case .listing(let listing):
+            guard reserve?(listing.entries.readableBytes) ?? true else { return finish(.unavailable(Self.outOfMemory)) }
             page = listing
             act(on: quorum.receive(listing.table, from: index))
         case .table(let table):
@@ -111,7 +117,9 @@ package final class TableListing: DeadlineQueue.Entry {
         loop.unwatch(self)
         fanOut?.end()
         fanOut = nil
-        MergedListing.run(loop, target, query, atLeast: replicas ?? target.primaries.count / 2 + 1) { [self] result in
+        page = nil
+        let needed = replicas ?? target.primaries.count / 2 + 1
+        MergedListing.run(loop, target, query, atLeast: needed, reserve: reserve) { [self] result in
             switch result {
             case .success(let (count, entries)): finish(count: count, entries: entries)
             case .failure(let failure): finish(.unavailable(failure))

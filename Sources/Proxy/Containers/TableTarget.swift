@@ -42,6 +42,8 @@ package struct TableState: Sendable {
     package var lastChange: Timestamp
     /// Whether a majority knows when the container was made anew. If not, that PUT was cut off, and the others may still have metadata from before.
     package var isStartKnown = true
+    /// Whether a majority holds the same rows. If not, `sums` are one replica's and may miss acknowledged writes.
+    var areSumsAgreed = true
 
     package var rows: Int64 { sums.reduce(0) { $0 + $1.rows } }
     package var bytes: Int64 { sums.reduce(0) { $0 + $1.bytes } }

@@ -81,6 +81,7 @@ package struct TableQuorum: Sendable {
     func state() throws(WireError) -> TableState {
         let head = try head()
         var state = TableState(head: head, sums: agreed?.sums ?? [], lastChange: agreed?.lastChange ?? .never)
+        state.areSumsAgreed = majority == 1 || agreed.map { agrees(with: $0) } ?? false
         if let start = head?.start {
             let heads = try replies.compactMap { $0?.head }.map { encoded throws(WireError) in
                 try TableHead(decoding: encoded)

@@ -12,12 +12,12 @@ final class AccountRead: SwiftRequest {
             let query = try ListingQuery(
                 try parameters(), accept: head.value(of: "accept"), kind: .account, constraints: api.constraints)
             if head.method == .head { return readState(target, query) }
-            TableListing.run(loop, target, query.list(target)) { [self] outcome in
+            TableListing.run(loop, target, query.list(target), reserve: exchange.reserveDocument) { [self] outcome in
                 switch outcome {
                 case .unavailable(let failure): fail(failure)
                 case .page(let state, let count, let entries):
                     guard !state.isRefusedAccount(at: timestampNow) else { return refuse(.gone) }
-                    list(account, state, count, entries, query)
+                    recount(target, state) { [self] in list(account, $0, count, entries, query) }
                 }
             }
         } catch {
@@ -31,9 +31,11 @@ final class AccountRead: SwiftRequest {
             case .unavailable(let failure): fail(failure)
             case .state(let state):
                 guard !state.isRefusedAccount(at: timestampNow) else { return refuse(.gone) }
-                var headers = headers(of: state)
-                headers.append("Content-Type", query.format.contentType)
-                respond(.noContent, headers)
+                recount(target, state) { [self] state in
+                    var headers = headers(of: state)
+                    headers.append("Content-Type", query.format.contentType)
+                    respond(.noContent, headers)
+                }
             }
         }
     }

@@ -36,6 +36,17 @@ final class BodySender {
         self.onEnd = onEnd
     }
 
+    /// Bytes of the object in `pieces`; nil when they are too many to count.
+    static func length(of pieces: [Piece]) -> Int64? {
+        var length: Int64 = 0
+        for case .object(let range) in pieces {
+            let (sum, overflow) = length.addingReportingOverflow(range.upperBound - range.lowerBound)
+            guard !overflow else { return nil }
+            length = sum
+        }
+        return length
+    }
+
     /// Tells whether the first range can be had.
     func prepare(then ready: @escaping (Bool) -> Void) {
         let ranges = pieces.lazy.compactMap { if case .object(let range) = $0 { range } else { nil } }

@@ -21,11 +21,13 @@ extension SwiftRequest {
                 try parameters(), accept: head.value(of: "accept"), kind: .container, constraints: api.constraints)
             if head.method == .head { return readState(target, query) }
             TableListing.run(
-                loop, target, query.list(target), acceptsMinority: loop.cluster.acceptsMinority
+                loop, target, query.list(target), acceptsMinority: loop.cluster.acceptsMinority,
+                reserve: exchange.reserveDocument
             ) { [self] outcome in
                 switch outcome {
                 case .unavailable(let failure): fail(failure)
-                case .page(let state, let count, let entries): list(state, count, entries, query)
+                case .page(let state, let count, let entries):
+                    recount(target, state) { [self] in list($0, count, entries, query) }
                 }
             }
         } catch {
@@ -38,11 +40,13 @@ extension SwiftRequest {
             switch outcome {
             case .unavailable(let failure): fail(failure)
             case .state(let state):
-                guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
-                guard state.isLive, let table = state.head else { return fail(SwiftError(404)) }
-                var headers = headers(of: table, state)
-                headers.append("Content-Type", query.format.contentType)
-                respond(.noContent, headers)
+                recount(target, state) { [self] state in
+                    guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
+                    guard state.isLive, let table = state.head else { return fail(SwiftError(404)) }
+                    var headers = headers(of: table, state)
+                    headers.append("Content-Type", query.format.contentType)
+                    respond(.noContent, headers)
+                }
             }
         }
     }

@@ -284,6 +284,10 @@ class ObjectGet: ObjectRequest {
         prepared: @escaping () -> Void
     ) {
         guard let read else { return }
+        guard exchange.reserveStream(BodySender.length(of: pieces)) else {
+            fail(SwiftError(503))
+            return finish()
+        }
         let sender = BodySender(
             pieces, inline: inline(view, reply), exchange: exchange,
             open: { [unowned self] range, onChunk, onEnd in

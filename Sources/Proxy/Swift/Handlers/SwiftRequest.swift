@@ -107,6 +107,10 @@ class SwiftRequest: HTTPRequestHandler {
 
     func respond(_ status: HTTPStatus, _ headers: consuming ResponseHeaders, body: ByteBuffer? = nil) {
         guard !isAnswered else { return }
+        // Only a read is refused this late: a write has already happened.
+        if let body, head.method == .get, status.rawValue < 500, !exchange.reserveResponse(body.readableBytes) {
+            return fail(SwiftError(503))
+        }
         isAnswered = true
         addCORS(to: &headers)
         if quotesETags { headers.quoteValue(of: "Etag") }
@@ -171,7 +175,8 @@ class SwiftRequest: HTTPRequestHandler {
 
     private var allowedMethods: StaticString {
         switch endpoint {
-        case .info, .healthcheck, .auth: "GET, HEAD"
+        case .info: "GET, HEAD, OPTIONS"
+        case .healthcheck, .auth: "GET, HEAD"
         case .account: "GET, HEAD, PUT, POST, DELETE, OPTIONS"
         case .container: "GET, HEAD, PUT, POST, DELETE, OPTIONS"
         case .object: "GET, HEAD, PUT, POST, DELETE, COPY, OPTIONS"

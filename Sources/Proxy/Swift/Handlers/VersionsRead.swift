@@ -88,7 +88,9 @@ extension SwiftRequest {
     func read(
         _ table: TableTarget, _ query: ListTable, then: @escaping (TableState, [ListingEntry]) -> Void
     ) {
-        TableListing.run(loop, table, query, acceptsMinority: loop.cluster.acceptsMinority) { [self] outcome in
+        TableListing.run(
+            loop, table, query, acceptsMinority: loop.cluster.acceptsMinority, reserve: exchange.reserveDocument
+        ) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
             case .page(let state, _, let entries):

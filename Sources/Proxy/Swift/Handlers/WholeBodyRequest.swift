@@ -25,6 +25,10 @@ class WholeBodyRequest: ObjectRequest {
             gathered = ByteBuffer()
             return fail(tooLong)
         }
+        guard exchange.reserveBody(gathered.readableBytes + chunk.readableBytes, maximum: longestBody) else {
+            gathered = ByteBuffer()
+            return fail(SwiftError(503))
+        }
         gathered.writeImmutableBuffer(chunk)
         if !isWanted { exchange.pauseBody() }
     }
