@@ -91,6 +91,8 @@ let package = Package(
         target(
             "ObjectServer", "ObjectServer",
             ["Ring", "Daemon", "StorageWire", "DeviceLog", nioCore, nioPosix, logging]),
+        target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", nioCore]),
+        target("NBD", "NBD", [nioCore, nioPosix, logging]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
         target(
             "Proxy", "Proxy",
@@ -122,6 +124,7 @@ let package = Package(
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
                 "SQL", "AMQP", "Messaging", "CKernel",
                 "HTTPClient",
+                "VirtualDisk", "NBD",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -197,6 +200,8 @@ let package = Package(
         tests(
             "StorageTests",
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
+        tests("VirtualDiskTests", ["VirtualDisk", nioCore]),
+        tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),
         tests(
             "ProxyTests",

@@ -18,7 +18,7 @@ final class ProxyAssembly: Sendable {
     let users: UserDirectory
     let buffers: BufferBudget
     private let inUse: RingsInUse
-    private let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
+    let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
     private let policies: Mutex<[StoragePolicy]>
     private let api: SwiftAPI

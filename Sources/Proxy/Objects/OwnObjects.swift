@@ -5,7 +5,7 @@ package import StorageWire
 ///
 /// Each storage policy has a container: the first one is called what the service says, and others have the number of their policy behind that.
 package final class OwnObjects {
-    private let loop: ProxyLoop
+    let loop: ProxyLoop
     private let names: [[UInt8]]
     private let policy: UInt8
     /// The container, once it is known to be there.
@@ -34,7 +34,7 @@ package final class OwnObjects {
     }
 
     /// Makes the container where it is not there, and names the object.
-    private func find(_ name: String, then: @escaping (Result<ObjectTarget, StorageFailure>) -> Void) {
+    func find(_ name: String, then: @escaping (Result<ObjectTarget, StorageFailure>) -> Void) {
         open(names[...]) { [self] opened in
             then(
                 opened.flatMap { container in

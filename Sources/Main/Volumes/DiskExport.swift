@@ -1,0 +1,152 @@
+import CKernel
+import Daemon
+import Glibc
+import Logging
+import NBD
+import NIOConcurrencyHelpers
+import NIOCore
+import VirtualDisk
+
+/// Serves one virtual disk over NBD, as the whole job of a process. Requests wait while the store is unreachable.
+///
+/// The command that runs it must be a `ServingCommand`, so that no earlier thread takes the signals.
+struct DiskExport {
+    /// The data directory of a node on this machine.
+    var data: String
+    var policy: UInt8
+    var disk: String
+    var socket: String
+    /// A read-only export fences nobody and writes nothing.
+    var isReadOnly = false
+
+    /// How long the last flush may wait for the store.
+    private static let shutdownTimeout = TimeAmount.seconds(20)
+    private static let maintenanceSeconds = 0.5
+    private static let mapSeconds = 1.0
+
+    /// Returns after SIGTERM or SIGINT, when every acknowledged write is durable. Throws if the disk is fenced.
+    ///
+    /// - Parameter onReady: called once, when the socket accepts connections.
+    func run(onReady: () -> Void) throws {
+        SignalWaiter.blockSignals()
+        // Batches come and go at a high rate, and faulting their pages in again would cost more than filling them.
+        kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 8 << 20, /* arenas: */ 1)
+        try clearSocketPath()
+        let log = try StructuredLog.standardError(format: .logfmt, level: .notice)
+        defer { log.drain() }
+        let logger = Logger(label: "ringfort", factory: log.handler)
+        let proxy = try DetachedProxy(directory: ClusterDirectory(data), logger: logger)
+        defer { proxy.close() }
+        let store = ClusterDiskStore(proxy.loop, on: proxy.eventLoop, policy: policy, retryingFor: nil)
+        let (stop, end) = (Latch(), Latch())
+        let signals = try SignalWaiter { request in
+            switch request {
+            case .stop:
+                store.stopRetrying(after: Self.shutdownTimeout)
+                stop.open()
+            case .reload: break
+            case .exit(let code): _exit(code)
+            }
+        }
+        defer { signals.stop() }
+        // It has its own thread because everything else may be waiting for the store's new address.
+        let follower = try ServiceThread(named: "cluster-map") {
+            var failures = FailureLog(logger, "Failed to read the cluster map")
+            while !end.wait(seconds: Self.mapSeconds) {
+                do { try proxy.refresh() } catch { failures.note(error) }
+            }
+        }
+        defer {
+            end.open()
+            follower.join()
+        }
+        let library = DiskLibrary(store: store)
+        let session = try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk)
+        try serve(session, on: proxy.eventLoop, until: stop, logger: logger, onReady: onReady)
+        do { try session.close() } catch {
+            throw CommandError("writes since the last flush may be lost: \(error)")
+        }
+    }
+
+    private func serve(
+        _ session: DiskSession, on eventLoop: any EventLoop, until stop: Latch, logger: Logger, onReady: () -> Void
+    ) throws {
+        let server: NBDServer
+        // Whoever can connect can read the disk, so the socket is never open to others.
+        let mask = umask(0o177)
+        do {
+            defer { umask(mask) }
+            server = try NBDServer(
+                device: ExportedDisk(disk: session.disk, logger: logger), name: disk, path: socket,
+                eventLoop: eventLoop, logger: logger)
+        } catch { throw CommandError("cannot listen on \(socket): \(error)") }
+        defer { server.close() }
+        onReady()
+        var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
+        var hasMoreWork = false
+        while !stop.wait(seconds: hasMoreWork ? 0 : Self.maintenanceSeconds) {
+            do {
+                hasMoreWork = try session.maintain()
+            } catch DiskError.fenced {
+                throw CommandError("the export was fenced: another process took over, changed or deleted the volume")
+            } catch {
+                hasMoreWork = false
+                failures.note(error)
+            }
+        }
+    }
+
+    /// Removes the socket of an export that was killed. Refuses an unusable path before anybody is fenced.
+    private func clearSocketPath() throws {
+        guard !socket.isEmpty, let address = try? SocketAddress(unixDomainSocketPath: socket) else {
+            throw CommandError("the socket path must have 1 to 103 bytes")
+        }
+        let folder = socket.lastIndex(of: "/").map { String(socket[...$0]) } ?? "."
+        guard access(folder, W_OK | X_OK) == 0 else {
+            throw CommandError("cannot create \(socket): \(CommandError.systemText(errno))")
+        }
+        var status = stat()
+        guard lstat(socket, &status) == 0 else { return }
+        guard status.st_mode & S_IFMT == S_IFSOCK else { throw CommandError("\(socket) exists and is not a socket") }
+        let probe = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue), 0)
+        defer { close(probe) }
+        let isAbandoned = address.withSockAddr { connect(probe, $0, socklen_t($1)) != 0 && errno == ECONNREFUSED }
+        guard isAbandoned else { throw CommandError("another process is listening on \(socket)") }
+        unlink(socket)
+    }
+}
+
+/// Opens once, for any number of waiting threads.
+private final class Latch: Sendable {
+    private let condition = ConditionLock(value: false)
+
+    func open() {
+        condition.lock()
+        condition.unlock(withValue: true)
+    }
+
+    /// Returns whether it is open.
+    func wait(seconds: Double) -> Bool {
+        guard condition.lock(whenValue: true, timeoutSeconds: seconds) else { return false }
+        condition.unlock()
+        return true
+    }
+}
+
+/// Logs a recurring failure at most once a minute.
+private struct FailureLog {
+    private let logger: Logger
+    private let message: Logger.Message
+    private var quietUntil = NIODeadline.distantPast
+
+    init(_ logger: Logger, _ message: Logger.Message) {
+        self.logger = logger
+        self.message = message
+    }
+
+    mutating func note(_ error: any Error) {
+        guard NIODeadline.now() >= quietUntil else { return }
+        quietUntil = .now() + .minutes(1)
+        logger.warning(message, metadata: ["error": "\(error)"])
+    }
+}

@@ -1,0 +1,188 @@
+/// The virtual disks and snapshots in one object store. See `Documentation/formats/virtual-disk.md`.
+///
+/// It keeps no state, so any process may call it. Every call blocks, throws `DiskError`, and is safe to repeat after a
+/// crash. Ids are chosen by the caller and may be used again after a delete.
+package struct DiskLibrary: Sendable {
+    private let catalog: Catalog
+    private let limits: DiskLimits
+    private let random: @Sendable () -> UInt64
+
+    /// A read-only open gives up after the owner has moved the head under it so many times.
+    private static let maximumOpenAttempts = 8
+
+    package init(
+        store: any DiskStore, limits: DiskLimits = DiskLimits(),
+        random: @escaping @Sendable () -> UInt64 = { .random(in: .min ... .max) }
+    ) {
+        catalog = Catalog(store: store)
+        self.limits = limits
+        self.random = random
+    }
+
+    // MARK: Creating
+
+    /// Creates a disk of zeros. Does nothing if the disk exists.
+    package func create(_ disk: String, size: Int64) throws {
+        try Self.check(size: size, atLeast: 1)
+        try catalog.create(DiskRecord(key: try reserveDisk(disk), id: disk, size: size))
+    }
+
+    /// Takes a snapshot with every write that was flushed before the call. The disk's owner is not disturbed.
+    package func snapshot(_ disk: String, as snapshot: String) throws {
+        if try unlessNotFound({ try catalog.snapshot(snapshot) }) != nil { return }
+        let key = try catalog.disk(disk).key
+        let pointer = try catalog.createPointer(.snapshots, snapshot, Pointer(disk: key, key: makeKey()))
+        guard pointer.disk == key else { throw DiskError.invalid("the snapshot id is in use for another disk") }
+        do {
+            let begun = try catalog.beginSnapshot(pointer, id: snapshot)
+            // On a full store a disk is deleted without a change to its record.
+            guard try catalog.pointer(.disks, disk)?.key == key else { throw DiskError.notFound }
+            if begun.isPending { try catalog.completeSnapshot(begun, of: key) }
+        } catch DiskError.notFound {
+            try deleteSnapshot(snapshot)
+            throw DiskError.notFound
+        }
+    }
+
+    /// Creates a disk with a snapshot's contents, without copying anything. Does nothing if the disk exists.
+    package func clone(_ snapshot: String, as disk: String, size: Int64) throws {
+        if try unlessNotFound({ try catalog.disk(disk) }) != nil { return }
+        let (source, found) = try catalog.snapshot(snapshot)
+        try Self.check(size: size, atLeast: found.size)
+        let base = Pointer(disk: source, key: found.key)
+        var record = DiskRecord(key: try reserveDisk(disk), id: disk, size: size, base: base)
+        record.head.map = found.head.map
+        do {
+            try catalog.hold(base, for: DiskRecord.Clone(key: record.key, id: disk))
+            // On a full store a snapshot is deleted without a change to the record.
+            guard try catalog.pointer(.snapshots, snapshot) == base else { throw DiskError.notFound }
+        } catch DiskError.notFound {
+            guard try catalog.record(record.key) == nil else { return }
+            try catalog.deletePointer(.disks, disk)
+            throw DiskError.notFound
+        }
+        try catalog.create(record)
+    }
+
+    // MARK: Changing
+
+    /// Grows a disk; the new part reads as zeros. Fences the owner, if there is one.
+    package func extend(_ disk: String, to size: Int64) throws {
+        let record = try catalog.disk(disk)
+        try Self.check(size: size, atLeast: record.size)
+        guard size > record.size else { return }
+        _ = try takeOver(record.key) { $0.size = max($0.size, size) }
+    }
+
+    /// Gives a disk the contents of one of its own snapshots and keeps its size. Fences the owner, if there is one.
+    package func revert(_ disk: String, to snapshot: String) throws {
+        let key = try catalog.disk(disk).key
+        let (source, found) = try catalog.snapshot(snapshot)
+        guard source == key else { throw DiskError.invalid("the snapshot was taken of another disk") }
+        _ = try takeOver(key) { $0.head.map = $0.snapshots[try $0.indexOfUsable(found.key)].head.map }
+    }
+
+    /// Ends the present owner's access: nothing that it flushes from now on succeeds.
+    package func fence(_ disk: String) throws { _ = try takeOver(try catalog.disk(disk).key) }
+
+    // MARK: Deleting
+
+    /// Deletes a disk, if it exists. Its snapshots and their clones stay whole.
+    package func deleteDisk(_ disk: String) throws {
+        guard let pointer = try catalog.pointer(.disks, disk) else { return }
+        try catalog.deletePointer(.disks, disk)
+        try reclaim(pointer.disk) { $0.isDeleted = true }
+    }
+
+    /// Deletes a snapshot, if it exists. Its space is freed when its last clone is gone.
+    package func deleteSnapshot(_ snapshot: String) throws {
+        guard let pointer = try catalog.pointer(.snapshots, snapshot) else { return }
+        try catalog.deletePointer(.snapshots, snapshot)
+        try reclaim(pointer.disk) { $0.remove(snapshots: [pointer.key]) }
+    }
+
+    /// Finishes interrupted deletes and snapshots, and removes what crashed or fenced owners left behind.
+    ///
+    /// - Parameter goesOn: asked between steps; false ends the pass early.
+    package func collectGarbage(goesOn: () -> Bool) throws { try Collector(catalog: catalog).collect(goesOn: goesOn) }
+
+    // MARK: Opening
+
+    /// Takes ownership of a disk, for writing from one thread.
+    package func openWriter(_ disk: String) throws -> DiskWriter { DiskWriter(try attach(disk), limits: limits) }
+
+    /// Opens a snapshot for reading. It must not be deleted while it is read.
+    package func openSnapshot(_ snapshot: String) throws -> SnapshotReader {
+        let (key, found) = try catalog.snapshot(snapshot)
+        let log = WriteLog(disk: key, map: try catalog.loadMap(found.head.map), next: .end, limits: limits)
+        return SnapshotReader(OpenDisk(log, size: found.size, isReadOnly: true, store: catalog.store))
+    }
+
+    /// Takes ownership of a disk, and fences the previous owner.
+    package func attach(_ disk: String) throws -> DiskSession {
+        var (record, replay) = try takeOver(try catalog.disk(disk).key)
+        return DiskSession(record, map: try replay.takeMap(), isReadOnly: false, catalog: catalog, limits: limits)
+    }
+
+    /// Opens a disk as it is now, without writing anything or fencing anyone.
+    ///
+    /// The session is fenced when the disk gets a new owner or its owner writes a checkpoint.
+    package func attachReadOnly(_ disk: String) throws -> DiskSession {
+        for _ in 0..<Self.maximumOpenAttempts {
+            let record = try catalog.disk(disk)
+            let map = Result {
+                var replay = try LogReplay(observing: record.head, of: record.key, catalog: catalog)
+                return try replay.takeMap()
+            }
+            // Nothing that the head needs is deleted before the head has moved.
+            guard try catalog.disk(disk).head == record.head else { continue }
+            return DiskSession(record, map: try map.get(), isReadOnly: true, catalog: catalog, limits: limits)
+        }
+        throw DiskError.unavailable("the disk is being written by its owner")
+    }
+
+    /// Claims the next epoch, ends the log of the previous owner, and starts the new epoch from the result.
+    ///
+    /// - Parameter change: applied to the record in the step that starts the epoch.
+    private func takeOver(
+        _ key: Key, and change: (inout DiskRecord) throws -> Void = { _ in }
+    ) throws -> (DiskRecord, LogReplay) {
+        // From here on the previous owner cannot move the head, so no part of its log is deleted during the replay.
+        let claimed = try catalog.update(key) { record in
+            guard !record.isDeleted else { throw DiskError.notFound }
+            record.claim += 1
+        }
+        let start = LogPosition(epoch: claimed.claim, sequence: 0)
+        do {
+            let replay = try LogReplay(fencing: claimed.head, of: key, catalog: catalog)
+            let head = DiskRecord.Head(map: try replay.savedMap(as: start), position: start)
+            return (try catalog.moveHead(of: key, to: head, and: change), replay)
+        } catch DiskError.corrupt(let detail) {
+            guard let current = try catalog.record(key), current.claim == claimed.claim, !current.isDeleted else {
+                throw DiskError.fenced
+            }
+            throw DiskError.corrupt(detail)
+        }
+    }
+
+    private func reclaim(_ disk: Key, _ deletion: (inout DiskRecord) -> Void) throws {
+        try Collector(catalog: catalog).reclaim(disk, goesOn: { true }, deletion)
+    }
+
+    private func makeKey() -> Key { Key(high: random(), low: random()) }
+
+    private func reserveDisk(_ id: String) throws -> Key {
+        let key = makeKey()
+        return try catalog.createPointer(.disks, id, Pointer(disk: key, key: key)).key
+    }
+
+    private func unlessNotFound<Value>(_ body: () throws -> Value) throws -> Value? {
+        do { return try body() } catch DiskError.notFound { return nil }
+    }
+
+    private static func check(size: Int64, atLeast minimum: Int64) throws {
+        guard size >= minimum, size <= DiskLimits.maximumDiskSize else {
+            throw DiskError.invalid("the size must be from \(minimum) to \(DiskLimits.maximumDiskSize) bytes")
+        }
+    }
+}

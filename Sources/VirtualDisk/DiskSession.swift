@@ -1,0 +1,145 @@
+import NIOCore
+
+/// An open disk together with its background work: checkpoints, compaction and deleting what was overwritten.
+///
+/// Its methods block and belong to one thread. `disk` may be used from other threads meanwhile.
+package final class DiskSession {
+    package let disk: OpenDisk
+
+    private let catalog: Catalog
+    private let limits: DiskLimits
+    /// As last read or written by this session.
+    private var record: DiskRecord
+    private var tables: MapTables
+    /// Unreferenced objects. They can be deleted once a checkpoint that was begun after their release is recorded.
+    private var garbage: [(id: ObjectID, kind: ObjectID.Kind)] = []
+    private var bytesAtCheckpoint = 0
+    private var changesAtLastRound = 0
+    /// The last round found the disk idle and had nothing to do.
+    private var isSettled = false
+
+    init(_ record: DiskRecord, map: ExtentMap, isReadOnly: Bool, catalog: Catalog, limits: DiskLimits) {
+        self.record = record
+        self.catalog = catalog
+        self.limits = limits
+        tables = MapTables(store: catalog.store)
+        let log = WriteLog(disk: record.key, map: map, next: record.head.position, limits: limits)
+        disk = OpenDisk(log, size: record.size, isReadOnly: isReadOnly, store: catalog.store)
+    }
+
+    /// Makes every completed write durable.
+    package func flush() throws { try waitFor { disk.flush(then: $0) } }
+
+    /// Does one round of background work. Call it about once a second, and again at once when it returns true.
+    ///
+    /// - Throws: `fenced` when the disk has another owner, even if nothing was written. Other errors are temporary.
+    package func maintain() throws -> Bool {
+        let snapshots = record.snapshots
+        try checkOwnership()
+        guard !disk.isReadOnly else { return false }
+        let changes = disk.update { $0.changeCount }
+        let policy = MaintenancePolicy(limits: limits, isIdle: changes == changesAtLastRound)
+        changesAtLastRound = changes
+        if policy.isIdle, isSettled, record.snapshots == snapshots { return false }
+        isSettled = false
+        try flush()
+        let hasMoved = try compact(policy)
+        let isDue = disk.update { log in
+            policy.needsCheckpoint(
+                log.map, batches: Int(log.next.sequence - record.head.position.sequence),
+                bytes: log.sealedBytes - bytesAtCheckpoint)
+        }
+        if isDue { try checkpoint() }
+        isSettled = policy.isIdle && !hasMoved
+        return hasMoved
+    }
+
+    /// Flushes and ends all further requests. After a failed flush the disk stays open, so the call can be repeated.
+    package func close() throws {
+        try flush()
+        defer { disk.update { $0.end(.invalid("the disk is closed")) } }
+        guard !disk.isReadOnly else { return }
+        // The writes are durable in the log. Without this checkpoint the next owner only has more to replay.
+        do { try checkpoint() } catch DiskError.noSpace, DiskError.unavailable {}
+    }
+
+    private func checkOwnership() throws {
+        if let ending = disk.update({ $0.ending }) { throw ending }
+        // A reader pins nothing, so its map is only good until the head moves.
+        guard let current = try catalog.record(record.key), !current.isDeleted, current.claim == record.claim,
+            !disk.isReadOnly || current.head == record.head
+        else {
+            disk.update { $0.end(.fenced) }
+            throw DiskError.fenced
+        }
+        record = current
+    }
+
+    /// Returns whether anything was rewritten.
+    private func compact(_ policy: MaintenancePolicy) throws -> Bool {
+        guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
+        let key = record.key
+        var pieces = policy.piecesToRewrite(disk.update { $0.map }, size: disk.size) {
+            $0.disk == key && !pinned.contains($0.position)
+        }[...]
+        let hasWork = !pieces.isEmpty
+        while let first = pieces.popFirst() {
+            var group = [first]
+            var bytes = first.range.count
+            while let piece = pieces.first, bytes + piece.range.count <= limits.batchBytes {
+                group.append(pieces.removeFirst())
+                bytes += piece.range.count
+            }
+            try rewrite(group.sorted { $0.range.lowerBound < $1.range.lowerBound })
+        }
+        return hasWork
+    }
+
+    private func rewrite(_ pieces: [Piece]) throws {
+        var parts = try waitFor { disk.read(pieces: pieces, then: $0) }[...]
+        var moves: [(piece: Piece, bytes: ByteBuffer)] = []
+        for piece in pieces {
+            // A piece may come in several parts, but no part spans two pieces.
+            var done = 0
+            while done < piece.range.count, let part = parts.popFirst() {
+                let start = piece.range.lowerBound + Int64(done)
+                let range = start..<start + Int64(part.readableBytes)
+                moves.append((Piece(range: range, batch: piece.batch, offset: piece.offset + done), part))
+                done += part.readableBytes
+            }
+        }
+        disk.update { $0.relocate(moves) }
+        try flush()
+    }
+
+    private func checkpoint() throws {
+        let (released, map, position, bytes) = disk.update { log in
+            let released = log.beginCheckpoint()
+            return (released, log.map, log.next, log.sealedBytes)
+        }
+        garbage += released.map { (id: $0, kind: ObjectID.Kind.batch) }
+        try flush()
+        if position != record.head.position {
+            let head = DiskRecord.Head(map: try catalog.save(map, of: record.key, before: position), position: position)
+            if let previous = record.head.map { garbage.append((previous, .map)) }
+            do {
+                record = try catalog.moveHead(of: record.key, to: head)
+            } catch DiskError.fenced {
+                disk.update { $0.end(.fenced) }
+                throw DiskError.fenced
+            }
+        }
+        bytesAtCheckpoint = bytes
+        try deleteGarbage()
+    }
+
+    private func deleteGarbage() throws {
+        guard !garbage.isEmpty, let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key)
+        else { return }
+        let retention = Retention(record, batchesInUse: pinned)
+        let unused = garbage.filter { !retention.keeps($0.id, $0.kind, isFence: false) }
+        try catalog.store.delete(unused.map { $0.id.name($0.kind) })
+        // What a snapshot keeps is found by listing when the snapshot is deleted.
+        garbage = []
+    }
+}

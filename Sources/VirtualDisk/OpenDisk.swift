@@ -1,0 +1,120 @@
+package import NIOCore
+import Synchronization
+
+/// Reads and writes a disk without blocking. Any thread may call it, with any number of requests in flight.
+///
+/// Offsets and lengths need no alignment. Completions are called on any thread, possibly before the call returns.
+package final class OpenDisk: Sendable {
+    package let size: Int64
+    package let isReadOnly: Bool
+    private let store: any DiskStore
+    private let log: Mutex<WriteLog>
+
+    init(_ log: WriteLog, size: Int64, isReadOnly: Bool, store: any DiskStore) {
+        self.log = Mutex(log)
+        self.size = size
+        self.isReadOnly = isReadOnly
+        self.store = store
+    }
+
+    /// Yields the bytes of a range, in consecutive parts.
+    package func read(_ range: Range<Int64>, then: @escaping DiskCompletion<[ByteBuffer]>) {
+        guard contains(range), range.count <= DiskLimits.maximumRead else { return then(.failure(Self.outOfRange)) }
+        let planned: Result<ReadPlan, DiskError> = log.withLock { log in
+            if let ending = log.ending { return .failure(ending) }
+            return .success(ReadPlan(log.map.pieces(in: range)) { log.bufferedBytes(of: $0) })
+        }
+        switch planned {
+        case .failure(let error): then(.failure(error))
+        case .success(let plan):
+            StoreRead.run(plan, on: store) { [self] outcome in
+                // The batch was overwritten or compacted, and then deleted, while the request was in flight.
+                if case .missing(let batch) = outcome,
+                    !log.withLock({ $0.map.pieces(in: range) }).contains(where: { $0.batch == batch })
+                {
+                    return read(range, then: then)
+                }
+                then(outcome.result)
+            }
+        }
+    }
+
+    /// Completes when reads see the bytes. They are durable after the next flush.
+    package func write(_ bytes: ByteBuffer, at offset: Int64, then: @escaping DiskCompletion<Void>) {
+        guard offset >= 0, offset <= size - Int64(bytes.readableBytes) else { return then(.failure(Self.outOfRange)) }
+        submit(.write(bytes, at: offset), then: then)
+    }
+
+    /// Makes a range read as zeros and frees its space. It is durable after the next flush.
+    package func zero(_ range: Range<Int64>, then: @escaping DiskCompletion<Void>) {
+        guard contains(range) else { return then(.failure(Self.outOfRange)) }
+        submit(.zero(range), then: then)
+    }
+
+    /// Completes when every write that completed before the call is durable.
+    package func flush(then: @escaping DiskCompletion<Void>) { update { $0.flush(then: then) } }
+
+    /// The first `limit` parts of a range that are not holes.
+    package func allocatedRanges(in range: Range<Int64>, limit: Int = .max) -> [Range<Int64>] {
+        log.withLock { $0.map.allocatedRanges(in: range.clamped(to: 0..<size), limit: limit) }
+    }
+
+    /// Reads pieces from where they were when they were looked up.
+    func read(pieces: [Piece], then: @escaping DiskCompletion<[ByteBuffer]>) {
+        let plan = log.withLock { log in ReadPlan(pieces) { log.bufferedBytes(of: $0) } }
+        StoreRead.run(plan, on: store) { then($0.result) }
+    }
+
+    /// Changes the state machine, and carries out what it decided after the lock is released.
+    func update<Value: Sendable>(_ body: (inout WriteLog) -> Value) -> Value {
+        let (value, effects) = log.withLock { log in
+            let value = body(&log)
+            return (value, log.takeEffects())
+        }
+        for upload in effects.uploads { send(upload) }
+        for completion in effects.completions { completion.then(completion.result) }
+        return value
+    }
+
+    private static let outOfRange = DiskError.invalid("the range is outside the disk or too long")
+
+    private func contains(_ range: Range<Int64>) -> Bool { range.lowerBound >= 0 && range.upperBound <= size }
+
+    private func submit(_ change: WriteLog.Change, then: @escaping DiskCompletion<Void>) {
+        guard !isReadOnly else { return then(.failure(.invalid("the disk is read-only"))) }
+        update { $0.submit(change, then: then) }
+    }
+
+    private func send(_ upload: WriteLog.Upload) {
+        let id = upload.id
+        store.put(id.name(.batch), [upload.data, upload.index], if: .absent) { [self] result in
+            switch result {
+            case .success(true): update { $0.stored(id) }
+            case .success(false): resolveConflict(id)
+            case .failure(let error): update { $0.failed(id, error) }
+            }
+        }
+    }
+
+    /// Only the owner writes batches in its epoch; others write empty fences. So an object with bytes is an earlier
+    /// attempt at this batch whose response was lost.
+    private func resolveConflict(_ id: ObjectID) {
+        store.get(id.name(.batch), .last(1)) { [self] result in
+            switch result {
+            case .success(let tail) where tail?.readableBytes == 1: update { $0.stored(id) }
+            case .success: update { $0.failed(id, .fenced) }
+            case .failure(let error): update { $0.failed(id, error) }
+            }
+        }
+    }
+}
+
+extension StoreRead.Outcome {
+    fileprivate var result: Result<[ByteBuffer], DiskError> {
+        switch self {
+        case .parts(let parts): .success(parts)
+        case .missing(let batch): .failure(.corrupt("\(batch.name(.batch)) is missing"))
+        case .failed(let error): .failure(error)
+        }
+    }
+}
