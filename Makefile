@@ -15,7 +15,7 @@ ARGS ?=
 
 .PHONY: run test build build-tests unit integration races torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
 .PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
-.PHONY: test-all release release-programs package install
+.PHONY: conformance-volumes test-all release release-programs package install
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
 run:
@@ -28,7 +28,7 @@ test:
 	@scripts/test
 
 # The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
-SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync
+SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -119,6 +119,11 @@ conformance-cloud:
 	scripts/install-dependencies test
 	swift build $(RELEASE) --product ringfort $(CHECKS)
 	.venv/bin/python Tests/Conformance/tempest.py $(ARGS)
+
+# tempest's volume tests that need no server. `make conformance-volumes ARGS=test_volumes_list`.
+conformance-volumes: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/volumes.py $(ARGS)
 
 # Containers that a store of ours and an OpenStack Swift (Debian's) keep the same, both ways.
 conformance-sync:

@@ -52,6 +52,7 @@ let package = Package(
         systemLibrary("CRabbitMQ", "librabbitmq", "librabbitmq-dev"),
         systemLibrary("CCurl", "libcurl", "libcurl4-openssl-dev"),
         systemLibrary("CPCRE2", "libpcre2-8", "libpcre2-dev"),
+        systemLibrary("CLZ4", "liblz4", "liblz4-dev"),
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
@@ -78,7 +79,13 @@ let package = Package(
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
+        target("DiskImages", "Platform/DiskImages", ["JSON", "Daemon"]),
+
         // Floor 2
+        target(
+            "VolumeBackups", "Platform/VolumeBackups",
+            ["JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
+        target("PlatformClients", "Platform/Clients", ["JSON", "PlatformKit", nioCore]),
         target(
             "PlatformKit", "Platform/Kit",
             [
@@ -114,7 +121,16 @@ let package = Package(
             ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore]),
         target(
             "Images", "Platform/Images",
-            ["JSON", "Access", "Daemon", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore, logging]),
+            [
+                "JSON", "Access", "Daemon", "DiskImages", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto",
+                nioCore, logging,
+            ]),
+        target(
+            "BlockStorage", "Platform/BlockStorage",
+            [
+                "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "DiskImages", "VirtualDisk", "VolumeBackups",
+                "PlatformKit", "PlatformClients", nioCore, logging,
+            ]),
 
         // Floor 4
         .executableTarget(
@@ -124,7 +140,7 @@ let package = Package(
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
                 "SQL", "AMQP", "Messaging", "CKernel",
                 "HTTPClient",
-                "VirtualDisk", "NBD",
+                "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -171,7 +187,16 @@ let package = Package(
             ["PlatformKit", "HTTPServer", "JSON", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
         tests(
             "ImagesTests",
-            ["Images", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore, logging]),
+            [
+                "Images", "DiskImages", "PlatformKit", "Daemon", "SQL", "TestDatabases", "Ring", "HTTPServer", nioCore,
+                logging,
+            ]),
+        tests(
+            "BlockStorageTests",
+            [
+                "BlockStorage", "VolumeBackups", "VirtualDisk", "DiskImages", "PlatformKit", "JSON", "Cryptography",
+                "SQL", "TestDatabases", nioCore, logging,
+            ]),
         tests(
             "IdentityTests",
             [

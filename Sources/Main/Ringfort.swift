@@ -28,7 +28,7 @@ struct Ringfort: ParsableCommand {
             StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
             WorkersCommand.self,
             VerifyCommand.self,
-            UserCommand.self, KeyCommand.self, IdentityCommand.self,
+            UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self,
             ObjectCommand.self,
             RingCommand.self,
             StorageCommand.self, ProxyCommand.self,

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import DiskImages
 @testable import Images
 
 @Suite struct FormatInspectionTests {

@@ -162,6 +162,9 @@ package final class BrokerBus: MessageBus {
 
     package func notify(_ event: JSONValue) { events.send(event) }
 
+    /// Like `notify`, but keeps nothing: blocks, and returns whether the broker has confirmed the event.
+    package func publish(_ event: JSONValue) -> Bool { events.publish(event) }
+
     package func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {
         let queues = [EventSender.queue, EventSender.errorQueue].map {
             BrokerQueue($0, isDurable: durability != .transient, isReplicated: durability == .replicated)

@@ -63,6 +63,19 @@ package final class EventSender: Sendable {
         bell.change()
     }
 
+    /// Sends one event now, and returns whether the broker has confirmed it.
+    func publish(_ event: JSONValue) -> Bool {
+        guard let address = broker() else { return false }
+        do {
+            try senders.send(.init(OsloMessage.seal(event), for: queue(for: event)), to: address, within: Self.patience)
+            state.withLock { $0.isAway = false }
+            return true
+        } catch {
+            reportAbsence("\(error)")
+            return false
+        }
+    }
+
     private func queue(for event: JSONValue) -> BrokerQueue {
         let service = String((event["publisher_id"]?.string ?? "").prefix { $0 != "." })
         let name = event["priority"]?.string == "ERROR" ? Self.errorQueue : Self.queue

@@ -1,4 +1,5 @@
 import Access
+import BlockStorage
 import Daemon
 import Glibc
 import HTTPServer
@@ -16,6 +17,7 @@ final class CloudAssembly: Sendable {
     /// What the store asks about tokens.
     let tokens: any IdentityProvider
     private let images: ImagesService
+    private let volumes: BlockStorageAssembly
     private let pages: ServicePages
     /// For imports.
     private let turns: Turns
@@ -72,6 +74,7 @@ final class CloudAssembly: Sendable {
         self.turns = turns
         let events = try EventPost(host: places.host, logger: logger, settingsOf: proxy)
         self.events = events
+        var imagesService: Service
         do {
             let protections = try Self.protections("\(own)/property-protections.conf")
             images = try ImagesService(
@@ -89,6 +92,11 @@ final class CloudAssembly: Sendable {
                 tell: { events.tell($0, of: "image") },
                 caller: service.caller
             ) { WallClock.system.seconds }
+            imagesService = images.service
+            imagesService.formerCaller = identity.formerCaller
+            volumes = try BlockStorageAssembly(
+                beside: proxy, directory: directory, server: database, images: imagesService, events: events,
+                logger: logger)
         } catch {
             // The database has gone away meanwhile: all of this begins anew.
             turns.close()
@@ -100,10 +108,8 @@ final class CloudAssembly: Sendable {
         var configuration = HTTPConfiguration()
         configuration.budget = proxy.buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
-        var imagesService = images.service
-        imagesService.formerCaller = identity.formerCaller
         let application = ServiceApplication(
-            [service, imagesService], isEncrypted: certificates != nil, workers: workers, movers: movers,
+            [service, imagesService, volumes.service], isEncrypted: certificates != nil, workers: workers, movers: movers,
             logger: logger, tell: events.tell)
         do {
             listener = try HTTPListener.bind(
@@ -111,6 +117,7 @@ final class CloudAssembly: Sendable {
                 logger: logger
             ).wait()
         } catch {
+            volumes.close()
             turns.close()
             events.close()
             movers.close()
@@ -118,6 +125,9 @@ final class CloudAssembly: Sendable {
             throw CommandError("can't listen on \(places.listen):\(port): \(error). Try another --cloud-port.")
         }
     }
+
+    /// For `ringfort workers`.
+    var backgroundWorkers: [WorkerControl] { volumes.tasks.map(\.control) }
 
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
 
@@ -154,6 +164,8 @@ final class CloudAssembly: Sendable {
         func place(_ service: String, _ server: String?) -> String { database(of: service, directory, server: server) }
         try IdentityService.move(from: place("identity", nil), to: place("identity", server))
         try ImagesService.move(from: place("images", nil), to: place("images", server))
+        try BlockStorageService.move(
+            from: place(BlockStorageAssembly.database, nil), to: place(BlockStorageAssembly.database, server))
     }
 
     /// Where the keys of tokens are.
@@ -178,6 +190,7 @@ final class CloudAssembly: Sendable {
                 .init(type: "identity", name: "keystone", url: "\(url)/v3"),
                 .init(type: "object-store", name: "swift", url: store),
                 .init(type: "image", name: "glance", url: "\(origin)/image"),
+                .init(type: "block-storage", name: "cinder", url: "\(origin)/volume/v3"),
             ])
         proxy.users.trust(tokens)
         sweep(wasWell: true)
@@ -248,6 +261,7 @@ final class CloudAssembly: Sendable {
     func close() {
         isClosing.store(true, ordering: .relaxed)
         try? listener.drain(within: .seconds(10)).wait()
+        volumes.close()
         pages.close()
         turns.close()
         events.close()

@@ -1,5 +1,6 @@
 import AMQP
 import Daemon
+import JSON
 import Logging
 import Messaging
 import PlatformKit
@@ -31,6 +32,13 @@ final class EventPost: Sendable {
 
     func tell(_ event: Event, of service: String) {
         bus.notify(event.notification(from: "\(service).\(host)", time: WallClock.system.seconds))
+    }
+
+    /// Blocks until the broker has confirmed the notification. False if it has not.
+    func publish(_ notification: JSONValue) -> Bool {
+        guard broker() == nil else { return distant.publish(notification) }
+        local.notify(notification)
+        return true
     }
 
     func close() {

@@ -76,6 +76,9 @@ final class Member: Sendable {
     /// The port for other nodes.
     var storagePort: Int { listener.port }
 
+    /// Shows more background workers in `ringfort workers`.
+    func add(_ workers: [WorkerControl]) { running.withLock { $0?.storage }?.add(workers) }
+
     var proxy: ProxyAssembly? { running.withLock { $0?.proxy } }
 
     /// Lets the proxies of all nodes know what an identity service knows that runs here.

@@ -84,6 +84,7 @@ struct MemberRun {
                 throw error
             }
             member.share(cloud.tokens)
+            member.add(cloud.backgroundWorkers)
             try membership.start(cloud.identity, on: database)
             try MemberFile.note(cloudDatabase: cloudDatabase, in: member.directory)
             return cloud

@@ -21,6 +21,7 @@ final class StorageAssembly: Sendable {
     private let services: StorageServices
     private let registry: WorkerRegistry
     var workerStatuses: [WorkerStatus] { registry.statuses }
+    func add(_ workers: [WorkerControl]) { workers.forEach(registry.add) }
     private let auditor: Auditor
 
     private struct Open {

@@ -4,10 +4,10 @@ import StorageWire
 import VirtualDisk
 
 extension ProxyAssembly {
-    /// The virtual disks of a storage policy. Its calls block, and throw `unavailable` after ten seconds of retries.
-    func diskLibrary(policy: UInt8) -> DiskLibrary {
+    /// A hidden container in a storage policy. Its calls fail with `unavailable` after ten seconds of retries.
+    func diskStore(container: String, policy: UInt8) -> any DiskStore {
         let (eventLoop, proxy) = loops[loops.count - 1]
-        return DiskLibrary(store: ClusterDiskStore(proxy, on: eventLoop, policy: policy, retryingFor: .seconds(10)))
+        return ClusterDiskStore(proxy, on: eventLoop, container: container, policy: policy, retryingFor: .seconds(10))
     }
 }
 
@@ -19,9 +19,10 @@ final class ClusterDiskStore: DiskStore, @unchecked Sendable {
 
     private let eventLoop: any EventLoop
     private let proxy: NIOLoopBound<ProxyLoop>
+    private let container: String
     private let policy: UInt8
     private let retryTime: TimeAmount?
-    private lazy var objects = OwnObjects(proxy.value, container: "volumes", policy: policy)
+    private lazy var objects = OwnObjects(proxy.value, container: container, policy: policy)
     /// No request is tried again after this.
     private var lastRetry = NIODeadline.distantFuture
     private var readsInFlight = 0
@@ -36,10 +37,12 @@ final class ClusterDiskStore: DiskStore, @unchecked Sendable {
 
     /// - Parameter retryTime: how long a request waits for an unreachable store; `nil` for as long as it takes.
     init(
-        _ proxy: NIOLoopBound<ProxyLoop>, on eventLoop: any EventLoop, policy: UInt8, retryingFor retryTime: TimeAmount?
+        _ proxy: NIOLoopBound<ProxyLoop>, on eventLoop: any EventLoop, container: String = "volumes", policy: UInt8,
+        retryingFor retryTime: TimeAmount?
     ) {
         self.proxy = proxy
         self.eventLoop = eventLoop
+        self.container = container
         self.policy = policy
         self.retryTime = retryTime
     }

@@ -31,7 +31,7 @@ struct DiskExport {
         SignalWaiter.blockSignals()
         // Batches come and go at a high rate, and faulting their pages in again would cost more than filling them.
         kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 8 << 20, /* arenas: */ 1)
-        try clearSocketPath()
+        try Self.clearSocketPath(socket)
         let log = try StructuredLog.standardError(format: .logfmt, level: .notice)
         defer { log.drain() }
         let logger = Logger(label: "ringfort", factory: log.handler)
@@ -97,7 +97,7 @@ struct DiskExport {
     }
 
     /// Removes the socket of an export that was killed. Refuses an unusable path before anybody is fenced.
-    private func clearSocketPath() throws {
+    static func clearSocketPath(_ socket: String) throws {
         guard !socket.isEmpty, let address = try? SocketAddress(unixDomainSocketPath: socket) else {
             throw CommandError("the socket path must have 1 to 103 bytes")
         }

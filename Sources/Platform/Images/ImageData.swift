@@ -1,4 +1,5 @@
 import Access
+import DiskImages
 import JSON
 import NIOCore
 import PlatformKit

@@ -1,5 +1,6 @@
 import Access
 internal import CCrypto
+import DiskImages
 import JSON
 import NIOCore
 import PlatformKit

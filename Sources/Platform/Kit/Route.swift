@@ -39,6 +39,11 @@ package struct Route: Sendable {
         }
     }
 
+    /// The same route below another path, with another handler.
+    package func prefixed(_ prefix: String, _ handler: @escaping Handler) -> Route {
+        Route(method, prefix + path, rule, isStreaming: isStreaming, since: first, until: last, handler)
+    }
+
     func exists(in version: Microversion) -> Bool {
         first.map { $0 <= version } ?? true && last.map { version <= $0 } ?? true
     }

@@ -25,6 +25,8 @@ package struct Service: Sendable {
     package var path: @Sendable ([String]) -> [String] = { $0 }
     /// `nil`: there is one version of everything.
     package var versions: Microversions?
+    /// Threads of its own for requests; `nil`: those that the services share.
+    package var workers: WorkerPool?
     /// What others are to hear when a change has succeeded.
     package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
     /// The body of an error.
@@ -117,6 +119,7 @@ package final class ServiceApplication: HTTPApplication {
         guard waiting.begin() else {
             return then(Response(Fault(503, "The service is busy. Try again later."), nil))
         }
+        let workers = RequestTarget(head).path.first.flatMap { services[$0]?.service.workers } ?? workers
         // Where no token is needed passwords are proved, which takes long: few threads do that, and the others go on.
         workers.submit(inBackground: route(of: head)?.rule.isOpen ?? true) { [self] activity in
             defer { waiting.end() }

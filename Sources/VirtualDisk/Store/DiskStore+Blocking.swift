@@ -1,5 +1,5 @@
 import Daemon
-import NIOCore
+package import NIOCore
 import Synchronization
 
 /// Requests that one blocking operation sends to the store at a time.
@@ -33,15 +33,15 @@ private final class Outcomes<Value: Sendable>: Sendable {
 }
 
 extension DiskStore {
-    func put(_ name: String, _ body: ByteBuffer, if condition: StoreCondition) throws -> Bool {
+    package func put(_ name: String, _ body: ByteBuffer, if condition: StoreCondition) throws -> Bool {
         try waitFor { put(name, [body], if: condition, then: $0) }
     }
 
-    func get(_ name: String, _ span: ByteSpan = .all) throws -> ByteBuffer? {
+    package func get(_ name: String, _ span: ByteSpan = .all) throws -> ByteBuffer? {
         try waitFor { get(name, span, then: $0) }
     }
 
-    func list(prefix: String, after marker: String, limit: Int) throws -> [ListedObject] {
+    package func list(prefix: String, after marker: String, limit: Int) throws -> [ListedObject] {
         try waitFor { list(prefix: prefix, after: marker, limit: limit, then: $0) }
     }
 
@@ -56,7 +56,7 @@ extension DiskStore {
         }
     }
 
-    func delete(_ names: [String]) throws {
+    package func delete(_ names: [String]) throws {
         for start in stride(from: 0, to: names.count, by: requestWindow) {
             let _: [Void] = try waitForAll(names[start...].prefix(requestWindow)) { delete($0, then: $1) }
         }

@@ -2,7 +2,7 @@
 ///
 /// An image that says to be raw and is none would be taken for what it is by the tools that write it to a disk. If it names a backing file then, whoever made it gets to read that
 /// (CVE-2024-32498, CVE-2022-47951 and others before).
-struct FormatInspection {
+package struct FormatInspection {
     private var start: [UInt8] = []
     /// What came last: a VHD of a fixed size has its description in the last sector, a streamed VMDK in the one before.
     private var tail: [UInt8] = []
@@ -13,11 +13,13 @@ struct FormatInspection {
     private static let length = 36_864
     private static let sector = 512
 
+    package init() {}
+
     /// How many of the first bytes are inspected: all of a VMDK's descriptor is.
     private var wanted: Int { has("KDMV") ? max(Self.length, VMDKDescription.end(in: start) ?? 0) : Self.length }
 
     /// - Parameter bytes: the next ones.
-    mutating func add(_ bytes: some RandomAccessCollection<UInt8>) {
+    package mutating func add(_ bytes: some RandomAccessCollection<UInt8>) {
         // The first bytes can say that more of them are needed.
         var rest = bytes.dropFirst(0)
         while start.count < wanted, !rest.isEmpty {
@@ -34,14 +36,14 @@ struct FormatInspection {
     }
 
     /// Whether most of what there is to see has been seen: it is looked at again behind the last byte.
-    var isDone: Bool { start.count >= wanted && (!has("vhdxfile") || vhdx.isDone) }
+    package var isDone: Bool { start.count >= wanted && (!has("vhdxfile") || vhdx.isDone) }
 
     private func has(_ text: String, at place: Int = 0) -> Bool {
         start.count >= place + text.utf8.count && start[place...].starts(with: text.utf8)
     }
 
     /// As `disk_format` calls it, if there is such a one; `nil`: none that is known, so that it may be raw.
-    var format: String? {
+    package var format: String? {
         if start.starts(with: [0x51, 0x46, 0x49, 0xFB]) { return "qcow2" }
         if has("QED\0") { return "qed" }
         if has("KDMV") || has("COWD") || VMDKDescription.isOne(start) { return "vmdk" }
@@ -64,7 +66,7 @@ struct FormatInspection {
     }
 
     /// Why nobody should open it; `nil`: there is no reason.
-    var danger: String? {
+    package var danger: String? {
         let hasBacking = "it has a backing file"
         switch format {
         case "qcow2": return qcow2Danger
@@ -89,7 +91,7 @@ struct FormatInspection {
     }
 
     /// Bytes of the disk that a guest sees, where the format tells.
-    var virtualSize: Int64? {
+    package var virtualSize: Int64? {
         switch format {
         case "qcow2": Int64(exactly: start.bigEndian(at: 24, 8))
         case "vmdk": start.littleEndian(at: 12, 8) < 1 << 54 ? Int64(start.littleEndian(at: 12, 8)) * 512 : nil
@@ -105,7 +107,7 @@ struct FormatInspection {
     /// - Parameters:
     ///   - container: archives and compressed images are not looked into.
     ///   - isWhole: whether the last byte has been seen.
-    func refusal(of declared: String, in container: String, isWhole: Bool = true) -> String? {
+    package func refusal(of declared: String, in container: String, isWhole: Bool = true) -> String? {
         if let danger { return "The image can't be used: \(danger)." }
         if isWhole, has("KDMV"), !isFooterAsHeader {
             return "The image can't be used: its end contradicts its beginning."

@@ -1,0 +1,134 @@
+import ArgumentParser
+import BlockStorage
+import Daemon
+import JSON
+import PlatformKit
+import VolumeBackups
+
+/// `ringfort volume backup-target`
+struct BackupTargetCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "backup-target", abstract: "Manage the S3 and Swift endpoints that volume backups can go to.",
+        discussion: """
+            A backup goes to the target that its container names (`openstack volume backup create --container NAME`), \
+            or else to the default target. The container "local" stands for this store.
+            """,
+        subcommands: [Add.self, List.self, Remove.self])
+
+    fileprivate static func targets(_ data: String) throws -> BackupTargets {
+        let directory = ClusterDirectory(data)
+        return try BackupTargets(
+            database: VolumeCommand.database(in: directory), clusterKey: directory.open().accessKey)
+    }
+
+    struct Add: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Add a backup target, or replace its credentials.",
+            discussion: """
+                The bucket must exist. A small object is written and deleted to check the settings.
+
+                Example:
+                  ringfort volume backup-target add offsite --s3 https://s3.example.com --bucket backups \\
+                      --user ACCESS_KEY --secret-file secret.txt --default
+                """)
+
+        @Argument(help: "The name of the target.")
+        var name: String
+
+        @Option(help: "The data directory of the node.")
+        var data: String
+
+        @Option(help: ArgumentHelp("The URL of an S3 endpoint.", valueName: "url"))
+        var s3: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "The sign-in URL of a Swift endpoint: .../auth/v1.0, or Keystone's .../v3.", valueName: "url"))
+        var swift: String?
+
+        @Option(help: "The bucket or container.")
+        var bucket: String
+
+        @Option(help: "The S3 access key, the Swift user, or the id of a Keystone application credential.")
+        var user: String
+
+        @Option(help: "A file with the secret key or password.", completion: .file())
+        var secretFile: String
+
+        @Option(help: "The region: for S3 signatures (us-east-1), or in Keystone's catalog.")
+        var region: String?
+
+        @Flag(name: .customLong("default"), help: "Send backups that name no container here.")
+        var isDefault = false
+
+        func validate() throws {
+            guard (s3 == nil) != (swift == nil) else { throw ValidationError("Give either --s3 or --swift.") }
+        }
+
+        func run() throws {
+            let targets = try BackupTargetCommand.targets(data)
+            guard let bytes = try AtomicFile.read(secretFile, limit: 4096) else {
+                throw CommandError("\(secretFile) does not exist.")
+            }
+            let lines = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
+                whereSeparator: \.isNewline)
+            guard lines.count == 1, !bytes.contains(0) else {
+                throw CommandError("\(secretFile) must hold one line of UTF-8 text.")
+            }
+            do {
+                let endpoint = try RemoteEndpoint(
+                    api: s3 == nil ? .swift : .s3, url: s3 ?? swift ?? "", bucket: bucket, user: user,
+                    secret: String(lines[0]), region: region)
+                try endpoint.verify()
+                try VolumeCommand.reportingFaults { try targets.set(name, to: endpoint, isDefault: isDefault) }
+            } catch BackupError.refused(let reason), BackupError.unavailable(let reason) {
+                throw CommandError(reason)
+            }
+            print("Added backup target \(name).")
+        }
+    }
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the backup targets, without their secrets.")
+
+        @Option(help: "The data directory of the node.")
+        var data: String
+
+        @Flag(help: "Print the result as JSON.")
+        var json = false
+
+        func run() throws {
+            let targets = try BackupTargetCommand.targets(data).all()
+            guard json else {
+                for (name, endpoint, isDefault) in targets {
+                    print(
+                        "\(name)  \(endpoint.api)  \(endpoint.url)  \(endpoint.bucket)\(isDefault ? "  (default)" : "")"
+                    )
+                }
+                return
+            }
+            let views = targets.map { name, endpoint, isDefault -> JSONValue in
+                [
+                    "name": .string(name), "api": .string(endpoint.api.rawValue), "url": .string(endpoint.url),
+                    "bucket": .string(endpoint.bucket), "user": .string(endpoint.user), "default": .bool(isDefault),
+                ]
+            }
+            print(JSONValue.array(views).text)
+        }
+    }
+
+    struct Remove: ParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Remove a backup target that holds no backups.")
+
+        @Argument(help: "The name of the target.")
+        var name: String
+
+        @Option(help: "The data directory of the node.")
+        var data: String
+
+        func run() throws {
+            try VolumeCommand.reportingFaults { try BackupTargetCommand.targets(data).remove(name) }
+            print("Removed backup target \(name).")
+        }
+    }
+}

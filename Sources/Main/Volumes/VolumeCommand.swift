@@ -1,0 +1,93 @@
+import ArgumentParser
+import BlockStorage
+import Glibc
+import PlatformKit
+
+/// `ringfort volume`: the parts of block storage that its API does not cover.
+struct VolumeCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "volume", abstract: "Attach volumes to this machine, and manage backup targets.",
+        discussion: "Volumes, snapshots and backups are managed with `openstack volume`.",
+        subcommands: [VolumeExportCommand.self, BackupTargetCommand.self])
+
+    /// Where the node's block storage tables are. Throws if the node has never run the service.
+    static func database(in directory: ClusterDirectory) throws -> String {
+        _ = try directory.open()
+        let server = try MemberFile.openOrCreate(directory).cloudDatabase
+        let path = CloudAssembly.database(of: BlockStorageAssembly.database, directory, server: server)
+        guard server != nil || access(path, F_OK) == 0 else {
+            throw CommandError("This node has no block storage service. Start it with --cloud-port.")
+        }
+        return path
+    }
+
+    /// Runs `body`, and turns the service's refusals into messages for the terminal.
+    static func reportingFaults<Result>(_ body: () throws -> Result) throws -> Result {
+        do { return try body() } catch let fault as Fault { throw CommandError(fault.message) }
+    }
+}
+
+/// `ringfort volume export`
+struct VolumeExportCommand: ServingCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "export", abstract: "Serve a volume over NBD on a Unix socket.",
+        discussion: """
+            Attaches the volume to this machine, prints "ready" and an NBD URI, and serves until SIGTERM or Ctrl-C. \
+            It keeps running while the node restarts; requests wait while the store is unreachable.
+
+            A second export of the same volume takes over, and the first one can no longer write.
+
+            Example:
+              ringfort volume export my-volume --data ./data --socket /tmp/my-volume.sock
+              qemu-img info 'nbd+unix:///?socket=/tmp/my-volume.sock'
+            """)
+
+    @Argument(help: "The id or name of the volume.")
+    var volume: String
+
+    @Option(help: "The data directory of the node.")
+    var data: String
+
+    @Option(help: "The path of the socket to create. Only its owner can connect.")
+    var socket: String
+
+    @Flag(help: "Refuse writes.")
+    var readOnly = false
+
+    func run() throws {
+        let directory = ClusterDirectory(data)
+        let exports = try VolumeExports(
+            database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,
+            hostName: MemberOptions.machineName)
+        // Before the volume is taken from an earlier export.
+        try DiskExport.clearSocketPath(socket)
+        let export = try VolumeCommand.reportingFaults { try exports.attach(volume, readOnly: readOnly) }
+        let outcome = Result {
+            switch export.disk.backend.driver {
+            case .store:
+                try DiskExport(
+                    data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
+                    socket: socket, isReadOnly: export.isReadOnly
+                ).run(onReady: printReady)
+            case .file:
+                try FileExport(
+                    file: export.file(in: CloudAssembly.directory(directory)), socket: socket,
+                    isReadOnly: export.isReadOnly, isAttached: { (try? exports.isAttached(export)) ?? true }
+                ).run(onReady: printReady)
+            }
+        }
+        do { try exports.detach(export) } catch {
+            try outcome.get()
+            throw CommandError("The export has ended, but its attachment could not be removed: \(error)")
+        }
+        try outcome.get()
+    }
+
+    private func printReady() {
+        let path = socket.split(separator: "/", omittingEmptySubsequences: false).map {
+            RequestTarget.encoded(String($0))
+        }
+        print("ready nbd+unix:///?socket=\(path.joined(separator: "/"))")
+        Terminal.flush()
+    }
+}

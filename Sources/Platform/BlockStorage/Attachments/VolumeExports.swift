@@ -1,0 +1,81 @@
+import Daemon
+import PlatformKit
+import SQL
+
+/// Attaches volumes to this machine for `ringfort volume export`. It works on the tables directly, so an export starts
+/// and ends whether or not an API node is running.
+package struct VolumeExports: Sendable {
+    /// A volume that has been attached.
+    package struct Export: Sendable {
+        package let volumeID: String
+        package let disk: Disk
+        package let isReadOnly: Bool
+        fileprivate let attachmentID: String
+
+        /// Where the `file` driver keeps the disk, given the service's directory.
+        package func file(in directory: String) -> String {
+            FileDriver.path(of: disk.id, in: BlockStorageConfiguration.fileDirectory(in: directory))
+        }
+    }
+
+    private let database: Database
+    private let nodeID: String
+    private let hostName: String
+
+    package init(database path: String, nodeID: String, hostName: String) throws {
+        database = try Database(path: path, migrations: Schema.migrations)
+        (self.nodeID, self.hostName) = (nodeID, hostName)
+    }
+
+    /// Attaches the volume with this id or name. An earlier export loses its attachment; opening the disk fences it.
+    package func attach(_ reference: String, readOnly: Bool) throws -> Export {
+        try database.write { rows in
+            let found =
+                try Volume.find(reference, in: rows).map { [$0] }
+                ?? Volume.all(where: "name = ?", [.text(reference)], in: rows)
+            guard var volume = found.first else { throw Fault.notFound(Volume.kind, reference) }
+            guard found.count == 1 else { throw Fault.conflict("Several volumes have that name. Use the id.") }
+            let disk = try volume.existingDisk()
+            guard disk.backend.driver == .store || disk.backend.node == nodeID else {
+                throw Fault.invalid("The volume is a file on another node. Export it there.")
+            }
+            if disk.backend.driver == .file { try volume.requireNoPendingCopy(to: "attach it", in: rows) }
+            let isReadOnly = readOnly || volume.isReadonly == true
+            let earlier = try volume.attachments(in: rows).filter(\.isExport)
+            // A read-only export fences nobody, so it must not push a writer out.
+            guard !isReadOnly || earlier.allSatisfy({ $0.mode == .ro }) else {
+                throw Fault.conflict("The volume is exported for writing. Stop that export or delete its attachment.")
+            }
+            for attachment in earlier { try attachment.delete(in: rows) }
+            let status = volume.status
+            // An export that has crashed must be able to come back while its volume is being backed up or uploaded.
+            let isBeingRead = !earlier.isEmpty && [.backingUp, .uploading].contains(status)
+            if isBeingRead { volume.status = .inUse }
+            let change = Change(rows, host: hostName, clock: .system)
+            let attachment = try volume.attach(
+                instance: nil, host: hostName, device: nil, mode: isReadOnly ? .ro : .rw, as: .attached, isExport: true,
+                change)
+            if isBeingRead {
+                volume.status = status
+                try change.save(volume)
+            }
+            return Export(volumeID: volume.id, disk: disk, isReadOnly: isReadOnly, attachmentID: attachment.id)
+        }
+    }
+
+    /// False once the attachment has been deleted or taken over.
+    package func isAttached(_ export: Export) throws -> Bool {
+        try database.read { try VolumeAttachment.find(export.attachmentID, in: $0) != nil }
+    }
+
+    /// Removes the attachment, unless another export has taken over.
+    package func detach(_ export: Export) throws {
+        try database.write { rows in
+            guard let attachment = try VolumeAttachment.find(export.attachmentID, in: rows),
+                var volume = try Volume.find(export.volumeID, in: rows)
+            else { return }
+            try attachment.delete(in: rows)
+            try volume.attachmentsChanged(event: "detach.end", Change(rows, host: hostName, clock: .system))
+        }
+    }
+}

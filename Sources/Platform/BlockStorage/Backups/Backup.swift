@@ -1,0 +1,105 @@
+import JSON
+import PlatformKit
+import SQL
+
+struct Backup: Resource {
+    enum Status: String, StoredValue {
+        case creating, available, restoring, deleting, error
+        case errorDeleting = "error_deleting"
+    }
+
+    static let (table, kind) = ("backup", "Backup")
+
+    let id: String
+    let projectID: String
+    let userID: String
+    var name: String?
+    var description: String?
+    let volumeID: String
+    var snapshotID: String?
+    /// The backup that spared this one reading unchanged ranges. It is not needed for a restore.
+    var parentID: String?
+    /// In GiB.
+    let size: Int
+    var status = Status.creating
+    var failReason: String?
+    var container: String?
+    let archive: ArchiveLocation
+    var objectCount = 0
+    /// How far the running job has come.
+    var percent = 0
+    var metadata: [String: String] = [:]
+    var jobID: String?
+    let dataTimestamp: Int64
+    let createdAt: Int64
+    var updatedAt: Int64?
+
+    var usage: JSONValue {
+        [
+            "volume_id": .string(volumeID), "size": .integer(size), "status": status.stored,
+            "parent_id": JSONValue(parentID), "snapshot_id": JSONValue(snapshotID), "backup_percent": .integer(percent),
+        ]
+    }
+
+    /// Throws unless the backup has one of these states. `action` completes "Cannot ...".
+    func require(_ allowed: Status..., to action: String) throws {
+        guard !allowed.contains(status) else { return }
+        let names = allowed.map(\.rawValue).joined(separator: " or ")
+        throw Fault.invalid(
+            "Invalid backup: Cannot \(action). Backup \(id) status must be \(names), but is \(status.rawValue).")
+    }
+
+    /// Hands the backup to a job.
+    mutating func begin(_ job: Job, as status: Status) { (jobID, self.status, percent) = (job.id, status, 0) }
+
+    /// Ends or supersedes the running job.
+    mutating func settle(as status: Status) { (jobID, self.status) = (nil, status) }
+
+    func summary(_ call: Call) -> JSONValue {
+        ["id": .string(id), "name": JSONValue(name), "links": call.links("backups", id)]
+    }
+
+    /// Cinder has no field for progress, and clients refuse unknown ones, so a running job shows it as metadata.
+    func detail(_ call: Call) -> JSONValue {
+        let progress = jobID == nil ? [:] : ["ringfort:progress": "\(percent)%"]
+        let view: JSONValue = [
+            "description": JSONValue(description), "status": status.stored, "size": .integer(size),
+            "volume_id": .string(volumeID), "snapshot_id": JSONValue(snapshotID), "container": JSONValue(container),
+            "availability_zone": .string(HostService.zone), "object_count": .integer(objectCount),
+            "fail_reason": JSONValue(failReason), "is_incremental": .bool(parentID != nil),
+            "has_dependent_backups": false,
+            "data_timestamp": Timestamp.view(dataTimestamp), "created_at": Timestamp.view(createdAt),
+            "updated_at": Timestamp.view(updatedAt), "metadata": metadata.merging(progress) { $1 }.stored,
+            "user_id": .string(userID), "os-backup-project-attr:project_id": .string(projectID),
+        ]
+        return summary(call).with(view.members ?? [])
+    }
+}
+
+/// Where the objects of a backup are.
+struct ArchiveLocation: StoredValue, Hashable {
+    /// The name of a backup target; `nil` for this store.
+    let target: String?
+    /// The storage policy, in this store.
+    let policy: Int?
+    /// The project that made the backup. An imported backup may now belong to another.
+    let project: String
+}
+
+/// What a manifest says about a backup and its volume, so that a cloud with an empty database can restore it.
+struct BackupDetails: StoredValue {
+    let name: String?
+    let description: String?
+    let metadata: [String: String]
+    let volumeID: String
+    let dataTimestamp: Int64
+    let volumeName: String?
+    let volumeDescription: String?
+    let volumeMetadata: [String: String]
+    let imageMetadata: [String: String]
+    let bootable: Bool
+
+    static func read(_ json: JSONValue) throws -> BackupDetails {
+        try ValueDecoder.decode(Self.self, from: json, named: "manifest", source: .lenientRequest)
+    }
+}

@@ -1,0 +1,194 @@
+import JSON
+import PlatformKit
+import SQL
+
+struct BackupHandlers: Sendable {
+    let context: Context
+
+    private static var listing: Listing<Backup> {
+        Listing(
+            "backups", sortKeys: ["size", "status", "volume_id", "data_timestamp"],
+            optionalSortKeys: ["name", "updated_at"],
+            filters: [
+                "name": .text(column: "name"), "status": .text(column: "status"),
+                "volume_id": .text(column: "volume_id"),
+                "project_id": .text(column: "project_id"),
+            ])
+    }
+
+    var actions: [Action] {
+        [
+            Action("os-reset_status", .admin("volume_extension:backup_admin_actions:reset_status"), resetStatus),
+            Action("os-force_delete", .admin("volume_extension:backup_admin_actions:force_delete")) {
+                try delete($0, isForced: true)
+            },
+        ]
+    }
+
+    func list(_ call: Call, inDetail: Bool) throws -> Reply {
+        try context.read { rows in
+            try Self.listing.reply(call, among: call.visibleProjects, in: rows) {
+                inDetail ? $0.detail(call) : $0.summary(call)
+            }
+        }
+    }
+
+    func show(_ call: Call) throws -> Reply {
+        try context.read { Reply(200, ["backup": try call.find(Backup.self, in: $0).detail(call)]) }
+    }
+
+    private struct CreateRequest: Decodable {
+        let volumeID: String
+        let name, description, container, snapshotID, availabilityZone: String?
+        let incremental, force: Bool?
+        let metadata: [String: String]?
+    }
+
+    func create(_ call: Call) throws -> Reply {
+        let request: CreateRequest = try call.decode("backup")
+        try Validation.zone(request.availabilityZone)
+        return try context.start { change in
+            var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
+            let snapshot = try request.snapshotID.nonEmpty.map { try call.find(Snapshot.self, $0, in: change.rows) }
+            var backup = try makeBackup(request, of: volume, snapshot, call, change)
+            var job = Job(.createBackup, for: backup, call)
+            (job.backupID, job.archive, job.volumeID) = (backup.id, backup.archive, volume.id)
+            if var snapshot {
+                guard snapshot.volumeID == volume.id else {
+                    throw Fault.invalid(
+                        "Invalid volume: Snapshot \(snapshot.id) is not a snapshot of volume \(volume.id).")
+                }
+                try snapshot.require(.available, to: "back it up")
+                (job.snapshot, job.snapshotID) = (snapshot.disk, snapshot.id)
+                snapshot.begin(job, as: .backingUp)
+                try change.save(snapshot)
+            } else {
+                try volume.require(.available, request.force == true ? .inUse : .available, to: "back it up")
+                job.read(try volume.diskToCopy(in: change.rows))
+                volume.begin(job, as: .backingUp)
+                try change.save(volume)
+            }
+            backup.jobID = job.id
+            try backup.insert(in: change.rows)
+            try change.notify("create.start", of: backup)
+            return (job, Reply(202, ["backup": backup.summary(call)]))
+        }
+    }
+
+    private func makeBackup(
+        _ request: CreateRequest, of volume: Volume, _ snapshot: Snapshot?, _ call: Call, _ change: Change
+    ) throws -> Backup {
+        guard try HostService.find("backup", in: change.rows)?.isDisabled != true else {
+            throw Fault(503, "The backup service is disabled.")
+        }
+        let size = snapshot?.size ?? volume.size
+        try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change.rows)
+        let container = try Validation.text(request.container, "container").nonEmpty
+        let target = try BackupTargets.target(for: container, in: change.rows)
+        let policy = target == nil ? context.configuration.policies().first(where: \.isDefault)?.number : nil
+        var backup = Backup(
+            id: UUIDText.make(), projectID: volume.projectID, userID: call.userID,
+            name: try Validation.text(request.name, "name"),
+            description: try Validation.text(request.description, "description"), volumeID: volume.id,
+            snapshotID: snapshot?.id,
+            size: size, container: container ?? target ?? "local",
+            archive: ArchiveLocation(target: target, policy: policy, project: volume.projectID),
+            metadata: try Validation.metadata(request.metadata), dataTimestamp: snapshot?.createdAt ?? change.now,
+            createdAt: change.now)
+        guard request.incremental == true else { return backup }
+        let earlier = try Backup.all(
+            where:
+                "volume_id = ? AND archive = ? AND status IN ('available', 'restoring') ORDER BY data_timestamp DESC LIMIT 1",
+            [.text(volume.id), .text(backup.archive.stored.text)], in: change.rows)
+        guard let parent = earlier.first else {
+            throw Fault.invalid("Invalid backup: No backups available to do an incremental backup.")
+        }
+        backup.parentID = parent.id
+        return backup
+    }
+
+    func update(_ call: Call) throws -> Reply {
+        try context.write { change in
+            var backup = try call.find(Backup.self, in: change.rows)
+            try UpdateRequest.apply(call, to: &backup)
+            try change.save(backup, event: "update.end")
+            return Reply(200, ["backup": backup.summary(call)])
+        }
+    }
+
+    func delete(_ call: Call, isForced: Bool) throws -> Reply {
+        try context.start { change in
+            var backup = try call.find(Backup.self, in: change.rows)
+            if !isForced { try backup.require(.available, .error, .errorDeleting, to: "delete it") }
+            var job = Job(.deleteBackup, for: backup, call)
+            (job.backupID, job.archive, job.isForced) = (backup.id, backup.archive, isForced)
+            backup.begin(job, as: .deleting)
+            try change.save(backup, event: "delete.start")
+            return (job, .accepted)
+        }
+    }
+
+    func restore(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let volumeID, name: String? }
+        let request = try call.decode("restore", as: Request?.self)
+        return try context.start { change in
+            let backup = try call.find(Backup.self, in: change.rows)
+            try backup.require(.available, to: "restore it")
+            let (volume, job) =
+                try request?.volumeID.nonEmpty.map { try overwrite($0, with: backup, call, change) }
+                ?? createVolume(named: request?.name.nonEmpty, from: backup, call, change)
+            let view: JSONValue = [
+                "backup_id": .string(backup.id), "volume_id": .string(volume.id),
+                "volume_name": .string(volume.name ?? ""),
+            ]
+            return (job, Reply(202, ["restore": view]))
+        }
+    }
+
+    private func createVolume(named name: String?, from backup: Backup, _ call: Call, _ change: Change) throws -> (
+        Volume, Job?
+    ) {
+        var request = CreateVolumeRequest()
+        (request.backupID, request.name) = (backup.id, name ?? "restore_backup_\(backup.id)")
+        var (volume, job) = try VolumeCreation(context: context, call: call, change: change).prepare(
+            request, image: nil)
+        guard job != nil else { throw Fault(503, "No backend is available for the default volume type.") }
+        job?.restoresName = name == nil
+        volume.status = .restoringBackup
+        try change.save(volume)
+        return (volume, job)
+    }
+
+    private func overwrite(_ id: String, with backup: Backup, _ call: Call, _ change: Change) throws -> (Volume, Job?) {
+        var (volume, backup) = (try call.find(Volume.self, id, in: change.rows), backup)
+        try volume.require(.available, .errorRestoring, to: "restore a backup to it")
+        try volume.requireDetached(to: "restore a backup to it", in: change.rows)
+        try volume.requireNoPendingCopy(to: "restore a backup to it", in: change.rows)
+        guard volume.size >= backup.size else {
+            throw Fault.invalid(
+                "Invalid volume: volume size \(volume.size) is too small to restore backup of size \(backup.size).")
+        }
+        var job = Job(.restore, for: volume, call)
+        (job.backupID, job.archive) = (backup.id, backup.archive)
+        (job.target, job.size) = (Disk(in: try volume.existingDisk().backend), volume.size)
+        volume.begin(job, as: .restoringBackup)
+        backup.begin(job, as: .restoring)
+        try change.save(volume)
+        try change.save(backup, event: "restore.start")
+        return (volume, job)
+    }
+
+    private func resetStatus(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let status: Backup.Status }
+        let request: Request = try call.decode("os-reset_status")
+        guard [.available, .error].contains(request.status) else {
+            throw Fault.invalid("The status must be available or error.")
+        }
+        try context.write { change in
+            var backup = try call.find(Backup.self, in: change.rows)
+            backup.settle(as: request.status)
+            try change.save(backup, event: "reset_status.end")
+        }
+        return .accepted
+    }
+}

@@ -1,0 +1,102 @@
+package import Cryptography
+import Encoding
+import JSON
+import PlatformKit
+import SQL
+package import VolumeBackups
+
+/// The S3 and Swift endpoints that operators have added for backups. Credentials are encrypted with the cluster's key.
+package struct BackupTargets: Sendable {
+    private struct Row: Record {
+        static let table = "backup_target"
+
+        let id: String
+        let sealedEndpoint: String
+        let isDefault: Bool
+    }
+
+    private let database: Database
+    private let box: SealedBox
+
+    package init(database path: String, clusterKey: ClusterKey) throws {
+        self.init(try Database(path: path, migrations: Schema.migrations), clusterKey: clusterKey)
+    }
+
+    init(_ database: Database, clusterKey: ClusterKey) {
+        self.database = database
+        box = SealedBox(key: clusterKey.derive("backup targets"))
+    }
+
+    /// Adds a target, or replaces its credentials.
+    package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault: Bool) throws {
+        guard (1...64).contains(name.utf8.count),
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
+        else { throw Fault.invalid("A target's name has 1 to 64 letters, digits, dots, dashes and underscores.") }
+        let sealed = ByteText.base64(try box.seal(endpoint.json.encoded, context: Array(name.utf8)))
+        try database.write { rows in
+            if let old = try? Row.find(name, in: rows).map(open),
+                (old.url, old.bucket) != (endpoint.url, endpoint.bucket)
+            {
+                try requireUnused(name, in: rows)
+            }
+            if isDefault { try rows.run("UPDATE backup_target SET is_default = 0") }
+            try rows.run("DELETE FROM backup_target WHERE id = ?", [.text(name)])
+            try Row(id: name, sealedEndpoint: String(decoding: sealed, as: UTF8.self), isDefault: isDefault).insert(
+                in: rows)
+        }
+    }
+
+    /// Removes a target that holds none of this cloud's backups.
+    package func remove(_ name: String) throws {
+        try database.write { rows in
+            guard let row = try Row.find(name, in: rows) else { throw Fault.notFound("Backup target", name) }
+            try requireUnused(name, in: rows)
+            try row.delete(in: rows)
+        }
+    }
+
+    /// All targets, by name.
+    package func all() throws -> [(name: String, endpoint: RemoteEndpoint, isDefault: Bool)] {
+        try database.read { try Row.all(where: "1 = 1 ORDER BY id", in: $0) }.map {
+            ($0.id, try open($0), $0.isDefault)
+        }
+    }
+
+    /// The target that a backup's `container` names, or the default one. `nil` stands for this store.
+    static func target(for container: String?, in rows: SQLConnection) throws -> String? {
+        let targets = try Row.all(in: rows)
+        guard let container, !targets.isEmpty else { return targets.first(where: \.isDefault)?.id }
+        guard container != "local" || targets.contains(where: { $0.id == container }) else { return nil }
+        guard targets.contains(where: { $0.id == container }) else {
+            let names = (["local"] + targets.map(\.id).sorted()).joined(separator: ", ")
+            throw Fault.invalid("The container must name a backup target: \(names).")
+        }
+        return container
+    }
+
+    private func requireUnused(_ name: String, in rows: SQLConnection) throws {
+        let member = "\"target\": \(JSONValue.string(name).text)"
+        let count = try Backup.count(where: "replace(archive, ?, '') <> archive", [.text(member)], in: rows)
+        guard count == 0 else { throw Fault.conflict("Backup target \(name) still holds \(count) backups.") }
+    }
+
+    private func open(_ row: Row) throws -> RemoteEndpoint {
+        let plain = try box.open(ByteText.bytes(base64: row.sealedEndpoint.utf8) ?? [], context: Array(row.id.utf8))
+        return try RemoteEndpoint(JSONValue(parsing: plain))
+    }
+}
+
+extension Context {
+    var backupTargets: BackupTargets { BackupTargets(database, clusterKey: configuration.clusterKey) }
+
+    func archive(at location: ArchiveLocation) throws -> BackupArchive {
+        guard let name = location.target else {
+            return BackupArchive(
+                StoreRepository(store: configuration.backups(location.policy ?? 0)), project: location.project)
+        }
+        guard let target = try backupTargets.all().first(where: { $0.name == name }) else {
+            throw Fault.invalid("There is no backup target \(name.prefix(64)).")
+        }
+        return BackupArchive(target.endpoint.repository(), project: location.project)
+    }
+}

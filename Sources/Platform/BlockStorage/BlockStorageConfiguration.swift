@@ -1,0 +1,44 @@
+package import Cryptography
+package import Daemon
+package import JSON
+package import PlatformKit
+package import VirtualDisk
+
+/// What the block storage service needs from the node that runs it.
+package struct BlockStorageConfiguration: Sendable {
+    /// A file, or a schema on a PostgreSQL server.
+    let database: String
+    /// For the `file` driver and for images that are being converted.
+    let directory: String
+    let nodeID: String
+    let hostName: String
+    let clusterKey: ClusterKey
+    let policies: @Sendable () -> [BulkPlace]
+    /// The objects of virtual disks, by storage policy.
+    let disks: @Sendable (_ policy: Int) -> any DiskStore
+    /// The objects of backups, by storage policy.
+    let backups: @Sendable (_ policy: Int) -> any DiskStore
+    let images: LocalService
+    let caller: @Sendable (_ token: String) throws -> Caller?
+    /// Returns true once the broker has taken the notification.
+    let publish: @Sendable (JSONValue) -> Bool
+    let work: LongWork
+    let clock: WallClock
+
+    package init(
+        database: String, directory: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
+        policies: @escaping @Sendable () -> [BulkPlace], disks: @escaping @Sendable (Int) -> any DiskStore,
+        backups: @escaping @Sendable (Int) -> any DiskStore, images: LocalService,
+        caller: @escaping @Sendable (String) throws -> Caller?, publish: @escaping @Sendable (JSONValue) -> Bool,
+        work: @escaping LongWork, clock: WallClock = .system
+    ) {
+        (self.database, self.directory, self.nodeID, self.hostName) = (database, directory, nodeID, hostName)
+        (self.clusterKey, self.policies, self.disks, self.backups) = (clusterKey, policies, disks, backups)
+        (self.images, self.caller, self.publish, self.work, self.clock) = (images, caller, publish, work, clock)
+    }
+
+    static func fileDirectory(in directory: String) -> String { "\(directory)/volumes" }
+
+    var fileDirectory: String { Self.fileDirectory(in: directory) }
+    var scratchDirectory: String { "\(directory)/scratch" }
+}

@@ -1,0 +1,81 @@
+import Daemon
+import JSON
+import PlatformKit
+import SQL
+
+/// One write transaction, with the time and the publisher of the events that it records.
+struct Change {
+    let rows: SQLConnection
+    /// Microseconds since 1970.
+    let now: Int64
+    private let publisher: String
+
+    init(_ rows: SQLConnection, host: String, clock: WallClock) {
+        self.rows = rows
+        now = Int64(clock.ticks * (1_000_000 / WallClock.ticksPerSecond))
+        publisher = "volume.\(host)"
+    }
+
+    /// Stores a changed resource. `event` is the end of a notification's type, such as `create.end`.
+    func save<Item: Resource>(_ item: Item, event: String? = nil) throws {
+        var item = item
+        item.updatedAt = now
+        try item.update(in: rows)
+        if let event { try notify(event, of: item) }
+    }
+
+    func notify<Item: Resource>(_ event: String, of item: Item) throws {
+        let payload: JSONValue = [
+            "\(Item.table)_id": .string(item.id), "tenant_id": .string(item.projectID), "user_id": .string(item.userID),
+            "display_name": JSONValue(item.name), "created_at": Timestamp.view(item.createdAt),
+            "availability_zone": .string(HostService.zone),
+        ]
+        let event = Event("\(Item.table).\(event)", payload.with(item.usage.members ?? []))
+        try Outbox.add(event, from: publisher, in: rows)
+    }
+
+    /// Has a disk or snapshot deleted in the background.
+    func discard(_ disk: Disk?, isSnapshot: Bool = false) throws {
+        guard let disk, try Garbage.find(disk.id, in: rows) == nil else { return }
+        try Garbage(id: disk.id, disk: disk, isSnapshot: isSnapshot).insert(in: rows)
+    }
+}
+
+/// A record that belongs to a project.
+protocol Owned: Record {
+    /// What errors call it.
+    static var kind: String { get }
+    var projectID: String { get }
+}
+
+/// A volume, a snapshot or a backup.
+protocol Resource: Owned {
+    var userID: String { get }
+    var name: String? { get set }
+    var description: String? { get set }
+    var metadata: [String: String] { get set }
+    /// The job that is working on it. A job whose id is no longer here has been superseded, and leaves it alone.
+    var jobID: String? { get set }
+    var createdAt: Int64 { get }
+    var updatedAt: Int64? { get set }
+    /// The members of a notification that depend on the kind.
+    var usage: JSONValue { get }
+}
+
+/// A disk or snapshot that waits to be deleted.
+struct Garbage: Record {
+    static let table = "garbage"
+
+    let id: String
+    let disk: Disk
+    let isSnapshot: Bool
+}
+
+enum Timestamp {
+    /// As Cinder writes times: UTC, with microseconds and without a zone.
+    static func view(_ microseconds: Int64?) -> JSONValue {
+        guard let microseconds else { return .null }
+        let fraction = String(1_000_000 + microseconds % 1_000_000).dropFirst()
+        return .string("\(Moment.text(microseconds / 1_000_000).dropLast()).\(fraction)")
+    }
+}

@@ -1,0 +1,47 @@
+import DiskImages
+import PlatformKit
+
+/// Where a volume's bytes are kept.
+package struct Backend: StoredValue, Hashable {
+    package enum Driver: String, StoredValue, CaseIterable {
+        /// A virtual disk in the object store.
+        case store
+        /// A qcow2 file on one node.
+        case file
+    }
+
+    package let driver: Driver
+    /// The storage policy, for `store`.
+    package var policy: Int?
+    /// The id of the node that has the file, for `file`.
+    package var node: String?
+}
+
+/// A disk or a snapshot of a driver. A volume gets a new disk when it is restored, reverted or moved.
+package struct Disk: StoredValue, Hashable {
+    package let id: String
+    package let backend: Backend
+}
+
+extension Disk {
+    /// One with a new id.
+    init(in backend: Backend) { self.init(id: UUIDText.make(), backend: backend) }
+}
+
+/// Keeps disks and their snapshots. Sizes are in bytes. Calls block and are safe to repeat.
+///
+/// Disks, snapshots and clones can be deleted in any order.
+protocol VolumeDriver: Sendable {
+    /// Creates a disk of zeros.
+    func create(_ disk: String, size: Int64) throws
+    /// Creates a disk with what `fill` writes.
+    func create(_ disk: String, size: Int64, fill: (BlockWriter) throws -> Void, progress: Progress) throws
+    func snapshot(_ disk: String, as snapshot: String, progress: Progress) throws
+    func clone(_ snapshot: String, as disk: String, size: Int64, progress: Progress) throws
+    func open(_ snapshot: String, progress: Progress) throws -> any BlockSource
+    func extend(_ disk: String, to size: Int64) throws
+    /// Makes sure that whoever had the disk open can no longer write to it.
+    func fence(_ disk: String) throws
+    /// Succeeds if there is no such disk or snapshot.
+    func delete(_ id: String, isSnapshot: Bool) throws
+}

@@ -1,0 +1,71 @@
+import PlatformKit
+import SQL
+
+/// What a project uses, counted from its rows, and whether more fits.
+enum Usage {
+    static let builtInLimits = [
+        "volumes": 10, "snapshots": 10, "gigabytes": 1000, "backups": 10, "backup_gigabytes": 1000,
+        "per_volume_gigabytes": Quotas.unlimited, "groups": 10,
+    ]
+    /// These can also be limited for each volume type.
+    static let resourcesOfTypes = ["volumes", "snapshots", "gigabytes"]
+
+    /// Limits are stored by the id of the type, so that they survive a new name.
+    static func key(_ resource: String, _ typeID: String) -> String { "\(resource) \(typeID)" }
+
+    static func of(_ project: String, in rows: SQLConnection) throws -> [String: Int] {
+        var used: [String: Int] = [:]
+        func add(_ resource: String, _ select: String, toTotals: Bool = true) throws {
+            for row in try rows.rows(select, [.text(project)]) {
+                for (name, column) in [(resource, "n"), ("gigabytes", "total")] {
+                    let amount = Int(row.integer(column) ?? 0)
+                    if toTotals { used[name, default: 0] += amount }
+                    used[key(name, row.text("type_id") ?? ""), default: 0] += amount
+                }
+            }
+        }
+        let sums = "count(*) AS n, sum(size) AS total"
+        try add(
+            "volumes",
+            """
+            SELECT type_id, count(*) AS n, sum(coalesce(reserved_size, size)) AS total FROM volume
+            WHERE project_id = ? GROUP BY type_id
+            """)
+        try add(
+            "volumes",
+            """
+            SELECT reserved_type_id AS type_id, \(sums) FROM volume
+            WHERE project_id = ? AND reserved_type_id IS NOT NULL GROUP BY reserved_type_id
+            """, toTotals: false)
+        try add("snapshots", "SELECT type_id, \(sums) FROM snapshot WHERE project_id = ? GROUP BY type_id")
+        let backups = try rows.row("SELECT \(sums) FROM backup WHERE project_id = ?", [.text(project)])
+        used["backups"] = Int(backups?.integer("n") ?? 0)
+        used["backup_gigabytes"] = Int(backups?.integer("total") ?? 0)
+        return used
+    }
+
+    /// Throws 413 unless the amounts fit. With `onlyType` they move between types, and the totals stay the same.
+    static func require(
+        volumes: Int = 0, snapshots: Int = 0, gigabytes: Int, volumeSize: Int = 0, of type: VolumeType,
+        onlyType: Bool = false, in project: String, _ rows: SQLConnection
+    ) throws {
+        var requested = ["per_volume_gigabytes": volumeSize]
+        for (resource, amount) in zip(resourcesOfTypes, [volumes, snapshots, gigabytes]) {
+            requested[key(resource, type.id)] = amount
+            if !onlyType { requested[resource] = amount }
+        }
+        try require(requested, in: project, rows) { $0.replacing(" \(type.id)", with: "_\(type.name)") }
+    }
+
+    static func require(
+        _ requested: [String: Int], in project: String, _ rows: SQLConnection, name: (String) -> String = { $0 }
+    ) throws {
+        let (quotas, used) = (try Quotas(of: project, builtIn: builtInLimits, in: rows), try of(project, in: rows))
+        do { try quotas.require(requested, used: used) } catch {
+            throw Fault(
+                413,
+                "Quota exceeded for \(name(error.resource)): requested \(error.requested), but \(error.used) of "
+                    + "\(error.limit) are used.")
+        }
+    }
+}

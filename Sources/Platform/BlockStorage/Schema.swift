@@ -1,0 +1,76 @@
+import PlatformKit
+
+/// The tables of the service. Released migrations never change; add new ones at the end.
+enum Schema {
+    /// Times are microseconds since 1970. Columns named `disk`, `specs` or `metadata` hold JSON.
+    static let migrations = [
+        Workflows.migration, Leases.migration, Quotas.migration, Outbox.migration,
+        """
+        CREATE TABLE qos_spec (
+            id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, consumer TEXT NOT NULL, specs TEXT NOT NULL,
+            created_at INTEGER NOT NULL);
+        CREATE TABLE volume_type (
+            id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, description TEXT, is_public INTEGER NOT NULL,
+            specs TEXT NOT NULL, qos_id TEXT REFERENCES qos_spec (id), created_at INTEGER NOT NULL);
+        INSERT INTO volume_type VALUES (
+            '\(VolumeType.defaultID)', '__DEFAULT__', 'Default Volume Type', 1, '{}', NULL, 0);
+        CREATE TABLE type_access (
+            type_id TEXT NOT NULL REFERENCES volume_type (id) ON DELETE CASCADE, project_id TEXT NOT NULL,
+            PRIMARY KEY (type_id, project_id));
+        CREATE TABLE default_type (project_id TEXT PRIMARY KEY, type_id TEXT NOT NULL REFERENCES volume_type (id));
+
+        CREATE TABLE volume (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT, description TEXT,
+            size INTEGER NOT NULL, status TEXT NOT NULL, type_id TEXT NOT NULL REFERENCES volume_type (id),
+            bootable INTEGER NOT NULL, is_readonly INTEGER, metadata TEXT NOT NULL, image_metadata TEXT NOT NULL,
+            snapshot_id TEXT, source_volid TEXT, disk TEXT, migration_status TEXT, job_id TEXT,
+            reserved_size INTEGER, reserved_type_id TEXT, created_at INTEGER NOT NULL, updated_at INTEGER);
+        CREATE INDEX volume_by_project ON volume (project_id, created_at);
+        CREATE TABLE snapshot (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT, description TEXT,
+            volume_id TEXT NOT NULL REFERENCES volume (id), type_id TEXT NOT NULL, size INTEGER NOT NULL,
+            status TEXT NOT NULL, progress TEXT NOT NULL, metadata TEXT NOT NULL, bootable INTEGER NOT NULL,
+            image_metadata TEXT NOT NULL, disk TEXT NOT NULL, job_id TEXT, created_at INTEGER NOT NULL,
+            updated_at INTEGER);
+        CREATE INDEX snapshot_by_project ON snapshot (project_id, created_at);
+        CREATE INDEX snapshot_by_volume ON snapshot (volume_id);
+        CREATE TABLE attachment (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, volume_id TEXT NOT NULL REFERENCES volume (id),
+            instance_id TEXT, host_name TEXT, device TEXT, mode TEXT NOT NULL, status TEXT NOT NULL,
+            is_export INTEGER NOT NULL, attached_at INTEGER, created_at INTEGER NOT NULL);
+        CREATE INDEX attachment_by_volume ON attachment (volume_id);
+        CREATE TABLE transfer (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, name TEXT,
+            volume_id TEXT NOT NULL UNIQUE REFERENCES volume (id) ON DELETE CASCADE, key_hash TEXT NOT NULL,
+            no_snapshots INTEGER NOT NULL, created_at INTEGER NOT NULL);
+        CREATE TABLE message (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, request_id TEXT NOT NULL, event_id TEXT NOT NULL,
+            resource_type TEXT NOT NULL, resource_uuid TEXT NOT NULL, user_message TEXT NOT NULL,
+            created_at INTEGER NOT NULL);
+        CREATE INDEX message_by_project ON message (project_id, created_at);
+
+        CREATE TABLE backup (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT, description TEXT,
+            volume_id TEXT NOT NULL, snapshot_id TEXT, parent_id TEXT, size INTEGER NOT NULL, status TEXT NOT NULL,
+            fail_reason TEXT, container TEXT, archive TEXT NOT NULL, object_count INTEGER NOT NULL,
+            percent INTEGER NOT NULL, metadata TEXT NOT NULL, job_id TEXT, data_timestamp INTEGER NOT NULL,
+            created_at INTEGER NOT NULL, updated_at INTEGER);
+        CREATE INDEX backup_by_project ON backup (project_id, created_at);
+        CREATE TABLE backup_target (
+            id TEXT PRIMARY KEY, sealed_endpoint TEXT NOT NULL, is_default INTEGER NOT NULL);
+        -- Jobs that are working in an archive. One that deletes chunks works alone.
+        CREATE TABLE archive_lock (job_id TEXT PRIMARY KEY, archive TEXT NOT NULL, is_exclusive INTEGER NOT NULL);
+
+        -- Images that were converted once, as snapshots to clone.
+        CREATE TABLE image_base (
+            id TEXT PRIMARY KEY, image_id TEXT NOT NULL, disk TEXT NOT NULL, size INTEGER NOT NULL);
+        -- Storage policies that have held a disk. Only those are swept.
+        CREATE TABLE used_policy (policy INTEGER PRIMARY KEY);
+        -- Disks and snapshots that nothing refers to any more.
+        CREATE TABLE garbage (id TEXT PRIMARY KEY, disk TEXT NOT NULL, is_snapshot INTEGER NOT NULL);
+        CREATE TABLE host_service (
+            id TEXT PRIMARY KEY, node_id TEXT NOT NULL, host TEXT NOT NULL, program TEXT NOT NULL,
+            is_disabled INTEGER NOT NULL, disabled_reason TEXT, updated_at INTEGER NOT NULL);
+        """,
+    ]
+}

@@ -1,0 +1,122 @@
+import JSON
+import PlatformKit
+import SQL
+
+struct SnapshotHandlers: Sendable {
+    let context: Context
+
+    private static var listing: Listing<Snapshot> {
+        Listing(
+            "snapshots", sortKeys: ["size", "status", "volume_id"], optionalSortKeys: ["name", "updated_at"],
+            filters: [
+                "name": .text(column: "name"), "display_name": .text(column: "name"), "status": .text(column: "status"),
+                "volume_id": .text(column: "volume_id"), "project_id": .text(column: "project_id"),
+                "metadata": .metadata(column: "metadata"), "availability_zone": .constant(HostService.zone),
+                "consumes_quota": .boolean(column: "1"),
+            ])
+    }
+
+    var actions: [Action] {
+        [
+            Action("os-reset_status", .admin("volume_extension:snapshot_admin_actions:reset_status"), resetStatus),
+            Action("os-update_snapshot_status", .member("snapshot_extension:update_snapshot_status"), updateStatus),
+            Action("os-force_delete", .admin("volume_extension:snapshot_admin_actions:force_delete")) {
+                try delete($0, isForced: true)
+            },
+        ]
+    }
+
+    func list(_ call: Call, inDetail: Bool) throws -> Reply {
+        try context.read { rows in
+            try Self.listing.reply(call, among: call.visibleProjects, in: rows) { $0.view(inDetail: inDetail) }
+        }
+    }
+
+    func show(_ call: Call) throws -> Reply {
+        try context.read { Reply(200, ["snapshot": try call.find(Snapshot.self, in: $0).view(inDetail: true)]) }
+    }
+
+    func create(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let volumeID: String
+            let name, displayName, description: String?
+            let force: Bool?
+            let metadata: [String: String]?
+        }
+        let request: Request = try call.decode("snapshot")
+        let allowsAttached = request.force ?? call.speaks(66)
+        return try context.start { change in
+            let volume = try call.find(Volume.self, request.volumeID, in: change.rows)
+            try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
+            let disk = try volume.diskToCopy(in: change.rows)
+            var snapshot = Snapshot(
+                id: UUIDText.make(), projectID: volume.projectID, userID: call.userID,
+                name: try Validation.text(request.name ?? request.displayName, "name"),
+                description: try Validation.text(request.description, "description"), volumeID: volume.id,
+                typeID: volume.typeID, size: volume.size, metadata: try Validation.metadata(request.metadata),
+                bootable: volume.bootable, imageMetadata: volume.imageMetadata, disk: Disk(in: disk.backend),
+                createdAt: change.now)
+            let type = try VolumeType.of(volume, in: change.rows)
+            try Usage.require(snapshots: 1, gigabytes: volume.size, of: type, in: volume.projectID, change.rows)
+            var job = Job(.createSnapshot, for: snapshot, call)
+            (job.disk, job.snapshot, snapshot.jobID) = (disk, snapshot.disk, job.id)
+            try snapshot.insert(in: change.rows)
+            try change.notify("create.start", of: snapshot)
+            return (job, Reply(202, ["snapshot": snapshot.view(inDetail: false)]))
+        }
+    }
+
+    func update(_ call: Call) throws -> Reply {
+        try context.write { change in
+            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            try UpdateRequest.apply(call, to: &snapshot)
+            try change.save(snapshot, event: "update.end")
+            return Reply(200, ["snapshot": snapshot.view(inDetail: false)])
+        }
+    }
+
+    func delete(_ call: Call, isForced: Bool) throws -> Reply {
+        try context.start { change in
+            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            if !isForced { try snapshot.requireDeletable(in: change.rows) }
+            let job = Job(.deleteSnapshot, for: snapshot, call)
+            snapshot.begin(job, as: .deleting)
+            try change.save(snapshot, event: "delete.start")
+            return (job, .accepted)
+        }
+    }
+
+    private func resetStatus(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let status: Snapshot.Status }
+        let request: Request = try call.decode("os-reset_status")
+        try context.write { change in
+            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            snapshot.settle(as: request.status)
+            try change.save(snapshot, event: "reset_status.end")
+        }
+        return .accepted
+    }
+
+    /// For a snapshot that a compute service takes. One that a job of this service is working on cannot be changed.
+    private func updateStatus(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let status: Snapshot.Status
+            let progress: String?
+        }
+        let request: Request = try call.decode("os-update_snapshot_status")
+        let next: [Snapshot.Status: [Snapshot.Status]] = [
+            .creating: [.creating, .available, .error], .deleting: [.deleting, .errorDeleting],
+        ]
+        try context.write { change in
+            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            guard snapshot.jobID == nil, next[snapshot.status]?.contains(request.status) ?? false else {
+                throw Fault.invalid(
+                    "The status cannot change from \(snapshot.status.rawValue) to \(request.status.rawValue).")
+            }
+            snapshot.status = request.status
+            snapshot.progress = try Validation.text(request.progress, "progress") ?? snapshot.progress
+            try change.save(snapshot)
+        }
+        return .accepted
+    }
+}

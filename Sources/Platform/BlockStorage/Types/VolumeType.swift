@@ -1,0 +1,67 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// A kind of volume. Its extra specs name a driver and a storage policy.
+struct VolumeType: Record {
+    static let table = "volume_type"
+    static let defaultID = "5d1f0c3e-7a42-4b6e-9c58-0e2a6f4d8b17"
+
+    let id: String
+    var name: String
+    var description: String?
+    var isPublic: Bool
+    var specs: [String: String]
+    var qosID: String?
+    let createdAt: Int64
+
+    /// The types that a caller may see and use.
+    static func visible(to call: Call) -> Page.Filter {
+        var filter = Page.Filter()
+        guard !call.isAdmin else { return filter }
+        filter.add(
+            "is_public = 1 OR id IN (SELECT type_id FROM type_access WHERE project_id = ?)",
+            [.text(call.caller?.project?.id ?? "")])
+        return filter
+    }
+
+    /// The visible type with this id or name.
+    static func find(_ reference: String, for call: Call, in rows: SQLConnection) throws -> VolumeType {
+        let visible = visible(to: call)
+        for column in ["id", "name"] {
+            let found = try all(
+                where: "\(visible.sql) AND \(column) = ?", visible.values + [.text(reference)], in: rows)
+            if let type = found.first { return type }
+        }
+        throw Fault.notFound("Volume type", reference)
+    }
+
+    static func of(_ volume: Volume, in rows: SQLConnection) throws -> VolumeType {
+        try existing(volume.typeID, in: rows)
+    }
+
+    /// The type of a project's volumes that name none.
+    static func `default`(of project: String, in rows: SQLConnection) throws -> VolumeType {
+        let own = try rows.row("SELECT type_id FROM default_type WHERE project_id = ?", [.text(project)])
+        return try existing(own?.text("type_id") ?? defaultID, in: rows)
+    }
+
+    private static func existing(_ id: String, in rows: SQLConnection) throws -> VolumeType {
+        guard let type = try find(id, in: rows) else { throw Fault.notFound("Volume type", id) }
+        return type
+    }
+
+    /// As in Cinder, only administrators see the specs that describe the backend.
+    func visibleSpecs(for call: Call) -> [String: String] {
+        let forUsers = ["RESKEY:availability_zones", "multiattach", "replication_enabled"]
+        return specs.filter { call.isAdmin || forUsers.contains($0.key) }
+    }
+
+    func view(for call: Call) -> JSONValue {
+        [
+            "id": .string(id), "name": .string(name), "description": JSONValue(description),
+            "is_public": .bool(isPublic),
+            "extra_specs": visibleSpecs(for: call).stored,
+        ]
+    }
+}

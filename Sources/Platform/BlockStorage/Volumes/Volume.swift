@@ -1,0 +1,115 @@
+import JSON
+import PlatformKit
+import SQL
+
+struct Volume: Resource {
+    enum Status: String, StoredValue {
+        case creating, available, reserved, attaching, detaching, maintenance, deleting, extending, retyping
+        case uploading, downloading, reverting, error
+        case inUse = "in-use"
+        case backingUp = "backing-up"
+        case restoringBackup = "restoring-backup"
+        case awaitingTransfer = "awaiting-transfer"
+        case errorDeleting = "error_deleting"
+        case errorExtending = "error_extending"
+        case errorRestoring = "error_restoring"
+    }
+
+    static let (table, kind) = ("volume", "Volume")
+
+    let id: String
+    var projectID: String
+    var userID: String
+    var name: String?
+    var description: String?
+    /// In GiB.
+    var size: Int
+    var status: Status
+    var typeID: String
+    var bootable = false
+    /// `nil` until somebody sets the flag.
+    var isReadonly: Bool?
+    var metadata: [String: String] = [:]
+    var imageMetadata: [String: String] = [:]
+    var snapshotID: String?
+    var sourceVolid: String?
+    /// `nil` until the volume has been created.
+    var disk: Disk?
+    var migrationStatus: String?
+    var jobID: String?
+    /// The size and the type that the running job leads to. They count against quotas meanwhile.
+    var reservedSize: Int?
+    var reservedTypeID: String?
+    let createdAt: Int64
+    var updatedAt: Int64?
+
+    var usage: JSONValue {
+        [
+            "size": .integer(size), "status": status.stored, "volume_type": .string(typeID),
+            "snapshot_id": JSONValue(snapshotID), "launched_at": Timestamp.view(createdAt),
+        ]
+    }
+
+    /// Throws unless the volume has one of these states. `action` completes "Cannot ...".
+    func require(_ allowed: Status..., to action: String) throws {
+        guard !allowed.contains(status) else { return }
+        let names = allowed.map(\.rawValue).joined(separator: " or ")
+        throw Fault.invalid(
+            "Invalid volume: Cannot \(action). Volume \(id) status must be \(names), but is \(status.rawValue).")
+    }
+
+    /// The disk, which a volume lacks if its creation has failed.
+    func existingDisk() throws -> Disk {
+        guard let disk else { throw Fault.invalid("Invalid volume: Volume \(id) was never created.") }
+        return disk
+    }
+
+    /// The disk, for an operation that takes a snapshot of it.
+    func diskToCopy(in rows: SQLConnection) throws -> Disk {
+        let disk = try existingDisk()
+        guard try disk.backend.driver == .store || attachments(in: rows).isEmpty else {
+            throw Fault.invalid("Invalid volume: The file driver cannot copy an attached volume. Detach it first.")
+        }
+        return disk
+    }
+
+    func attachments(in rows: SQLConnection) throws -> [VolumeAttachment] {
+        try VolumeAttachment.all(where: "volume_id = ? ORDER BY created_at", [.text(id)], in: rows)
+    }
+
+    func snapshots(in rows: SQLConnection) throws -> [Snapshot] {
+        try Snapshot.all(where: "volume_id = ? ORDER BY created_at", [.text(id)], in: rows)
+    }
+
+    /// Throws if the volume has an attachment, whatever an administrator has set its status to.
+    func requireDetached(to action: String, in rows: SQLConnection) throws {
+        guard try attachments(in: rows).isEmpty else {
+            throw Fault.invalid("Invalid volume: Cannot \(action). Volume \(id) is attached.")
+        }
+    }
+
+    /// Throws while a snapshot or a clone is about to be taken of the present disk.
+    func requireNoPendingCopy(to action: String, in rows: SQLConnection) throws {
+        let pending =
+            try Volume.count(
+                where: "source_volid = ? AND status = 'creating' AND job_id IS NOT NULL", [.text(id)], in: rows)
+            + Snapshot.count(
+                where: "volume_id = ? AND status = 'creating' AND job_id IS NOT NULL", [.text(id)], in: rows)
+        guard pending == 0 else {
+            throw Fault.invalid("Invalid volume: Cannot \(action) while a snapshot or a clone of it is being created.")
+        }
+    }
+
+    /// Hands the volume to a job.
+    mutating func begin(_ job: Job, as status: Status) { (jobID, self.status) = (job.id, status) }
+
+    /// Ends or supersedes the running job. Without a `status` the volume gets the one that its attachments imply.
+    mutating func settle(as status: Status? = nil, in rows: SQLConnection) throws {
+        let attached = Set(try attachments(in: rows).map(\.status))
+        (jobID, reservedSize, reservedTypeID) = (nil, nil, nil)
+        let implied: [(VolumeAttachment.Status, Status)] = [
+            (.attached, .inUse), (.attaching, .attaching), (.reserved, .reserved),
+        ]
+        self.status = status ?? implied.first { attached.contains($0.0) }?.1 ?? .available
+    }
+}

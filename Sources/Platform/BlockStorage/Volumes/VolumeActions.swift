@@ -1,0 +1,249 @@
+import DiskImages
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// `POST /volumes/{id}/action`, apart from attaching and detaching.
+struct VolumeActions: Sendable {
+    let context: Context
+
+    var all: [Action] {
+        [
+            Action("os-extend", .member("volume:extend"), extend),
+            Action("os-retype", .member("volume:retype"), retype),
+            Action("revert", .member("volume:revert_to_snapshot"), since: 40, revert),
+            Action("os-volume_upload_image", .member("volume_extension:volume_actions:upload_image"), upload),
+            Action("os-set_bootable", .member("volume:update"), setBootable),
+            Action("os-update_readonly_flag", .member("volume:update_readonly_flag"), setReadonly),
+            Action("os-set_image_metadata", .member("volume_extension:volume_image_metadata:set"), setImageMetadata),
+            Action(
+                "os-unset_image_metadata", .member("volume_extension:volume_image_metadata:remove"), unsetImageMetadata),
+            Action("os-show_image_metadata", .reader("volume_extension:volume_image_metadata:show")) { call in
+                try context.read { Reply(200, ["metadata": try call.find(Volume.self, in: $0).imageMetadata.stored]) }
+            },
+            Action("os-reset_status", .admin("volume_extension:volume_admin_actions:reset_status"), resetStatus),
+            Action("os-force_delete", .admin("volume_extension:volume_admin_actions:force_delete")) {
+                try VolumeHandlers(context: context).delete($0, isForced: true, cascades: false)
+            },
+        ]
+    }
+
+    private func extend(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let newSize: Int }
+        let size = try Validation.size(call.decode("os-extend", as: Request.self).newSize)
+        return try context.start { change in
+            var volume = try call.find(Volume.self, in: change.rows)
+            // QEMU cannot grow a disk that it reaches over NBD.
+            try volume.require(.available, to: "extend it")
+            try volume.requireDetached(to: "extend it", in: change.rows)
+            try volume.requireNoPendingCopy(to: "extend it", in: change.rows)
+            guard size > volume.size else {
+                throw Fault.invalid(
+                    "Invalid input received: New size for extend must be greater than current size. "
+                        + "(current: \(volume.size), extended: \(size)).")
+            }
+            let type = try VolumeType.of(volume, in: change.rows)
+            try Usage.require(
+                gigabytes: size - volume.size, volumeSize: size, of: type, in: volume.projectID, change.rows)
+            var job = Job(.extend, for: volume, call)
+            (job.disk, job.size, volume.reservedSize) = (try volume.existingDisk(), size, size)
+            volume.begin(job, as: .extending)
+            try change.save(volume, event: "resize.start")
+            return (job, .accepted)
+        }
+    }
+
+    private func retype(_ call: Call) throws -> Reply {
+        enum Policy: String, Decodable {
+            case never
+            case onDemand = "on-demand"
+        }
+        struct Request: Decodable {
+            let newType: String
+            let migrationPolicy: Policy?
+        }
+        let request: Request = try call.decode("os-retype")
+        return try context.start { change in
+            var volume = try call.find(Volume.self, in: change.rows)
+            try volume.require(.available, .inUse, to: "retype it")
+            let (type, disk) = (
+                try VolumeType.find(request.newType, for: call, in: change.rows), try volume.existingDisk()
+            )
+            guard type.id != volume.typeID else {
+                throw Fault.invalid("Invalid input received: New volume type must be different from the current one.")
+            }
+            try Usage.require(
+                volumes: 1, gigabytes: volume.size, of: type, onlyType: true, in: volume.projectID, change.rows)
+            let backend = try context.backends.schedule(type, preferring: disk.backend, in: change.rows).get()
+            guard backend != disk.backend else {
+                volume.typeID = type.id
+                try change.save(volume, event: "retype")
+                return (nil, .accepted)
+            }
+            guard request.migrationPolicy == .onDemand else {
+                throw Fault.invalid(
+                    "Invalid volume: The new type needs a migration. Set the migration policy to on-demand.")
+            }
+            try volume.requireDetached(to: "migrate it", in: change.rows)
+            try volume.requireNoPendingCopy(to: "migrate it", in: change.rows)
+            guard try volume.snapshots(in: change.rows).isEmpty else {
+                throw Fault.invalid("Invalid volume: A volume with snapshots cannot be migrated.")
+            }
+            var job = Job(.retype, for: volume, call)
+            job.read(disk)
+            (job.target, job.size) = (Disk(in: backend), volume.size)
+            (volume.reservedTypeID, volume.migrationStatus) = (type.id, "migrating")
+            volume.begin(job, as: .retyping)
+            try change.save(volume)
+            return (job, .accepted)
+        }
+    }
+
+    private func revert(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let snapshotID: String }
+        let request: Request = try call.decode("revert")
+        return try context.start { change in
+            var volume = try call.find(Volume.self, in: change.rows)
+            guard var snapshot = try volume.snapshots(in: change.rows).first(where: { $0.id == request.snapshotID })
+            else {
+                throw Fault.invalid(
+                    "Snapshot \(request.snapshotID.prefix(100)) is not a snapshot of volume \(volume.id).")
+            }
+            guard volume.status == .available, snapshot.status == .available else {
+                throw Fault.conflict("Cannot revert volume \(volume.id): it and its snapshot must be available.")
+            }
+            try volume.requireDetached(to: "revert it", in: change.rows)
+            try volume.requireNoPendingCopy(to: "revert it", in: change.rows)
+            var job = Job(.revert, for: volume, call)
+            (job.snapshot, job.snapshotID) = (snapshot.disk, snapshot.id)
+            (job.target, job.size) = (Disk(in: snapshot.disk.backend), volume.size)
+            volume.begin(job, as: .reverting)
+            snapshot.begin(job, as: .restoring)
+            try change.save(volume, event: "revert.start")
+            try change.save(snapshot)
+            return (job, .accepted)
+        }
+    }
+
+    private func upload(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let imageName: String
+            let diskFormat, containerFormat, visibility: String?
+            let force, protected: Bool?
+        }
+        let request: Request = try call.decode("os-volume_upload_image")
+        let (format, container) = (request.diskFormat.nonEmpty ?? "raw", request.containerFormat.nonEmpty ?? "bare")
+        guard ["raw", "qcow2", "vmdk", "vdi", "vhd", "vhdx"].contains(format), container == "bare" else {
+            throw Fault.invalid(
+                "The disk format must be raw, qcow2, vmdk, vdi, vhd or vhdx, and the container format bare.")
+        }
+        func uploadable(_ rows: SQLConnection) throws -> (Volume, Disk) {
+            let volume = try call.find(Volume.self, in: rows)
+            try volume.require(.available, request.force == true ? .inUse : .available, to: "upload it")
+            return (volume, try volume.diskToCopy(in: rows))
+        }
+        let properties = try context.read(uploadable).0.imageMetadata.filter { key, _ in
+            !ImageClient.managedFields.contains(key) && !["image_id", "image_name"].contains(key)
+        }
+        let images = try context.images(for: call)
+        let visibility = request.visibility.nonEmpty ?? "private"
+        let image = try images.create(
+            name: Validation.requiredText(request.imageName, "image_name"), diskFormat: format,
+            containerFormat: container,
+            visibility: visibility, isProtected: request.protected ?? false, properties: properties)
+        do {
+            return try context.start { change in
+                var (volume, disk) = try uploadable(change.rows)
+                var job = Job(.upload, for: volume, call)
+                job.read(disk)
+                (job.imageID, job.imageFormat) = (image.id, format)
+                volume.begin(job, as: .uploading)
+                try change.save(volume)
+                let view: JSONValue = [
+                    "id": .string(volume.id), "updated_at": Timestamp.view(change.now), "status": volume.status.stored,
+                    "display_description": JSONValue(volume.description), "size": .integer(volume.size),
+                    "volume_type": try VolumeType.of(volume, in: change.rows).view(for: call),
+                    "image_id": .string(image.id), "image_name": .string(request.imageName),
+                    "container_format": .string(container), "disk_format": .string(format),
+                    "visibility": .string(visibility), "protected": .bool(request.protected ?? false),
+                ]
+                return (job, Reply(202, ["os-volume_upload_image": view]))
+            }
+        } catch let fault as Fault {
+            try? images.delete(image.id)
+            throw fault
+        }
+    }
+
+    private func setBootable(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let bootable: Bool }
+        let request: Request = try call.decode("os-set_bootable")
+        try update(call) { $0.bootable = request.bootable }
+        return Reply(200)
+    }
+
+    private func setReadonly(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let readonly: Bool }
+        let request: Request = try call.decode("os-update_readonly_flag")
+        try update(call) { volume in
+            try volume.require(.available, to: "change its read-only flag")
+            volume.isReadonly = request.readonly
+        }
+        return .accepted
+    }
+
+    private func setImageMetadata(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let metadata: [String: String] }
+        let items = try Validation.metadata(call.decode("os-set_image_metadata", as: Request.self).metadata)
+        let volume = try update(call) { volume in
+            volume.imageMetadata.merge(items) { $1 }
+            try Validation.metadata(volume.imageMetadata.mapValues { _ in "" })
+        }
+        return Reply(200, ["metadata": volume.imageMetadata.stored])
+    }
+
+    private func unsetImageMetadata(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let key: String }
+        let key = try call.decode("os-unset_image_metadata", as: Request.self).key
+        try update(call) { volume in
+            guard volume.imageMetadata.removeValue(forKey: key) != nil else {
+                throw Fault.notFound("Image metadata item", key)
+            }
+        }
+        return Reply(200)
+    }
+
+    private func resetStatus(_ call: Call) throws -> Reply {
+        enum AttachStatus: String, Decodable { case attached, detached }
+        struct Request: Decodable {
+            let status: Volume.Status?
+            let attachStatus: AttachStatus?
+            let migrationStatus: String?
+        }
+        let request: Request = try call.decode("os-reset_status")
+        guard request.status != nil || request.attachStatus != nil || request.migrationStatus != nil else {
+            throw Fault.invalid("Must specify 'status', 'attach_status' or 'migration_status' for update.")
+        }
+        if request.attachStatus == .detached { try Attaching(context: context).detach(call) { _ in true } }
+        try context.write { change in
+            var volume = try call.find(Volume.self, in: change.rows)
+            if let status = request.status { try volume.settle(as: status, in: change.rows) }
+            if let status = try Validation.text(request.migrationStatus, "migration_status") {
+                volume.migrationStatus = status == "none" ? nil : status
+            }
+            try change.save(volume, event: "reset_status.end")
+        }
+        return .accepted
+    }
+
+    @discardableResult
+    private func update(_ call: Call, _ body: (inout Volume) throws -> Void) throws -> Volume {
+        try context.write { change in
+            var volume = try call.find(Volume.self, in: change.rows)
+            try body(&volume)
+            try change.save(volume)
+            return volume
+        }
+    }
+}

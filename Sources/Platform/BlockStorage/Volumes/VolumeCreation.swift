@@ -1,0 +1,131 @@
+import DiskImages
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// The body of `POST /volumes`.
+struct CreateVolumeRequest: Decodable {
+    var size: Int?
+    var name, displayName, description, displayDescription, volumeType, availabilityZone: String?
+    var snapshotID, sourceVolid, imageRef, imageID, backupID, consistencygroupID, groupID: String?
+    var metadata: [String: String]?
+    var multiattach: Bool?
+
+    var image: String? { imageRef.nonEmpty ?? imageID.nonEmpty }
+
+    func validate(_ call: Call) throws {
+        guard [snapshotID.nonEmpty, sourceVolid.nonEmpty, image, backupID.nonEmpty].compactMap({ $0 }).count <= 1 else {
+            throw Fault.invalid("Invalid input received: May specify only one of snapshot, image, volume or backup.")
+        }
+        guard backupID.nonEmpty == nil || call.speaks(47) else {
+            throw Fault.invalid("backup_id needs microversion 3.47 or later.")
+        }
+        if let group = groupID.nonEmpty ?? consistencygroupID.nonEmpty { throw Fault.notFound("Group", group) }
+        guard multiattach != true else { throw Fault.invalid("Multiattach is not supported.") }
+        try Validation.zone(availabilityZone)
+    }
+}
+
+/// Turns a request into a new volume and the job that creates its disk.
+struct VolumeCreation {
+    let context: Context
+    let call: Call
+    let change: Change
+
+    /// What the new volume inherits.
+    private struct Source {
+        var minSize = 1
+        var defaultSize: Int?
+        var typeID: String?
+        var backend: Backend?
+    }
+
+    /// `image` has been looked up with the caller's token. There is no job if no backend suits the volume.
+    func prepare(_ request: CreateVolumeRequest, image: ImageClient.Image?) throws -> (Volume, Job?) {
+        var volume = Volume(
+            id: UUIDText.make(), projectID: try call.projectID, userID: call.userID,
+            name: try Validation.text(request.name ?? request.displayName, "name"),
+            description: try Validation.text(request.description ?? request.displayDescription, "description"),
+            size: 0, status: .creating, typeID: "", metadata: try Validation.metadata(request.metadata),
+            createdAt: change.now)
+        var job = Job(.createVolume, for: volume, call)
+        let source = try image.map { try use($0, &volume, &job) } ?? useSource(request, &volume, &job)
+        guard let size = request.size ?? source.defaultSize else {
+            throw Fault.invalid("Invalid input received: 'size' is a required property.")
+        }
+        volume.size = try Validation.size(size)
+        guard size >= source.minSize else {
+            throw Fault.invalid(
+                "Invalid input received: Volume size '\(size)'GB cannot be smaller than its source, \(source.minSize)GB."
+            )
+        }
+        let type =
+            try request.volumeType.nonEmpty.map { try VolumeType.find($0, for: call, in: change.rows) }
+            ?? source.typeID.flatMap { try VolumeType.find($0, in: change.rows) }
+            ?? VolumeType.default(of: volume.projectID, in: change.rows)
+        volume.typeID = type.id
+        try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change.rows)
+        var isScheduled = true
+        switch try context.backends.schedule(type, preferring: source.backend, in: change.rows) {
+        case .success(let backend):
+            try Job.requireOneNode(source.backend, backend)
+            (job.target, job.size, volume.jobID) = (Disk(in: backend), size, job.id)
+        case .failure(let fault):
+            (volume.status, isScheduled) = (.error, false)
+            try Message.add(fault.message, about: job, change)
+        }
+        try volume.insert(in: change.rows)
+        try change.notify("create.start", of: volume)
+        if isScheduled, var backup = try job.backupID.flatMap({ try Backup.find($0, in: change.rows) }) {
+            backup.begin(job, as: .restoring)
+            try change.save(backup, event: "restore.start")
+        }
+        return (volume, isScheduled ? job : nil)
+    }
+
+    private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+        if let id = request.snapshotID.nonEmpty {
+            let snapshot = try call.find(Snapshot.self, id, in: change.rows)
+            try snapshot.require(.available, .backingUp, to: "create a volume from it")
+            (volume.snapshotID, volume.bootable, volume.imageMetadata) = (id, snapshot.bootable, snapshot.imageMetadata)
+            job.snapshot = snapshot.disk
+            return Source(
+                minSize: snapshot.size, defaultSize: snapshot.size, typeID: snapshot.typeID,
+                backend: snapshot.disk.backend)
+        }
+        if let id = request.sourceVolid.nonEmpty {
+            let other = try call.find(Volume.self, id, in: change.rows)
+            try other.require(.available, .inUse, to: "clone it")
+            (volume.sourceVolid, volume.bootable, volume.imageMetadata) = (id, other.bootable, other.imageMetadata)
+            job.read(try other.diskToCopy(in: change.rows))
+            return Source(
+                minSize: other.size, defaultSize: other.size, typeID: other.typeID, backend: other.disk?.backend)
+        }
+        guard let id = request.backupID.nonEmpty else { return Source() }
+        let backup = try call.find(Backup.self, id, in: change.rows)
+        try backup.require(.available, to: "restore it")
+        (job.backupID, job.archive) = (backup.id, backup.archive)
+        return Source(minSize: backup.size, defaultSize: backup.size)
+    }
+
+    private func use(_ image: ImageClient.Image, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+        guard image.status == "active" else {
+            throw Fault.invalid("Invalid input received: Image \(image.id) is not active.")
+        }
+        guard let format = image.diskFormat, QemuImage.formats[format] != nil,
+            ["bare", "ami", "aki", "ari", "ovf"].contains(image.containerFormat ?? "")
+        else { throw Fault.invalid("Invalid input received: A volume cannot be made of an image of this format.") }
+        var metadata = image.fields.filter {
+            !ImageClient.managedFields.contains($0.key) && !$0.key.hasPrefix("os_glance")
+        }
+        for key in ["checksum", "container_format", "disk_format", "min_disk", "min_ram", "size"] {
+            metadata[key] = image.fields[key]
+        }
+        (metadata["image_id"], metadata["image_name"]) = (image.id, image.fields["name"])
+        (volume.imageMetadata, volume.bootable) = (metadata, true)
+        (job.imageID, job.imageFormat, job.imageChecksum) = (image.id, format, image.checksum)
+        let bytes = image.virtualSize ?? image.size ?? 0
+        return Source(minSize: max(image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum()))
+    }
+}

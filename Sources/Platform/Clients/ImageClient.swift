@@ -1,0 +1,93 @@
+import JSON
+package import NIOCore
+package import PlatformKit
+
+/// The image API, as other services use it. Calls block.
+package struct ImageClient: Sendable {
+    /// What other services need to know about an image.
+    package struct Image: Sendable {
+        package let id: String
+        package let status: String
+        package let diskFormat: String?
+        package let containerFormat: String?
+        /// Of the stored bytes.
+        package let size: Int?
+        package let virtualSize: Int?
+        /// In GiB.
+        package let minDisk: Int
+        package let checksum: String?
+        /// All fields and properties that are a string or a number.
+        package let fields: [String: String]
+
+        fileprivate init(_ json: JSONValue) {
+            (id, status) = (json["id"]?.string ?? "", json["status"]?.string ?? "")
+            (diskFormat, containerFormat) = (json["disk_format"]?.string, json["container_format"]?.string)
+            (size, virtualSize) = (json["size"]?.integer, json["virtual_size"]?.integer)
+            minDisk = json["min_disk"]?.integer ?? 0
+            checksum = json["os_hash_value"]?.string ?? json["checksum"]?.string
+            let pairs = (json.members ?? []).compactMap { member in
+                (member.value.string ?? member.value.integer.map { "\($0)" }).map { (member.name, $0) }
+            }
+            fields = Dictionary(pairs) { $1 }
+        }
+    }
+
+    /// Fields that the image service manages, as opposed to properties that users set.
+    package static let managedFields: Set<String> = [
+        "id", "name", "status", "visibility", "owner", "size", "virtual_size", "checksum", "os_hash_algo",
+        "os_hash_value", "created_at", "updated_at", "self", "file", "schema", "stores", "direct_url", "locations",
+        "tags", "protected", "os_hidden", "disk_format", "container_format", "min_disk", "min_ram",
+    ]
+
+    private let service: LocalService
+    private let caller: Caller
+    private let requestID: String
+
+    package init(_ service: LocalService, as caller: Caller, requestID: String) {
+        self.service = service
+        self.caller = caller
+        self.requestID = requestID
+    }
+
+    /// `nil` if there is no such image, or the caller may not see it.
+    package func find(_ id: String) throws -> Image? {
+        do { return Image(try send("GET", [id]).body ?? .null) } catch let fault as Fault where fault.status == 404 {
+            return nil
+        }
+    }
+
+    /// Creates an image that waits for its bytes.
+    package func create(
+        name: String, diskFormat: String, containerFormat: String, visibility: String, isProtected: Bool,
+        properties: [String: String]
+    ) throws -> Image {
+        let fields: JSONValue = [
+            "name": .string(name), "disk_format": .string(diskFormat), "container_format": .string(containerFormat),
+            "visibility": .string(visibility), "protected": .bool(isProtected),
+        ]
+        let body = fields.with(properties.sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) })
+        return Image(try send("POST", [], body: body).body ?? .null)
+    }
+
+    /// Hands the bytes of an image to `receive`, in order.
+    package func download(_ id: String, _ receive: @escaping (ByteBuffer) throws -> Void) throws {
+        guard let stream = try send("GET", [id, "file"]).stream else {
+            throw Fault.conflict("Image \(id) has no data.")
+        }
+        try stream.produce(receive)
+    }
+
+    /// Stores the bytes that `next` returns until it returns `nil`.
+    package func upload(_ id: String, _ next: @escaping () throws -> ByteBuffer?) throws {
+        _ = try service.send("PUT", ["v2", "images", id, "file"], upload: next, as: caller, requestID: requestID)
+    }
+
+    /// Deletes an image, unless it is gone or protected.
+    package func delete(_ id: String) throws {
+        do { _ = try send("DELETE", [id]) } catch let fault as Fault where [403, 404].contains(fault.status) {}
+    }
+
+    private func send(_ method: String, _ path: [String], body: JSONValue = .null) throws -> Reply {
+        try service.send(method, ["v2", "images"] + path, body: body, as: caller, requestID: requestID)
+    }
+}

@@ -1,0 +1,80 @@
+import Daemon
+import Glibc
+
+/// Another program, started without a shell and with an empty environment. It is killed when this value goes, and also
+/// when the thread that started it ends.
+package final class ChildProcess {
+    private let id: pid_t
+    private let output: Int32
+    private var exitStatus: Int32?
+    private var bytes: [UInt8] = []
+
+    private static let maxOutputBytes = 64 << 10
+    private static let searchPath = getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
+
+    /// Whether `program` is on the `PATH`.
+    package static func isInstalled(_ program: String) -> Bool {
+        searchPath.split(separator: ":").contains { access("\($0)/\(program)", X_OK) == 0 }
+    }
+
+    package init(_ arguments: [String]) throws {
+        var ends: [Int32] = [0, 0]
+        guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+            throw FileError(operation: "start", path: arguments.first ?? "", code: errno)
+        }
+        defer { close(ends[1]) }
+        var (actions, attributes, signals) = (posix_spawn_file_actions_t(), posix_spawnattr_t(), sigset_t())
+        posix_spawn_file_actions_init(&actions)
+        posix_spawnattr_init(&attributes)
+        defer {
+            posix_spawn_file_actions_destroy(&actions)
+            posix_spawnattr_destroy(&attributes)
+        }
+        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        for descriptor: Int32 in [1, 2] { posix_spawn_file_actions_adddup2(&actions, ends[1], descriptor) }
+        // Servers block the signals that stop them, and a child would inherit that.
+        sigemptyset(&signals)
+        posix_spawnattr_setsigmask(&attributes, &signals)
+        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
+        let words = (["setpriv", "--pdeathsig", "KILL", "--no-new-privs", "--"] + arguments).map { strdup($0) }
+        let environment = [strdup("PATH=\(Self.searchPath)")]
+        defer { for text in words + environment { free(text) } }
+        var child: pid_t = 0
+        let code = posix_spawnp(&child, "setpriv", &actions, &attributes, words + [nil], environment + [nil])
+        guard code == 0 else {
+            close(ends[0])
+            throw FileError(operation: "start", path: "setpriv", code: code)
+        }
+        (id, output) = (child, ends[0])
+    }
+
+    deinit {
+        if exitStatus == nil {
+            kill(id, SIGKILL)
+            while waitpid(id, nil, 0) < 0, errno == EINTR {}
+        }
+        close(output)
+    }
+
+    /// The first 64 KiB that the program has printed, on both of its streams.
+    package var text: String { String(decoding: bytes, as: UTF8.self) }
+
+    /// Asks the program to stop.
+    package func terminate() { if exitStatus == nil { kill(id, SIGTERM) } }
+
+    /// Waits up to the given time. Returns whether the program succeeded, or `nil` if it is still running.
+    package func wait(milliseconds: Int32) -> Bool? {
+        var event = pollfd(fd: output, events: Int16(POLLIN), revents: 0)
+        if exitStatus == nil, poll(&event, 1, milliseconds) > 0 {
+            var piece = [UInt8](repeating: 0, count: 4096)
+            let count = read(output, &piece, piece.count)
+            bytes += piece.prefix(min(max(0, count), Self.maxOutputBytes - bytes.count))
+            if count == 0 {
+                var status: Int32 = -1
+                while waitpid(id, &status, 0) < 0, errno == EINTR {}
+                exitStatus = status
+            }
+        }
+        return exitStatus.map { $0 == 0 }
+    }
+}

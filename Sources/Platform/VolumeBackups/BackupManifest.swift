@@ -1,0 +1,88 @@
+package import JSON
+
+/// All that is needed to restore a backup. Written last: a backup without a manifest does not exist.
+package struct BackupManifest: Equatable, Sendable {
+    /// Of the disk, in bytes.
+    package let size: Int64
+    /// What the volume service wants to know when it restores or imports the backup.
+    package let details: JSONValue
+    /// Chunks that hold data.
+    package let chunkCount: Int
+    /// Stored bytes of the chunks that this backup was the first to need.
+    package let addedBytes: Int
+    /// One for each GiB of the disk; `nil` where all of it is zeros.
+    let pages: [ChunkHash?]
+
+    private static let format = "ringfort-volume-backup"
+    private static let version = 1
+    static let maxSize: Int64 = 1 << 46
+
+    static func pageCount(size: Int64) -> Int { Int((size + IndexPage.span - 1) / IndexPage.span) }
+
+    var encoded: [UInt8] {
+        JSONValue.object([
+            JSONMember("format", .string(Self.format)), JSONMember("version", .integer(Self.version)),
+            JSONMember("size", .integer(Int(size))), JSONMember("chunk_count", .integer(chunkCount)),
+            JSONMember("added_bytes", .integer(addedBytes)), JSONMember("details", details),
+            JSONMember("pages", .array(pages.map { $0.map { .string($0.hex) } ?? .null })),
+        ]).encoded
+    }
+}
+
+extension BackupManifest {
+    init(decoding bytes: [UInt8]) throws {
+        let damaged = BackupError.damaged("The manifest of the backup is damaged.")
+        guard let json = try? JSONValue(parsing: bytes), json["format"]?.string == Self.format else { throw damaged }
+        guard json["version"]?.integer == Self.version else {
+            throw BackupError.refused("The backup was made by a later version of Ringfort.")
+        }
+        guard let size = json["size"]?.integer.map(Int64.init), (1...Self.maxSize).contains(size),
+            let list = json["pages"]?.array, list.count == Self.pageCount(size: size),
+            let count = json["chunk_count"]?.integer, let added = json["added_bytes"]?.integer
+        else { throw damaged }
+        let pages = try list.map { entry -> ChunkHash? in
+            guard entry != .null else { return nil }
+            guard let hash = entry.string.flatMap(ChunkHash.init(hex:)) else { throw damaged }
+            return hash
+        }
+        self.init(size: size, details: json["details"] ?? .null, chunkCount: count, addedBytes: added, pages: pages)
+    }
+}
+
+/// Which chunks make up one GiB of a disk. It is stored as a chunk itself.
+struct IndexPage {
+    struct Entry: Sendable {
+        /// The chunk's position in the page.
+        let slot: Int
+        let hash: ChunkHash
+        /// A hash of the source's fingerprint, or zeros. An equal one spares the next backup reading the chunk.
+        let fingerprint: ChunkHash
+    }
+
+    static let slotCount = 1024
+    static let span = Int64(slotCount * Chunk.size)
+    private static let entryLength = 2 + 2 * ChunkHash.length
+
+    var entries: [Entry] = []
+
+    var encoded: [UInt8] {
+        entries.flatMap { [UInt8($0.slot >> 8), UInt8($0.slot & 255)] + $0.hash.bytes + $0.fingerprint.bytes }
+    }
+}
+
+extension IndexPage {
+    init(decoding bytes: [UInt8]) throws {
+        let damaged = BackupError.damaged("An index page of the backup is damaged.")
+        guard bytes.count % Self.entryLength == 0 else { throw damaged }
+        self.init()
+        for start in stride(from: 0, to: bytes.count, by: Self.entryLength) {
+            let slot = Int(bytes[start]) << 8 | Int(bytes[start + 1])
+            guard slot < Self.slotCount, slot > entries.last?.slot ?? -1 else { throw damaged }
+            let hashes = bytes[(start + 2)..<(start + Self.entryLength)]
+            entries.append(
+                Entry(
+                    slot: slot, hash: ChunkHash(bytes: hashes.prefix(ChunkHash.length)),
+                    fingerprint: ChunkHash(bytes: hashes.suffix(ChunkHash.length))))
+        }
+    }
+}

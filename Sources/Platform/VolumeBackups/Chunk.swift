@@ -1,0 +1,81 @@
+import CCrypto
+import CLZ4
+import Encoding
+
+/// The SHA-256 of a chunk's uncompressed bytes, which is also its name.
+struct ChunkHash: Hashable, Sendable {
+    static let length = 32
+    let bytes: [UInt8]
+
+    init(bytes: some Collection<UInt8>) { self.bytes = Array(bytes) }
+
+    init(of contents: [UInt8]) {
+        var digest = [UInt8](repeating: 0, count: Self.length)
+        SHA256(contents, contents.count, &digest)
+        bytes = digest
+    }
+
+    init?(hex: String) {
+        guard let bytes = ByteText.bytes(hex: hex.utf8), bytes.count == Self.length else { return nil }
+        self.bytes = bytes
+    }
+
+    var hex: String { String(decoding: ByteText.hex(bytes), as: UTF8.self) }
+
+    /// Enough for marking live chunks: a collision only keeps garbage.
+    var prefix: UInt64 { bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+}
+
+/// The stored form of up to 1 MiB: a version, a codec, and the bytes. See Documentation/formats/volume-backup.md.
+enum Chunk {
+    static let size = 1 << 20
+    private static let version: UInt8 = 1
+    private static let headerLength = 2
+
+    private enum Codec: UInt8 {
+        case none, lz4
+    }
+
+    static func encode(_ contents: [UInt8]) -> [UInt8] {
+        var result = [version, Codec.lz4.rawValue] + [UInt8](repeating: 0, count: contents.count)
+        // With no more room than the input, LZ4 gives up on what it cannot shrink.
+        let length = result.withUnsafeMutableBytes { output in
+            contents.withUnsafeBytes { input in
+                LZ4_compress_default(
+                    input.baseAddress?.assumingMemoryBound(to: CChar.self),
+                    output.baseAddress?.advanced(by: headerLength).assumingMemoryBound(to: CChar.self),
+                    Int32(input.count), Int32(input.count))
+            }
+        }
+        guard length > 0 else { return [version, Codec.none.rawValue] + contents }
+        result.removeLast(contents.count - Int(length))
+        return result
+    }
+
+    /// Throws unless the contents have the expected hash.
+    static func decode(_ stored: [UInt8], expecting hash: ChunkHash) throws -> [UInt8] {
+        guard let contents = contents(of: stored), ChunkHash(of: contents) == hash else {
+            throw BackupError.damaged("Chunk \(hash.hex) of the backup is damaged.")
+        }
+        return contents
+    }
+
+    private static func contents(of stored: [UInt8]) -> [UInt8]? {
+        guard (headerLength + 1...headerLength + size).contains(stored.count), stored[0] == version,
+            let codec = Codec(rawValue: stored[1])
+        else { return nil }
+        guard codec == .lz4 else { return Array(stored[headerLength...]) }
+        var result = [UInt8](repeating: 0, count: size)
+        let length = result.withUnsafeMutableBytes { output in
+            stored.withUnsafeBytes { input in
+                LZ4_decompress_safe(
+                    input.baseAddress?.advanced(by: headerLength).assumingMemoryBound(to: CChar.self),
+                    output.baseAddress?.assumingMemoryBound(to: CChar.self), Int32(input.count - headerLength),
+                    Int32(size))
+            }
+        }
+        guard length > 0 else { return nil }
+        result.removeLast(size - Int(length))
+        return result
+    }
+}

@@ -1,0 +1,97 @@
+import DiskImages
+import JSON
+import Synchronization
+import Testing
+import VirtualDisk
+
+@testable import BlockStorage
+@testable import VolumeBackups
+
+/// A disk of 1 MiB chunks, each filled with one byte, that counts its reads.
+private final class PatternDisk: BlockSource {
+    let size: Int64 = 3 << 30
+    let chunks: [Int: UInt8]
+    let reads = Atomic(0)
+
+    init(_ chunks: [Int: UInt8]) { self.chunks = chunks }
+
+    func allocatedRanges() -> [Range<Int64>] { chunks.keys.sorted().map { Int64($0) << 20..<Int64($0 + 1) << 20 } }
+    func fingerprint(of range: Range<Int64>) -> [UInt8]? { [chunks[Int(range.lowerBound >> 20)] ?? 0] }
+
+    func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) {
+        reads.add(1, ordering: .relaxed)
+        buffer.initializeMemory(as: UInt8.self, repeating: chunks[Int(offset >> 20)] ?? 0)
+    }
+}
+
+struct BackupArchiveTests {
+    private let store = MemoryDiskStore()
+    private var archive: BackupArchive { BackupArchive(StoreRepository(store: store), project: "p") }
+
+    @discardableResult
+    private func backUp(_ id: String, _ chunks: [Int: UInt8], since parent: String? = nil) throws -> Int {
+        let disk = PatternDisk(chunks)
+        _ = try archive.create(id, of: disk, since: parent, details: .null) { _ in }
+        return disk.reads.load(ordering: .relaxed)
+    }
+
+    private func restore(_ id: String) throws -> [Int: UInt8] {
+        var chunks: [Int: UInt8] = [:]
+        let manifest = try #require(try archive.manifest(of: id))
+        try archive.restore(manifest, to: { chunks[Int($1 >> 20)] = $0[$0.count - 1] }, progress: { _ in })
+        return chunks
+    }
+
+    @Test(arguments: [["a", "b", "c"], ["b", "a", "c"], ["c", "b", "a"]])
+    func incrementalBackupsReadOnlyChangesAndSurviveEachOther(order: [String]) throws {
+        var disks: [String: [Int: UInt8]] = [
+            "a": [0: 1, 1023: 2, 2048: 3], "b": [0: 1, 1023: 4, 2048: 3], "c": [1023: 4, 3071: 1],
+        ]
+        let reads = try zip(["a", "b", "c"], [nil, "a", "b"]).map { try backUp($0, disks[$0] ?? [:], since: $1) }
+        #expect(reads == [3, 1, 1])
+        for id in order {
+            for (id, chunks) in disks { #expect(try restore(id) == chunks) }
+            disks[id] = nil
+            try archive.delete(id, keeping: []) { _ in }
+        }
+        #expect(store.names.isEmpty)
+    }
+
+    @Test func deletingACancelledBackupRemovesItsChunks() throws {
+        struct Cancelled: Error {}
+        #expect(throws: Cancelled.self) {
+            try archive.create("a", of: PatternDisk([0: 1]), since: nil, details: .null) {
+                if $0 == 1 { throw Cancelled() }
+            }
+        }
+        #expect(!store.names.isEmpty)
+        try archive.delete("a", keeping: []) { _ in }
+        #expect(store.names.isEmpty)
+    }
+
+    @Test func aDeletionStopsWhereAnotherBackupIsUnreadable() throws {
+        try backUp("a", [0: 1])
+        try StoreRepository(store: store).put(
+            "p/backups/b", Array(#"{"format": "ringfort-volume-backup", "version": 2}"#.utf8))
+        let chunks = store.names.filter { $0.contains("/chunks/") }
+        #expect(throws: BackupError.self) { try archive.delete("a", keeping: []) { _ in } }
+        #expect(store.names.filter { $0.contains("/chunks/") } == chunks)
+    }
+
+    @Test func version1StaysReadable() throws {
+        let contents = [UInt8](repeating: 97, count: 40)
+        let compressed: [UInt8] = [1, 1, 0x1F, 97, 1, 0, 15, 0x50, 97, 97, 97, 97, 97]
+        for stored in [compressed, [1, 0] + contents] {
+            #expect(try Chunk.decode(stored, expecting: ChunkHash(of: contents)) == contents)
+        }
+        let page = try IndexPage(decoding: [3, 255] + [UInt8](repeating: 7, count: 64))
+        #expect(page.entries.map(\.slot) == [1023])
+        let text = """
+            {"format": "ringfort-volume-backup", "version": 1, "size": 2147483648, "chunk_count": 1, \
+            "added_bytes": 9, "details": null, "pages": [null, "\(String(repeating: "07", count: 32))"]}
+            """
+        let manifest = try BackupManifest(decoding: Array(text.utf8))
+        #expect(manifest.pages == [nil, page.entries.first?.hash])
+        #expect(manifest.encoded == Array(text.utf8))
+    }
+}

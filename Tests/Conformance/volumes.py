@@ -1,0 +1,77 @@
+"""Runs tempest's volume tests that need no server against a new cloud.
+
+    make conformance-volumes
+    make conformance-volumes ARGS="test_volumes_list"     # a regular expression of tests
+
+It fails if any test fails that is not in EXPECTED_FAILURES.
+"""
+
+import os
+import re
+import subprocess
+import sys
+
+from tempest import CONFIGURATION, PROGRAMS, Cloud, install, open_mirror
+
+VOLUME_CONFIGURATION = """
+[compute]
+image_ref = {image}
+[volume]
+build_interval = 1
+min_microversion = 3.0
+max_microversion = 3.67
+vendor_name = Ringfort
+storage_protocol = nbd
+backend_names = store,file
+disk_format = raw,qcow2
+[volume-feature-enabled]
+multi_backend = true
+backup = true
+snapshot = true
+clone = true
+manage_volume = false
+manage_snapshot = false
+extend_attached_volume = false
+"""
+# A part of the test's name, and why it fails.
+EXPECTED_FAILURES = {
+    ".admin.test_group": "groups are not supported",
+    "test_volume_type_encryption_create_get_update_delete": "encrypted types are not supported",
+}
+
+
+def main():
+    install()
+    store = Cloud().start()
+    try:
+        variables, directory = store.variables(), store.scratch / "tempest"
+        environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", "HOME": str(store.scratch)}
+        subprocess.run(["tempest", "init", directory], check=True, env=environment, capture_output=True)
+        web = open_mirror(store.scratch / "web")
+        create = ["image", "create", "--public", "--disk-format", "qcow2", "--file", store.scratch / "web/disk.qcow2"]
+        client = [sys.executable, "-m", "openstackclient.shell", *create, "-f", "value", "-c", "id", "disk"]
+        image = subprocess.check_output(client, env={**environment, **variables}, text=True).strip()
+        common = CONFIGURATION.replace("cinder = false", "cinder = true").format(
+            directory=directory, password=variables["OS_PASSWORD"], url=variables["OS_AUTH_URL"], web=web, formats="raw"
+        )
+        (directory / "etc/tempest.conf").write_text(common + VOLUME_CONFIGURATION.format(image=image))
+        pattern = rf"tempest\.api\.volume.*({'|'.join(sys.argv[1:])})"
+        command = ["tempest", "run", "--concurrency", "4", "--regex", pattern]
+        output = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True).stdout
+    finally:
+        store.remove()
+    (PROGRAMS.parent / "volumes.log").write_text(output)
+    unexpected = 0
+    for line in output.splitlines():
+        if "... FAILED" in line:
+            reason = next((reason for name, reason in EXPECTED_FAILURES.items() if name in line), None)
+            unexpected += reason is None
+            print(f"{line}: {reason or 'UNEXPECTED'}")
+        elif re.search(r"\.\.\. SKIPPED|^ - (Passed|Skipped|Failed)", line):
+            print(line)
+    print(f"The whole output is in {PROGRAMS.parent / 'volumes.log'}")
+    return unexpected > 0 or " - Passed" not in output
+
+
+if __name__ == "__main__":
+    sys.exit(main())
