@@ -177,6 +177,7 @@ let package = Package(
         tests("SimulationTests", ["Simulation"]),
         tests("RingTests", ["Ring"]),
         tests("AccessTests", ["Access", "CCrypto"]),
+        tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),

@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test func whatIsSaidComesBack() throws {
-        for question: IdentityQuestion in [.token([1, 2]), .accessKey([]), .token([])] {
+        for question: IdentityQuestion in [.token([1, 2]), .accessKey([]), .token([]), .namesInAccount([3])] {
             #expect(envelope.question(try envelope.seal(question)) == question)
         }
         var limited = identity

@@ -15,6 +15,19 @@ struct MappingRulesTests {
         try MappingRules(rules, version: version).apply(to: Claims(Self.claims))
     }
 
+    @Test func expensivePatternsLetNobodyIn() throws {
+        func rules(_ patterns: [JSONValue]) throws -> MappingRules {
+            let remote: JSONValue = ["type": "sub", "not_any_of": .array(patterns), "regex": true]
+            return try MappingRules([["remote": [remote], "local": [["user": ["name": "n"]]]]], version: "1.0")
+        }
+        let mapping = try rules(["(a+)+$"])
+        #expect(try mapping.apply(to: Claims(["sub": "aaa!"])).name == "n")
+        let long = Claims(["sub": .string(String(repeating: "a", count: 200) + "!")])
+        let fault = #expect(throws: Fault.self) { try mapping.apply(to: long) }
+        #expect(fault?.status == 401)
+        #expect(throws: Fault.self) { try rules(Array(repeating: "(ab){1000}", count: 1000)) }
+    }
+
     @Test func valuesGoToTheirPlaces() throws {
         let mapped = try map([
             [

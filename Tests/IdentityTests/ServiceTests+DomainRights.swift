@@ -34,7 +34,8 @@ extension ServiceTests {
     @Test func managersLookAfterTheirDomain() async throws {
         let acme = try await found()
         // What they make is in it.
-        let user = try await make("user", "users", ["name": "eve", "password": "x"], token: acme.boss)
+        let eve: JSONValue = ["name": "eve", "password": "x", "domain_id": .string(acme.domain)]
+        let user = try await make("user", "users", eve, token: acme.boss)
         let group = try await make("group", "groups", ["name": "staff"], token: acme.boss)
         let project = try await make("project", "projects", ["name": "web"], token: acme.boss)
         _ = try await make("project", "projects", ["name": "below", "parent_id": .string(project)], token: acme.boss)
@@ -61,7 +62,7 @@ extension ServiceTests {
     @Test func managersHaveNoRightsElsewhere() async throws {
         let acme = try await found()
         let (domain, admin) = (acme.domain, acme.roles["admin"] ?? "")
-        let eve = try await make("user", "users", ["name": "eve"], token: acme.boss)
+        let eve = try await make("user", "users", ["name": "eve", "domain_id": .string(domain)], token: acme.boss)
         let other = try await make("user", "users", ["name": "other", "domain_id": "default"], token: acme.admin)
         let project = try await make("project", "projects", ["name": "web"], token: acme.boss)
         // Somebody who may do everything, and a group that makes everybody so.
@@ -80,7 +81,8 @@ extension ServiceTests {
         for (method, path, body) in [
             ("PATCH", "/v3/users/\(auditor)", ["user": ["password": "x"]]),
             ("POST", "/v3/users", ["user": ["name": "x", "domain_id": "default"]]),
-            ("POST", "/v3/users", ["user": ["name": "x", "federated": []]]),
+            ("POST", "/v3/users", ["user": ["name": "x"]]),
+            ("POST", "/v3/users", ["user": ["name": "x", "domain_id": .string(domain), "federated": []]]),
             ("POST", "/v3/projects", ["project": ["name": "x", "is_domain": true]]),
             ("POST", "/v3/projects", ["project": ["name": "x", "domain_id": "default"]]),
             ("POST", "/v3/domains", ["domain": ["name": "x"]]), ("POST", "/v3/roles", ["role": ["name": "x"]]),

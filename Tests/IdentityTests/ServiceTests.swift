@@ -84,7 +84,7 @@ final class ServiceTests {
         "GET /v3/regions", "GET /v3/regions/{id}", "GET /v3/auth/projects", "GET /v3/auth/domains",
         "GET /v3/auth/system", "GET /v3/credentials",
         "POST /v3/credentials",
-        "GET /v3/credentials/{id}", "PATCH /v3/credentials/{id}", "DELETE /v3/credentials/{id}",
+        "PATCH /v3/credentials/{id}",
         "POST /v3/users/{user}/application_credentials", "POST /v3/OS-TRUST/trusts", "GET /v3/OS-TRUST/trusts/{id}",
         "DELETE /v3/OS-TRUST/trusts/{id}", "GET /v3/OS-TRUST/trusts/{id}/roles",
         "GET /v3/OS-TRUST/trusts/{id}/roles/{role}", "GET /v3/registered_limits", "GET /v3/registered_limits/{id}",
@@ -119,6 +119,10 @@ final class ServiceTests {
             }
             let status = try await ask(route.method, path, token: stranger).status
             #expect(status != 500, "\(name)")
+            guard !Self.looksUpFirst.contains(name) else {
+                #expect(status == 404, "\(name)")
+                continue
+            }
             #expect(
                 (status != 403) == Self.forAnybody.contains(name) || Self.refuses.contains(name), "\(name): \(status)")
         }
@@ -130,18 +134,28 @@ final class ServiceTests {
         "GET /v3/auth/catalog", "POST /v3/users/{user}/application_credentials",
     ]
 
+    /// Not open to everybody, but 404 for everybody where there is no such thing.
+    private static let looksUpFirst: Set<String> = [
+        "GET /v3/roles/{id}", "PATCH /v3/roles/{id}", "DELETE /v3/roles/{id}", "DELETE /v3/groups/{id}",
+        "PATCH /v3/domains/{id}",
+        "GET /v3/users/{user}/credentials/OS-EC2/{access}", "DELETE /v3/users/{user}/credentials/OS-EC2/{access}",
+    ]
+
     /// What readers of a domain see lists of, with what is in it.
     private static let ofDomains: Set<String> = [
         "GET /v3/role_assignments", "GET /v3/users", "GET /v3/groups", "GET /v3/domains", "GET /v3/projects",
     ]
 
     private static func isOpen(_ route: String, to role: String, of place: String) -> Bool {
-        if role == "admin" || forAnybody.contains(route) { return true }
+        if forAnybody.contains(route) || looksUpFirst.contains(route) { return true }
+        if role == "admin", place != "domains/default" { return place == "system" || !route.contains("access_rules") }
         switch place {
         case "system":
             let isReading = route.hasPrefix("GET") || route.hasPrefix("HEAD")
             return isReading && !route.contains("OS-EC2") && !route.contains("access_tokens")
-        case "domains/default": return ofDomains.contains(route) || role == "manager" && route == "GET /v3/roles"
+                && route != "GET /v3/credentials/{id}"
+        case "domains/default":
+            return ofDomains.contains(route) || ["manager", "admin"].contains(role) && route == "GET /v3/roles"
         default: return false
         }
     }

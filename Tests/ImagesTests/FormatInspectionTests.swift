@@ -33,6 +33,24 @@ import Testing
         return head + "# Disk DescriptorFile\nversion=1\ncreateType=\"\(kind)\"\n\(more)".utf8
     }
 
+    @Test(arguments: [64, 300, 2048, 2049])
+    func aLargeDescriptorIsReadToItsEnd(sectors: Int) {
+        var disk = vmdk()
+        disk.replaceSubrange(36..<38, with: [UInt8(sectors & 255), UInt8(sectors >> 8)])
+        let end = 512 + sectors * 512
+        disk += [UInt8](repeating: 0, count: end + 512 - disk.count)
+        #expect((look(disk).refusal(of: "vmdk", in: "bare") == nil) == (sectors <= 2048))
+        let extent = Array("RW 1 FLAT \"x\" 0".utf8)
+        disk.replaceSubrange(end - extent.count..<end, with: extent)
+        #expect(look(disk).refusal(of: "vmdk", in: "bare") != nil)
+    }
+
+    @Test func aCapacityThatOverflowsIsNoSize() {
+        var disk = vmdk()
+        disk[19] = 1
+        #expect(look(disk).virtualSize == nil)
+    }
+
     @Test func whatItIsCounts() {
         #expect(look(qcow2()).refusal(of: "qcow2", in: "bare") == nil)
         #expect(look(qcow2()).virtualSize == 1 << 20)

@@ -34,7 +34,8 @@ final class ImageRulesTests {
         let call = Call(head: head, parameters: [:], query: [], body: .null, pipe: nil, caller: nil, base: "")
         for route in service.routes {
             let name = "\(route.method) \(route.path)"
-            let isChange = route.method != "GET"
+            // Downloads are for members too.
+            let isChange = route.method != "GET" || route.rule.action == "download_image"
             guard !["stores_info_detail", "fetch_image_location"].contains(route.rule.action) else {
                 #expect(!route.rule.allows(caller(["member"]), call))
                 continue

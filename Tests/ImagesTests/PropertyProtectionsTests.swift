@@ -26,6 +26,13 @@ struct PropertyProtectionsTests {
         delete = @
         """
 
+    @Test func aNameThatTakesTooLongToMatchIsProtected() throws {
+        let open = "create = @\nread = @\nupdate = @\ndelete = @\n"
+        let protections = try PropertyProtections("[(a+)+$]\n\(open)[.*]\n\(open)")
+        #expect(protections.allow(.read, "aaa!", for: nil))
+        #expect(!protections.allow(.read, String(repeating: "a", count: 200) + "!", for: nil))
+    }
+
     private func caller(_ roles: Set<String>) -> Caller {
         let thing = Caller.Named(id: "x", name: "x")
         return Caller(user: thing, domain: thing, scope: .nothing, roles: roles)

@@ -14,6 +14,9 @@ final class WorkflowsTests: Sendable {
     /// What actions throw before they complete, and after it as `a!`.
     private let errors = Mutex<[String: any Error]>([:])
 
+    /// How often the process is still to die in an action.
+    private let crashes = Mutex<[String: Int]>([:])
+
     private static let away = SQLFailure(kind: .unreachable, message: "away")
 
     init() throws {
@@ -28,6 +31,12 @@ final class WorkflowsTests: Sendable {
 
     private func action(_ name: String) -> Workflow.Action {
         { [self] attempt in
+            if crashes.withLock({ $0[name, default: 0] > 0 }) {
+                crashes.withLock { $0[name, default: 0] -= 1 }
+                // The next process takes over while this one has recorded nothing, as after a crash.
+                try open().resume(make)
+                throw Fault.ending
+            }
             try attempt.complete { rows in
                 try rows.run("INSERT INTO done VALUES ((SELECT count(*) FROM done), ?)", [.text(name)])
                 if let error = errors.withLock({ $0[name] }) { throw error }
@@ -70,13 +79,45 @@ final class WorkflowsTests: Sendable {
         #expect(try isOver())
     }
 
-    @Test func whatIsInterruptedEachTimeIsGivenUp() throws {
-        errors.withLock { $0 = ["b": Fault.ending] }
+    @Test(arguments: [Fault.ending, away] as [any Error])
+    func orderlyInterruptionsAreNotCounted(error: any Error) throws {
+        errors.withLock { $0 = ["b": error] }
         try open().begin { _ in make("abc") }
-        for _ in 1..<Workflows.mostAttempts { try open().resume(make) }
-        #expect(try done() == "a")
+        for _ in 0..<20 { try open().resume(make) }
+        errors.withLock { $0 = [:] }
         try open().resume(make)
-        #expect(try done().hasPrefix("a -b -a The work was interrupted"))
+        #expect(try done() == "a b c")
+    }
+
+    @Test(arguments: [
+        (["b": 2], "a b c"), (["a": 2, "b": 2], "a b c"), (["b": 99], "a -b -a The server crashed"),
+        (["b": 99, "-b": 99], "a -a The server crashed"),
+    ])
+    func anActionThatKeepsCrashingIsGivenUp(crashesOfActions: [String: Int], result: String) throws {
+        crashes.withLock { $0 = crashesOfActions }
+        try open().begin { _ in make("abc") }
+        #expect(try done().hasPrefix(result))
+        #expect(try isOver())
+        let left = crashes.withLock { $0 }
+        #expect(left == crashesOfActions.mapValues { max(0, $0 - 3) })
+    }
+
+    @Test func lastAttemptsAreMadeOneAtATime() throws {
+        for input: JSONValue in ["a", "b"] { try open { _, _ in }.begin { _ in make(input) } }
+        try database.write { try $0.run("UPDATE workflow SET attempts = ?", [.integer(Workflows.mostAttempts - 1)]) }
+        let workflows = open()
+        // The first step lets the other workflow try to start while it is running itself.
+        let act: Workflow.Action = { [self] attempt in
+            try workflows.resume(make)
+            try action("first")(attempt)
+        }
+        try workflows.resume { input in
+            let step = Workflow.Step(input.string ?? "", act: act)
+            guard try done() == "" else { return make(input) }
+            return Workflow(id: input.text, project: "p", input: input, steps: [step]) { _, _ in }
+        }
+        #expect(try done().hasPrefix("first "))
+        #expect(try isOver())
     }
 
     @Test func clientsAreNotToldOfWhatIsInside() throws {

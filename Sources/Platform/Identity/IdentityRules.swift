@@ -21,6 +21,8 @@ struct IdentityRules: Sendable {
             route.rule.beforeRefusal = { try expect("credential", Credentials.digest(of: $0["access"]), "credential") }
         case "get_role", "update_role", "delete_role":
             route.rule.beforeRefusal = { try expect("role", $0["id"], "role") }
+        case "update_domain":
+            route.rule.beforeRefusal = { try expect("domain", $0["id"], "project") }
         case "delete_group":
             route.rule.beforeRefusal = { try expect("group", $0["id"], "user_group") }
         case "create_user":

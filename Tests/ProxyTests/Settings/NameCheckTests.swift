@@ -23,6 +23,11 @@ import Testing
         #expect(try text("/v1/a/c/..x/.y", dots) == nil)
     }
 
+    @Test func aNameThatTakesTooLongToCheckIsRefused() throws {
+        let path = "/v1/a/c/" + String(repeating: "a", count: 1000) + "!"
+        #expect(try text(path, ["name-check.pattern": "(a|aa)+$"])?.contains("takes too long") == true)
+    }
+
     @Test func patternsThatMayTakeForEverAreRefused() throws {
         let repetitions = ["(a{1,255}){1,255}", "((a{0,99}){0,99}){9}", "[{](a{99}b){99}", "a{1001}"]
         for pattern in ["(", #"(a)\1"#, String(repeating: "a", count: 257)] + repetitions {
