@@ -179,6 +179,13 @@ bench-images:
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/Images/bench.py $(ARGS)
 
+# fio on a volume, beside qemu-nbd and Ceph RBD; then space, memory and snapshots. `make bench-volumes ARGS=--quick`.
+.PHONY: bench-volumes
+bench-volumes:
+	scripts/install-dependencies test
+	swift build $(RELEASE) --product ringfort
+	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
+
 # Ringfort, OpenStack Swift and nginx in turn under the same load, then identity services. `make bench-peers ARGS="--quick --only ringfort,nginx"`.
 bench-peers:
 	scripts/install-dependencies peers

@@ -106,6 +106,17 @@ package struct DiskLibrary: Sendable {
     /// - Parameter goesOn: asked between steps; false ends the pass early.
     package func collectGarbage(goesOn: () -> Bool) throws { try Collector(catalog: catalog).collect(goesOn: goesOn) }
 
+    /// Counts all objects of all disks and snapshots, garbage included, by listing them.
+    package func usage() throws -> (objects: Int, bytes: Int) {
+        var usage = (objects: 0, bytes: 0)
+        try catalog.store.forEachPage(prefix: "") { page in
+            usage.objects += page.count
+            for object in page { usage.bytes += object.size }
+            return true
+        }
+        return usage
+    }
+
     // MARK: Opening
 
     /// Takes ownership of a disk, for writing from one thread.

@@ -8,7 +8,7 @@ struct VolumeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "volume", abstract: "Attach volumes to this machine, and manage backup targets.",
         discussion: "Volumes, snapshots and backups are managed with `openstack volume`.",
-        subcommands: [VolumeExportCommand.self, BackupTargetCommand.self])
+        subcommands: [VolumeExportCommand.self, VolumeUsageCommand.self, BackupTargetCommand.self])
 
     /// Where the node's block storage tables are. Throws if the node has never run the service.
     static func database(in directory: ClusterDirectory) throws -> String {

@@ -1,0 +1,176 @@
+"""Runs fio on a Ringfort volume, on a file behind qemu-nbd and on Ceph RBD, in turn: `make bench-volumes`.
+
+Ringfort and Ceph keep three replicas. qemu-nbd keeps one, and shows what the machine can do. Ceph is measured only if
+its packages are installed and this runs as root.
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from typing import NamedTuple
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "Tests/Integration"))
+
+from ringfort import free_port  # noqa: E402
+from test_identity import Cloud  # noqa: E402
+from volume_export import Export, Volumes  # noqa: E402
+
+
+class Workload(NamedTuple):
+    name: str
+    options: str
+    unit: str
+
+
+class Target(NamedTuple):
+    name: str
+    options: list[str]
+    environment: dict[str, str]
+
+
+# The sequential write comes first, so that reads find data.
+WORKLOADS = [
+    Workload("4 MiB write, depth 8", "--rw=write --bs=4M --iodepth=8 --end_fsync=1", "MB/s"),
+    Workload("4 MiB read, depth 8", "--rw=read --bs=4M --iodepth=8", "MB/s"),
+    Workload("4 KiB random write, depth 32", "--rw=randwrite --bs=4k --iodepth=32 --end_fsync=1", "IOPS"),
+    Workload("4 KiB random write, flush after each", "--rw=randwrite --bs=4k --iodepth=1 --fsync=1", "IOPS"),
+    Workload("4 KiB random read, depth 32", "--rw=randread --bs=4k --iodepth=32", "IOPS"),
+]
+
+
+def nbd(name: str, uri: str) -> Target:
+    return Target(name, ["--ioengine=nbd", f"--uri={uri}"], {})
+
+
+def fio(target: Target, mebibytes: int, options: list[str]) -> dict[str, float]:
+    """Returns the job's rate in each unit."""
+    command = ["fio", "--name=bench", f"--size={mebibytes}M", "--output-format=json", *target.options, *options]
+    output = subprocess.check_output(command, env={**os.environ, **target.environment}, text=True)
+    job = json.loads(output[output.index("{") :])["jobs"][0]
+    return {
+        "IOPS": job["read"]["iops"] + job["write"]["iops"],
+        "MB/s": (job["read"]["bw_bytes"] + job["write"]["bw_bytes"]) / 1e6,
+    }
+
+
+@contextlib.contextmanager
+def qemu_nbd(directory: pathlib.Path, mebibytes: int) -> Iterator[Target]:
+    image, socket = directory / "raw", directory / "qemu.sock"
+    with image.open("wb") as file:
+        file.truncate(mebibytes << 20)
+    options = ["--persistent", "--shared=4", "--format=raw", "--cache=none", "--aio=native", f"--socket={socket}"]
+    with subprocess.Popen(["qemu-nbd", *options, image]) as server:
+        try:
+            while not socket.exists():
+                if server.poll() is not None:
+                    sys.exit("bench-volumes: qemu-nbd did not start")
+                time.sleep(0.05)
+            yield nbd("qemu-nbd", f"nbd+unix:///?socket={socket}")
+        finally:
+            server.terminate()
+
+
+@contextlib.contextmanager
+def ceph_rbd(directory: pathlib.Path, mebibytes: int) -> Iterator[Target]:
+    scripts, state = ROOT / "benchmarks/Peers/ceph-rgw", directory / "ceph"
+    state.mkdir()
+    variables = {"STATE": str(state), "PORT": str(free_port()), "CEPH_CONF": str(state / "ceph.conf")}
+    environment = {**os.environ, **variables}
+    try:
+        for command in (
+            [str(scripts / "up.sh")],
+            ["ceph", "osd", "pool", "create", "rbd", "32"],
+            ["rbd", "pool", "init", "rbd"],
+            ["rbd", "create", f"--size={mebibytes}M", "bench"],
+        ):
+            subprocess.run(command, env=environment, check=True, stdout=sys.stderr)
+        yield Target("Ceph RBD", ["--ioengine=rbd", "--pool=rbd", "--rbdname=bench", "--clientname=admin"], variables)
+    finally:
+        subprocess.run([scripts / "down.sh"], env=environment, check=False)
+
+
+@contextlib.contextmanager
+def exported(volumes: Volumes, volume: str) -> Iterator[Export]:
+    export = Export(volumes.node.data, volume)
+    try:
+        yield export.start()
+        export.stop()
+    finally:
+        export.kill()
+
+
+def compare(targets: list[Target], mebibytes: int, seconds: int, runs: int) -> None:
+    print("| median | " + " | ".join(target.name for target in targets) + " |")
+    print("|---|" + "--:|" * len(targets))
+    for workload in WORKLOADS:
+        options = workload.options.split()
+        if workload.unit == "IOPS":
+            options += ["--time_based", f"--runtime={seconds}"]
+        rounds = [[fio(target, mebibytes, options)[workload.unit] for target in targets] for _ in range(runs)]
+        medians = [f"{statistics.median(rates):,.0f}" for rates in zip(*rounds, strict=True)]
+        print(f"| {workload.name}, {workload.unit} | " + " | ".join(medians) + " |", flush=True)
+
+
+def measure_space(volumes: Volumes, export: Export, mebibytes: int) -> None:
+    """Overwrites the only volume five times at random, and reports its space then and when it has been idle."""
+    options = ["--rw=randwrite", "--bs=4k", "--iodepth=32", "--norandommap", f"--io_size={5 * mebibytes}M"]
+    fio(nbd("Ringfort", export.uri), mebibytes, [*options, "--end_fsync=1"])
+    sizes = [volumes.stored_bytes()]
+    while len(sizes) < 4 or len(set(sizes[-4:])) > 1:
+        time.sleep(1)
+        sizes.append(volumes.stored_bytes())
+    first, last = (size / (mebibytes << 20) for size in (sizes[0], sizes[-1]))
+    print(f"\nSpace after five random overwrites: {first:.2f} times the live data, {last:.2f} once idle")
+    print(f"Memory of the export with {mebibytes} MiB written: {export.resident_mib()} MiB, peak {export.peak_mib()}")
+
+
+def measure_snapshot(volumes: Volumes, mebibytes: int) -> None:
+    """Times a snapshot and a clone through the API, until each is available."""
+    gibibytes = -(-mebibytes // 1024)
+    volume = volumes.create(gibibytes)
+    with exported(volumes, volume) as export:
+        fio(nbd("Ringfort", export.uri), mebibytes, WORKLOADS[0].options.split())
+    started = time.monotonic()
+    snapshot = volumes.snapshot(volume)
+    between = time.monotonic()
+    volumes.create(gibibytes, snapshot_id=snapshot)
+    print(f"With {mebibytes} MiB written: snapshot {between - started:.2f} s, clone {time.monotonic() - between:.2f} s")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--quick", action="store_true", help="check in a few seconds that it works, without Ceph")
+    quick = parser.parse_args().quick
+    mebibytes, seconds, runs, snapshot_sizes = (8, 1, 1, [8]) if quick else (1024, 5, 3, [1024, 10240])
+    tools = ("ceph-mon", "ceph-mgr", "ceph-osd", "radosgw", "rbd", "jq")
+    has_ceph = os.geteuid() == 0 and all(shutil.which(tool) for tool in tools)
+    with contextlib.ExitStack() as stack:
+        store = Cloud()
+        stack.callback(store.remove)
+        volumes = Volumes(store.start(), store.cloud_port)
+        export = stack.enter_context(exported(volumes, volumes.create()))
+        with contextlib.ExitStack() as peers:
+            directory = pathlib.Path(peers.enter_context(tempfile.TemporaryDirectory(prefix="ringfort-peers-")))
+            targets = [nbd("Ringfort", export.uri), peers.enter_context(qemu_nbd(directory, mebibytes))]
+            if has_ceph and not quick:
+                targets.append(peers.enter_context(ceph_rbd(directory, mebibytes)))
+            elif not quick:
+                print(f"Skipping Ceph RBD: it needs root and {', '.join(tools)}\n")
+            compare(targets, mebibytes, seconds, runs)
+        measure_space(volumes, export, mebibytes)
+        for size in snapshot_sizes:
+            measure_snapshot(volumes, size)
+
+
+if __name__ == "__main__":
+    main()
