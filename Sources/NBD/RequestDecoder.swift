@@ -19,11 +19,11 @@ struct Request: Equatable, Sendable {
     /// Force unit access: the reply waits until the change is durable.
     var isDurable = false
 
-    /// The memory that the request holds while it is in progress.
+    /// The memory that the request holds while it is in progress. A write is also copied into the device.
     var cost: Int {
         switch operation {
         case .read(let range): range.count
-        case .write(let bytes, _): bytes.readableBytes
+        case .write(let bytes, _): 2 * bytes.readableBytes
         case .zero, .flush, .blockStatus, .disconnect, .refused: 0
         }
     }

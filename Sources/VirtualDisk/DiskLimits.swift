@@ -3,7 +3,7 @@ package struct DiskLimits: Sendable {
     /// Data bytes in one batch: a multiple of 4,096, at most 16 MiB.
     package var batchBytes = 4 << 20
     /// Batches being uploaded before writes wait.
-    package var batchesInFlight = 3
+    package var batchesInFlight = 2
     /// Batches in the log that trigger a checkpoint. Large maps raise this and the next two.
     package var checkpointBatches = 4096
     /// Bytes in the log that trigger a checkpoint.

@@ -89,6 +89,7 @@ extension DiskLimits {
     static var tiny: DiskLimits {
         var limits = DiskLimits()
         limits.batchBytes = 16 << 10
+        limits.batchesInFlight = 3
         limits.checkpointBatches = 6
         limits.checkpointGarbage = 16 << 10
         limits.garbageAllowance = 2 << 10

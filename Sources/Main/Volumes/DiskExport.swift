@@ -22,6 +22,8 @@ struct DiskExport {
     /// How long the last flush may wait for the store.
     private static let shutdownTimeout = TimeAmount.seconds(20)
     private static let maintenanceSeconds = 0.5
+    /// How often free memory goes back to the system. A host has many exports, and most are idle.
+    private static let trimInterval = TimeAmount.seconds(2)
     private static let mapSeconds = 1.0
 
     /// Returns after SIGTERM or SIGINT, when every acknowledged write is durable. Throws if the disk is fenced.
@@ -30,7 +32,7 @@ struct DiskExport {
     func run(onReady: () -> Void) throws {
         SignalWaiter.blockSignals()
         // Batches come and go at a high rate, and faulting their pages in again would cost more than filling them.
-        kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 8 << 20, /* arenas: */ 1)
+        kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 6 << 20, /* arenas: */ 1)
         try Self.clearSocketPath(socket)
         let log = try StructuredLog.standardError(format: .logfmt, level: .notice)
         defer { log.drain() }
@@ -84,7 +86,12 @@ struct DiskExport {
         onReady()
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
+        var nextTrim = NIODeadline.now()
         while !stop.wait(seconds: hasMoreWork ? 0 : Self.maintenanceSeconds) {
+            if NIODeadline.now() >= nextTrim {
+                kernel_give_back_memory()
+                nextTrim = NIODeadline.now() + Self.trimInterval
+            }
             do {
                 hasMoreWork = try session.maintain()
             } catch DiskError.fenced {
