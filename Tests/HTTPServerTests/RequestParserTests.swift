@@ -28,6 +28,9 @@ import Testing
             said: ["head(GET http://h:80/p 1.1 Host=h)", "end"]),
         Transcript(
             input: "COPY /c/ä HTTP/1.1\r\nHost: h\r\nX-Object-Meta-Ü: ü\r\n\r\n",
+            said: ["head(COPY /c/ä 1.1 Host=h X-Object-Meta-Ü=ü)", "end"]),
+        Transcript(
+            input: "COPY /c/ä HTTP/1.1\r\nHost: h\r\nX-Ü: ü\r\n\r\n",
             said: ["failure(400, The name of a header is malformed.)"]),
         Transcript(
             input: "COPY /c/ä HTTP/1.1\r\nHost: h\r\nX-Object-Meta-U: ü ö\r\nEmpty:\r\n\r\n",
