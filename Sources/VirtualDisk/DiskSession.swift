@@ -79,7 +79,7 @@ package final class DiskSession {
     private func compact(_ policy: MaintenancePolicy) throws -> Bool {
         guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
         let key = record.key
-        var pieces = policy.piecesToRewrite(disk.update { $0.map }, size: disk.size) {
+        var pieces = policy.piecesToRewrite(disk.update { $0.map }) {
             $0.disk == key && !pinned.contains($0.position)
         }[...]
         let hasWork = !pieces.isEmpty

@@ -173,7 +173,9 @@ import Testing
     }
 
     @Test func spaceStaysBoundedUnderRandomOverwrites() throws {
-        let session = try library.attach("disk")
+        var limits = DiskLimits.tiny
+        limits.extentsPerRegion = DiskLimits().extentsPerRegion
+        let session = try DiskLibrary(store: base, limits: limits).attach("disk")
         var random = SeededGenerator(state: 5)
         for block in 0..<128 { try session.write(.pattern(block, count: 4096), at: block * 4096) }
         for count in 0..<640 {

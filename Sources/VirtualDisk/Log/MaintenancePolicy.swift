@@ -21,14 +21,15 @@ struct MaintenancePolicy {
     /// The pieces to rewrite in one round, in the order in which they are best read.
     ///
     /// - Parameter isMovable: false for a batch that would stay in the store anyway, because it is shared.
-    func piecesToRewrite(_ map: ExtentMap, size: Int64, isMovable: (ObjectID) -> Bool) -> [Piece] {
+    func piecesToRewrite(_ map: ExtentMap, isMovable: (ObjectID) -> Bool) -> [Piece] {
         let fragmented = map.regions.filter { $0.value.count > limits.extentsPerRegion }.keys.sorted()
         let regionCount = max(1, limits.compactionBytes / 8 / Int(ExtentMap.regionBytes))
         let whole = Set(fragmented.prefix(regionCount))
-        // Holes are rewritten too, or scattered tiny writes would keep one extent each.
+        // Holes between extents are filled, or scattered tiny writes would keep one extent each.
         var pieces = whole.sorted().flatMap { region -> [Piece] in
-            let start = region * ExtentMap.regionBytes
-            return map.pieces(in: start..<min(size, start + ExtentMap.regionBytes))
+            guard let first = map.regions[region]?.first, let last = map.regions[region]?.last else { return [] }
+            let start = map.piece(first, in: region).range.lowerBound
+            return map.pieces(in: start..<map.piece(last, in: region).range.upperBound)
         }
         let victims = victims(
             among: map.batches.all.filter { $0.batch.isSealed && isMovable($0.batch.id) }, extentCount: map.extentCount)
