@@ -67,9 +67,10 @@ class Exporting:
 class SingleNodeTests(Exporting, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.store = Cloud().start()
+        cls.store = Cloud()
         cls.addClassCleanup(cls.store.remove)
-        cls.volumes = Volumes(cls.store, cls.store.cloud_port)
+        make_builders(cls.store.data)
+        cls.volumes = Volumes(cls.store.start(), cls.store.cloud_port)
 
     def setUp(self):
         self.volume = self.volumes.create()
