@@ -27,6 +27,9 @@ package final class HTTPExchange: @unchecked Sendable {
     /// Whether nobody between the client and this server can read along. False when the connection is gone.
     package var isEncrypted: Bool { active?.loop.configuration.encryption != nil }
 
+    /// The handlers of the connection, for asking its TLS handler; nil when the connection is gone.
+    package var pipeline: ChannelPipeline? { active?.context?.pipeline }
+
     /// False once the response is finished or the client is gone.
     package var isActive: Bool { active != nil }
 

@@ -156,10 +156,14 @@ extension AccessControlList {
             let named: (String, XMLElement)? =
                 grantee.child("ID").map { ("id", $0) } ?? grantee.child("URI").map { ("uri", $0) }
                 ?? grantee.child("EmailAddress").map { ("emailaddress", $0) }
-            guard let (kind, value) = named else { throw S3Error(.malformedACLError) }
+            guard let (kind, value) = named else {
+                throw S3Error(.malformedACLError, "<Grantee> needs <ID>, <URI> or <EmailAddress>")
+            }
             grants.append(Grant(permission, to: try Self.grantee(kind, value.trimmedText, emails)))
         }
-        guard grants.count <= mostGrants else { throw S3Error(.malformedACLError) }
+        guard grants.count <= mostGrants else {
+            throw S3Error(.malformedACLError, "An ACL has at most \(mostGrants) grants")
+        }
         return (AccessControlList(grants), document.child("Owner")?.child("ID")?.trimmedText)
     }
 }

@@ -6,12 +6,15 @@ package struct CORSRules: Equatable, Sendable {
         var id: [UInt8]?
         var origins: [[UInt8]]
         var methods: [[UInt8]]
+        /// In lower case.
         var headers: [[UInt8]]
         var exposed: [[UInt8]]
-        var maxAge: UInt32?
+        var maxAge: Int64?
     }
 
     private static let mostRules = 100
+    /// Different header names in one preflight request. Each is compared with every allowed header of every rule.
+    private static let maxRequestHeaders = 64
     private static let methods = ["GET", "PUT", "POST", "DELETE", "HEAD"].map { Array($0.utf8) }
 
     private let rules: [Rule]
@@ -19,15 +22,15 @@ package struct CORSRules: Equatable, Sendable {
     package init(_ document: XMLElement) throws(S3Error) {
         let elements = document.all("CORSRule")
         guard document.has("CORSConfiguration"), 1...Self.mostRules ~= elements.count else {
-            throw S3Error(.malformedXML)
+            throw S3Error(.malformedXML, "<CORSConfiguration> has 1 to \(Self.mostRules) <CORSRule> elements")
         }
         rules = try elements.map { element throws(S3Error) in
             func texts(_ name: StaticString) -> [[UInt8]] { element.all(name).map(\.trimmedText) }
             let rule = Rule(
                 id: element.value(of: "ID"), origins: texts("AllowedOrigin"), methods: texts("AllowedMethod"),
-                headers: texts("AllowedHeader"), exposed: texts("ExposeHeader"),
+                headers: texts("AllowedHeader").map(\.lowercased), exposed: texts("ExposeHeader"),
                 maxAge: element.child("MaxAgeSeconds").flatMap {
-                    UInt32(String(decoding: $0.trimmedText, as: UTF8.self))
+                    Int64(String(decoding: $0.trimmedText, as: UTF8.self))
                 })
             guard !rule.origins.isEmpty, !rule.methods.isEmpty else { throw S3Error(.malformedXML) }
             if let method = rule.methods.first(where: { !Self.methods.contains($0) }) {
@@ -51,11 +54,11 @@ package struct CORSRules: Equatable, Sendable {
     package func answer(
         origin: [UInt8], method: [UInt8], headers: [[UInt8]] = [], isPreflight: Bool
     ) -> [(name: String, value: [UInt8])]? {
+        let names = Set(headers.map(\.lowercased))
+        guard names.count <= Self.maxRequestHeaders else { return nil }
         let rule = rules.first { rule in
             rule.origins.contains { Self.matches($0, origin) } && rule.methods.contains(method)
-                && headers.allSatisfy { header in
-                    rule.headers.contains { Self.matches($0.lowercased, header.lowercased) }
-                }
+                && names.allSatisfy { name in rule.headers.contains { Self.matches($0, name) } }
         }
         guard let rule else { return nil }
         let separator = Array(", ".utf8)

@@ -21,7 +21,7 @@ package struct InventoryConfiguration: Sendable {
     private static let longestID = 64
 
     package let id: [UInt8]
-    package let isEnabled: Bool
+    package private(set) var isEnabled: Bool
     package let prefix: [UInt8]
     /// The bucket that gets the list, and what names there begin with.
     package let bucket: [UInt8]
@@ -35,6 +35,8 @@ package struct InventoryConfiguration: Sendable {
     package let document: XMLElement
     /// The account of the bucket that gets the list; documents need not say it.
     package var account: [UInt8] = []
+    /// Why a stored configuration is disabled: it would be refused today, and might list objects that it should not.
+    package private(set) var problem: String?
 
     /// - Throws: `MalformedXML`, `InvalidArgument`, or `NotImplemented` for other formats than CSV, and for what the listing of a bucket does not know.
     package init(_ document: XMLElement?) throws(S3Error) {
@@ -100,6 +102,10 @@ package struct InventoryConfiguration: Sendable {
         ((try? XMLElement.parse(stored))?.children ?? []).compactMap { element in
             var configuration = try? InventoryConfiguration(element.child("InventoryConfiguration"))
             configuration?.account = element.value(of: "Account") ?? []
+            if let problem = XMLSchema.inventory.problem(in: element.child("InventoryConfiguration")) {
+                configuration?.isEnabled = false
+                configuration?.problem = problem
+            }
             return configuration
         }
     }

@@ -77,11 +77,15 @@ package struct LifecycleRules: Sendable {
     package var smallestMoved: Int64 = 0
     /// As it is given back: with an id for each rule.
     package let document: XMLElement
+    /// Why rules of a stored document are ignored; empty if all of them apply.
+    package let problems: [String]
 
     /// - Throws: `MalformedXML`, `InvalidArgument`, `InvalidRequest`. Whether there are such storage classes is for the caller to know.
     package init(_ document: XMLElement?) throws(S3Error) {
-        guard var document, document.has("LifecycleConfiguration"), 1...Self.mostRules ~= document.all("Rule").count
-        else { throw S3Error(.malformedXML) }
+        var document = try XMLSchema.lifecycle.validate(document)
+        guard document.children.count <= Self.mostRules else {
+            throw S3Error(.malformedXML, "A lifecycle configuration has at most \(Self.mostRules) rules")
+        }
         var rules: [Rule] = []
         for index in document.children.indices where document.children[index].has("Rule") {
             if document.children[index].value(of: "ID") ?? [] == [] {
@@ -90,18 +94,27 @@ package struct LifecycleRules: Sendable {
                 id.text = Array("rule-\(index + 1)".utf8)
                 document.children[index].children.insert(id, at: 0)
             }
-            rules.append(try Self.rule(document.children[index]))
+            do { rules.append(try Self.rule(document.children[index])) } catch {
+                throw error.located(in: document.children[index], number: index + 1)
+            }
         }
         guard Set(rules.map(\.id)).count == rules.count else {
             throw S3Error(.invalidArgument, "Rule ID must be unique. Found same ID for more than one rule")
         }
         self.rules = rules
         self.document = document
+        problems = []
+    }
+
+    /// Reads a stored document. A rule that would be refused today is ignored, so it deletes and moves nothing.
+    package init(stored document: XMLElement) {
+        let stored = XMLSchema.lifecycle.rules(ofStored: document, parse: Self.rule)
+        (rules, self.document, problems) = (stored.rules, stored.document, stored.problems)
     }
 
     private static func rule(_ element: XMLElement) throws(S3Error) -> Rule {
         let id = element.value(of: "ID") ?? []
-        guard id.count <= longestID else {
+        guard String(decoding: id, as: UTF8.self).unicodeScalars.count <= longestID else {
             throw S3Error(.invalidArgument, "ID length should not exceed allowed limit of \(longestID)")
         }
         let status = element.child("Status")?.trimmedText ?? []
@@ -115,7 +128,9 @@ package struct LifecycleRules: Sendable {
         }
         let transitions = try element.all("Transition").map { child throws(S3Error) in
             let (days, date) = (child.child("Days"), child.child("Date"))
-            guard (days == nil) != (date == nil) else { throw S3Error(.malformedXML) }
+            guard (days == nil) != (date == nil) else {
+                throw S3Error(.malformedXML, "<Transition> needs either <Days> or <Date>")
+            }
             return Transition(
                 moment: days == nil ? try moment(child) : .days(try self.days(child, "Days", least: 0)),
                 storageClass: try storageClass(child))
@@ -149,7 +164,9 @@ package struct LifecycleRules: Sendable {
     private static func moment(_ element: XMLElement) throws(S3Error) -> Moment {
         let (days, date) = (element.child("Days"), element.child("Date"))
         let mark = element.child("ExpiredObjectDeleteMarker")?.trimmedText.lowercased.elementsEqual("true")
-        guard [days != nil, date != nil, mark != nil].count(where: { $0 }) == 1 else { throw S3Error(.malformedXML) }
+        guard [days != nil, date != nil, mark != nil].count(where: { $0 }) == 1 else {
+            throw S3Error(.malformedXML, "<Expiration> needs one of <Days>, <Date> and <ExpiredObjectDeleteMarker>")
+        }
         if days != nil { return .days(try self.days(element, "Days")) }
         guard let date else { return .loneMark(goes: mark == true) }
         guard let seconds = S3Protocol.Moment.seconds(date.trimmedText) else { throw S3Error(.malformedXML) }
@@ -179,11 +196,14 @@ package struct LifecycleRules: Sendable {
         var filter = Filter()
         let prefix = rule.value(of: "Prefix")
         guard let element = rule.child("Filter") else {
-            guard let prefix else { throw S3Error(.malformedXML) }
+            guard let prefix else { throw S3Error(.malformedXML, "A rule needs <Filter> or <Prefix>") }
             filter.prefix = prefix
             return filter
         }
-        guard prefix == nil else { throw S3Error(.malformedXML) }
+        guard prefix ?? [] == [] || element.children.allSatisfy({ $0.has("Prefix") && $0.text.isEmpty }) else {
+            throw S3Error(.malformedXML, "A rule has either <Filter> or <Prefix>, not both")
+        }
+        filter.prefix = prefix ?? []
         // All of them have to hold, in `And` or beside it. Amazon wants that element, Ceph does not.
         let parts = element.children.flatMap { $0.has("And") ? $0.children : [$0] }
         for part in parts {
@@ -195,7 +215,9 @@ package struct LifecycleRules: Sendable {
             }
             if part.has("Prefix") {
                 // Of two that can both hold the longer one says it all.
-                guard zip(filter.prefix, part.text).allSatisfy(==) else { throw S3Error(.malformedXML) }
+                guard zip(filter.prefix, part.text).allSatisfy(==) else {
+                    throw S3Error(.malformedXML, "<Filter> has two prefixes that exclude each other")
+                }
                 if part.text.count > filter.prefix.count { filter.prefix = part.text }
             } else if part.has("Tag") {
                 guard let key = part.value(of: "Key"), let value = part.value(of: "Value") else {
@@ -203,9 +225,9 @@ package struct LifecycleRules: Sendable {
                 }
                 filter.tags.append((key, value))
             } else if part.has("ObjectSizeGreaterThan") {
-                filter.above = try size()
+                filter.above = max(try size(), filter.above ?? 0)
             } else if part.has("ObjectSizeLessThan") {
-                filter.below = try size()
+                filter.below = min(try size(), filter.below ?? .max)
             } else {
                 throw S3Error(.malformedXML)
             }

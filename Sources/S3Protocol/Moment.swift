@@ -21,6 +21,16 @@ package enum Moment {
         return date.map { $0.epochSeconds - offset }
     }
 
+    /// Returns the one form in which documents are written: `2015-12-30T12:00:00.000Z`.
+    static func text(_ seconds: Int64) -> [UInt8] {
+        func padded(_ number: Int, _ width: Int = 2) -> String {
+            String(repeating: "0", count: max(width - String(number).count, 0)) + String(number)
+        }
+        let date = CivilDate(epochSeconds: seconds)
+        let day = "\(padded(date.year, 4))-\(padded(date.month))-\(padded(date.day))"
+        return Array("\(day)T\(padded(date.hour)):\(padded(date.minute)):\(padded(date.second)).000Z".utf8)
+    }
+
     /// What follows the minute: optional seconds, whose fraction is dropped, and the zone.
     private static func split(_ text: ArraySlice<UInt8>) -> (second: Int, zone: ArraySlice<UInt8>)? {
         guard text.first == UInt8(ascii: ":") else { return (0, text) }

@@ -80,6 +80,17 @@ package struct NotificationRules: Sendable {
         self.document = document
     }
 
+    /// Refuses a rule with two prefixes or two suffixes, of which only the last would count.
+    package func checkFilters() throws(S3Error) {
+        for (index, element) in document.children.enumerated() {
+            let filters = element.child("Filter")?.child("S3Key")?.all("FilterRule") ?? []
+            guard Set(filters.map { $0.child("Name")?.trimmedText.lowercased }).count == filters.count else {
+                throw S3Error(.invalidArgument, "A filter has at most one prefix rule and one suffix rule")
+                    .located(in: element, number: index + 1)
+            }
+        }
+    }
+
     private static func rule(_ element: XMLElement, _ arnName: StaticString) throws(S3Error) -> Rule {
         guard let id = element.child("Id")?.trimmedText, let arn = element.child(arnName)?.trimmedText,
             !element.all("Event").isEmpty
@@ -98,7 +109,7 @@ package struct NotificationRules: Sendable {
         for filter in element.child("Filter")?.child("S3Key")?.all("FilterRule") ?? [] {
             guard let name = filter.child("Name")?.trimmedText.lowercased, let value = filter.value(of: "Value"),
                 value.count <= longestFilter
-            else { throw S3Error(.malformedXML) }
+            else { throw S3Error(.malformedXML, "<FilterRule> needs a <Value> of at most \(longestFilter) bytes") }
             if name.elementsEqual("prefix".utf8) {
                 rule.prefix = value
             } else if name.elementsEqual("suffix".utf8) {

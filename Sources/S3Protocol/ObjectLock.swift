@@ -29,7 +29,9 @@ package struct Retention: Equatable, Sendable {
         guard let document, document.has("Retention") else { throw S3Error(.malformedXML) }
         let (mode, until) = (document.child("Mode"), document.child("RetainUntilDate"))
         guard let mode, let until else {
-            guard mode == nil, until == nil else { throw S3Error(.malformedXML) }
+            guard mode == nil, until == nil else {
+                throw S3Error(.malformedXML, "<Retention> needs both <Mode> and <RetainUntilDate>, or neither")
+            }
             return nil
         }
         guard let mode = Mode(mode.trimmedText) else { throw S3Error(.malformedXML) }
@@ -110,7 +112,7 @@ package struct LockConfiguration: Equatable, Sendable {
         let (days, years) = (element.child("Days"), element.child("Years"))
         guard let period = days ?? years, days == nil || years == nil,
             let count = Int64(String(decoding: period.trimmedText, as: UTF8.self))
-        else { throw S3Error(.malformedXML) }
+        else { throw S3Error(.malformedXML, "<DefaultRetention> needs either <Days> or <Years>") }
         guard 1...Self.mostDays / (days == nil ? 365 : 1) ~= count else { throw S3Error(.invalidRetentionPeriod) }
         retention = Default(mode: mode, count: count, isYears: days == nil)
     }

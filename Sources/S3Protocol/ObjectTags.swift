@@ -19,7 +19,7 @@ package struct TagSet: Equatable, Sendable {
 
     /// A `Tagging` document.
     package init(_ document: XMLElement?, most: Int) throws(S3Error) {
-        guard let document, document.has("Tagging"), let set = document.child("TagSet") else {
+        guard let set = try XMLSchema.tagging.validate(document).child("TagSet") else {
             throw S3Error(.malformedXML)
         }
         try self.init(list: set, most: most)

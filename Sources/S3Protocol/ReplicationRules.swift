@@ -28,16 +28,29 @@ package struct ReplicationRules: Sendable {
     package let rules: [Rule]
     /// As it is given back.
     package let document: XMLElement
+    /// Why rules of a stored document are ignored; empty if all of them apply.
+    package let problems: [String]
 
     /// - Throws: `MalformedXML`, `InvalidArgument`, or `NotImplemented` for what is not done.
     package init(_ document: XMLElement?) throws(S3Error) {
-        guard let document, document.has("ReplicationConfiguration"), 1...Self.mostRules ~= document.all("Rule").count
-        else { throw S3Error(.malformedXML) }
-        rules = try document.all("Rule").map { rule throws(S3Error) in try Self.rule(rule) }
+        let document = try XMLSchema.replication.validate(document)
+        guard document.all("Rule").count <= Self.mostRules else {
+            throw S3Error(.malformedXML, "A replication configuration has at most \(Self.mostRules) rules")
+        }
+        rules = try document.all("Rule").enumerated().map { index, rule throws(S3Error) in
+            do throws(S3Error) { return try Self.rule(rule) } catch { throw error.located(in: rule, number: index + 1) }
+        }
         guard Set(rules.map(\.bucket)).count <= Self.mostBuckets else {
             throw S3Error(.invalidRequest, "There are more than \(Self.mostBuckets) destination buckets")
         }
         self.document = document
+        problems = []
+    }
+
+    /// Reads a stored document. A rule that would be refused today is ignored, so it copies nothing.
+    package init(stored document: XMLElement) {
+        let stored = XMLSchema.replication.rules(ofStored: document, parse: Self.rule)
+        (rules, self.document, problems) = (stored.rules, stored.document, stored.problems)
     }
 
     private static func rule(_ element: XMLElement) throws(S3Error) -> Rule {
@@ -66,9 +79,12 @@ package struct ReplicationRules: Sendable {
             copiesMarks: marks?.elementsEqual("Enabled") ?? false)
         if let prefix = element.value(of: "Prefix") { rule.prefix = prefix }
         let filter = element.child("Filter")
-        for part in filter?.child("And")?.children ?? filter?.children ?? [] {
+        for part in (filter?.children ?? []).flatMap({ $0.has("And") ? $0.children : [$0] }) {
             if part.has("Prefix") {
-                rule.prefix = part.text
+                guard zip(rule.prefix, part.text).allSatisfy(==) else {
+                    throw S3Error(.malformedXML, "The rule has two prefixes that exclude each other")
+                }
+                if part.text.count > rule.prefix.count { rule.prefix = part.text }
             } else if part.has("Tag"), let key = part.value(of: "Key"), let value = part.value(of: "Value") {
                 func isLonger(_ text: [UInt8], than length: Int) -> Bool {
                     String(decoding: text, as: UTF8.self).unicodeScalars.count > length

@@ -39,7 +39,7 @@ package struct WebsiteConfiguration: Equatable, Sendable {
         guard let document, document.has("WebsiteConfiguration") else { throw S3Error(.malformedXML) }
         if let everything = document.child("RedirectAllRequestsTo") {
             guard document.children.count == 1, let host = everything.child("HostName")?.trimmedText, !host.isEmpty
-            else { throw S3Error(.malformedXML) }
+            else { throw S3Error(.malformedXML, "<RedirectAllRequestsTo> needs <HostName> and must stand alone") }
             index = nil
             errorKey = nil
             rules = [Rule(prefix: [], error: nil, scheme: try Self.scheme(everything), host: host, status: 301)]
@@ -55,7 +55,7 @@ package struct WebsiteConfiguration: Equatable, Sendable {
         }
         self.index = index
         errorKey = document.child("ErrorDocument")?.value(of: "Key")
-        guard errorKey != [] else { throw S3Error(.malformedXML) }
+        guard errorKey != [] else { throw S3Error(.malformedXML, "<Key> of <ErrorDocument> is empty") }
         let elements = document.child("RoutingRules")?.all("RoutingRule") ?? []
         guard elements.count <= Self.mostRules else {
             throw S3Error(.invalidRequest, "The number of routing rules must not exceed \(Self.mostRules)")
@@ -66,7 +66,7 @@ package struct WebsiteConfiguration: Equatable, Sendable {
     private static func rule(_ element: XMLElement) throws(S3Error) -> Rule {
         let condition = element.child("Condition")
         guard let redirect = element.child("Redirect"), !redirect.children.isEmpty else {
-            throw S3Error(.malformedXML)
+            throw S3Error(.malformedXML, "<RoutingRule> needs a <Redirect> that is not empty")
         }
         func number(_ element: XMLElement?, _ range: ClosedRange<Int>) throws(S3Error) -> Int? {
             guard let element else { return nil }

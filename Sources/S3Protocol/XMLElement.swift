@@ -11,6 +11,8 @@ package struct XMLElement: Equatable, Sendable {
     package var children: [XMLElement] = []
     /// Without prefix.
     package var attributes: [Attribute] = []
+    /// The line of the start tag; 0 for an element that was not parsed.
+    var line = 0
 
     package struct Attribute: Equatable, Sendable {
         package var name: [UInt8]
@@ -32,14 +34,14 @@ package struct XMLElement: Equatable, Sendable {
             parser, { Reader.of($0)?.begin($1, $2) },
             { data, _ in Reader.of(data)?.end() })
         XML_SetCharacterDataHandler(parser) { Reader.of($0)?.add($1, $2) }
-        XML_SetStartDoctypeDeclHandler(parser) { data, _, _, _, _ in Reader.of(data)?.refuse() }
+        XML_SetStartDoctypeDeclHandler(parser) { data, _, _, _, _ in Reader.of(data)?.refuse("DOCTYPE is not allowed") }
         let status = withExtendedLifetime(reader) {
             document.withUnsafeBytes { bytes in
                 XML_Parse(
                     parser, bytes.baseAddress?.assumingMemoryBound(to: CChar.self), Int32(clamping: bytes.count), 1)
             }
         }
-        guard status == XML_STATUS_OK, let root = reader.root else { throw S3Error(.malformedXML) }
+        guard status == XML_STATUS_OK, let root = reader.root else { throw S3Error(.malformedXML, reader.problem) }
         return root
     }
 
@@ -66,6 +68,7 @@ package struct XMLElement: Equatable, Sendable {
         private let parser: XML_Parser
         private var open: [XMLElement] = []
         private var count = 0
+        private var refusal: String?
         private(set) var root: XMLElement?
 
         init(_ parser: XML_Parser) { self.parser = parser }
@@ -74,12 +77,30 @@ package struct XMLElement: Equatable, Sendable {
             data.map { Unmanaged<Reader>.fromOpaque($0).takeUnretainedValue() }
         }
 
-        func refuse() { XML_StopParser(parser, XML_Bool(XML_FALSE)) }
+        func refuse(_ reason: String) {
+            refusal = refusal ?? reason
+            XML_StopParser(parser, XML_Bool(XML_FALSE))
+        }
+
+        /// Where parsing stopped, and why.
+        var problem: String {
+            let code = XML_GetErrorCode(parser)
+            var cause = refusal ?? XML_ErrorString(code).map { String(cString: $0) } ?? "unknown error"
+            if code == XML_ERROR_INVALID_TOKEN || code == XML_ERROR_UNDEFINED_ENTITY {
+                cause += "; text must be UTF-8, with & written as &amp; and < as &lt;"
+            }
+            let inside = open.last.map { " in <\(String(decoding: $0.name.prefix(100), as: UTF8.self))>" } ?? ""
+            let (line, column) = (XML_GetCurrentLineNumber(parser), XML_GetCurrentColumnNumber(parser) + 1)
+            return "Invalid XML at line \(line), column \(column)\(inside): \(cause)"
+        }
 
         func begin(_ name: UnsafePointer<CChar>?, _ attributes: UnsafeMutablePointer<UnsafePointer<CChar>?>?) {
             count += 1
-            guard open.count < XMLElement.maximumDepth, count <= XMLElement.maximumElements else { return refuse() }
+            guard open.count < XMLElement.maximumDepth, count <= XMLElement.maximumElements else {
+                return refuse("more than \(XMLElement.maximumDepth) levels or \(XMLElement.maximumElements) elements")
+            }
             var element = XMLElement(Self.local(name))
+            element.line = Int(clamping: XML_GetCurrentLineNumber(parser))
             var index = 0
             while let attributes, let name = attributes[index] {
                 element.attributes.append(Attribute(name: Self.local(name), value: Self.bytes(attributes[index + 1])))

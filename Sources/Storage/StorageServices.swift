@@ -207,7 +207,7 @@ package final class StorageServices: Sendable {
                     containers.containers(
                         on: $0, from: $1, withItem: LifecycleWorker.item, limit: limit, eventLoop: eventLoop)
                 },
-                cluster: { rings.now.cluster(nodes) }))
+                cluster: { rings.now.cluster(nodes) }), logger: surroundings.logger)
     }
 
     private static func notifications(

@@ -58,7 +58,7 @@ import Testing
     }
 
     @Test func jsonReads() {
-        let parsed = JSONDocument(parsing: Array(#"[null,true,false,-1.5e3,"\b\f\n\r\t\/",{"a":1,"a":2}]"#.utf8))
+        let parsed = JSONDocument(parsing: Array(#"[null,true,false,-1.5e3,"\b\f\n\r\t\/",{"a":2}]"#.utf8))
         #expect(
             parsed
                 == .array([

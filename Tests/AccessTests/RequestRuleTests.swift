@@ -19,6 +19,16 @@ import Testing
         #expect(!rule.allows("s", method: "PUT".utf8, path: Array(path.utf8)))
     }
 
+    /// The automaton has 64 states in a word.
+    @Test(arguments: [61, 62, 63, 64, 65, 127, 128]) func wildcardsWorkAtEveryPosition(_ length: Int) {
+        let start = String(repeating: "a", count: length)
+        let rule = RequestRule(service: "s", method: "GET", path: start + "****/*.jpg")
+        let allowed = ["/x.jpg", "b/c/x.jpg", "/.jpg", "/x.jpg/", "x.jpg"].map {
+            rule.allows("s", method: "GET".utf8, path: Array((start + $0).utf8))
+        }
+        #expect(allowed == [true, true, false, false, false])
+    }
+
     @Test func nothingTakesLong() {
         let rule = RequestRule(service: "s", method: "GET", path: String(repeating: "**a", count: 80))
         #expect(!rule.allows("s", method: "GET".utf8, path: [UInt8](repeating: UInt8(ascii: "a"), count: 2000) + [0]))

@@ -52,6 +52,26 @@ struct PropertyProtectionsTests {
         }
     }
 
+    @Test(arguments: [
+        "create = ADMIN", "Create: admin", "create = admin  # checked", "create = \"admin,other\"",
+        "create = 'other', 'admin' ; both", "create = admin\r",
+    ])
+    func commonSpellingsAreRead(_ line: String) throws {
+        let protections = try PropertyProtections("[^a #] # note\n\(line)\nread = \"@\"\nupdate = !\ndelete = !\n")
+        #expect(protections.allow(.create, "a #", for: caller(["Admin"])))
+        #expect(!protections.allow(.create, "a #", for: caller(["member"])))
+        #expect(protections.allow(.read, "a #", for: caller([])))
+        #expect(protections.problems.isEmpty)
+    }
+
+    @Test func unclearLinesAreReportedAndAllowNothingMore() throws {
+        let protections = try PropertyProtections("[a]\ncreate = admin\ncreate = @\nread = x y\nupdate = !\ndelete = !")
+        #expect(protections.problems.map { $0.prefix(7) } == ["line 3:", "line 4:"])
+        #expect(protections.allow(.create, "a", for: caller(["admin"])))
+        #expect(!protections.allow(.create, "a", for: caller(["member"])))
+        #expect(!protections.allow(.read, "a", for: caller(["x"])))
+    }
+
     @Test func whatIsNotUnderstoodIsRefused() {
         for text in ["create = admin", "[a]\ncreate = admin", "[(]", "[a]\nmake = @", "[a]\ncreate = @,admin", "x"] {
             #expect(throws: PropertyProtections.Malformed.self, "\(text)") { try PropertyProtections(text) }

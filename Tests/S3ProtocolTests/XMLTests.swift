@@ -28,7 +28,8 @@ import Testing
         "<a>" + String(repeating: "<b/>", count: 100_001) + "</a>",
     ])
     func brokenAndHostileDocumentsAreMalformed(document: String) {
-        #expect(throws: S3Error(.malformedXML)) { try parse(document) }
+        let error = #expect(throws: S3Error.self) { try parse(document) }
+        #expect(error?.code == .malformedXML)
     }
 
     @Test func whatIsWrittenIsReadAgain() throws {

@@ -26,13 +26,17 @@ package struct AccountACL: Sendable, Equatable {
     package init(parsing value: some Collection<UInt8>) throws(ParseError) {
         let bytes = Array(value)
         if bytes.isEmpty { return }
-        guard bytes.count <= Self.maximumLength, case .object(let members)? = JSONDocument(parsing: bytes) else {
+        guard bytes.count <= Self.maximumLength,
+            case .object(let members)? = try? JSONDocument(reading: bytes, allowsRepeatedKeys: true)
+        else {
             throw Self.invalid("Syntax error in input ('\(String(decoding: bytes, as: UTF8.self))')", bytes)
         }
         for (key, _) in members where ![Self.admin, Self.readWrite, Self.readOnly].contains(key) {
             throw Self.invalid("Key \(Self.json(key)) not recognized", bytes)
         }
+        var keys = Set<[UInt8]>()
         for (key, value) in members {
+            guard keys.insert(key).inserted else { throw Self.invalid("Key \(Self.json(key)) is repeated", bytes) }
             let names = try Self.names(value, key: key, input: bytes)
             switch key {
             case Self.admin: admins = names

@@ -36,6 +36,14 @@ package struct ContainerACL: Sendable, Equatable {
 
     /// Parses and cleans the value of an ACL header.
     package init(parsing value: some Collection<UInt8>, for right: Right) throws(ParseError) {
+        try self.init(cleaning: value, for: right)
+        // A URL or a pattern never equals the host of a referrer, so a denial written that way would deny nothing.
+        for host in referrers.map(\.host) where host.count > 1 && host.contains(where: "/*".utf8.contains) {
+            throw ParseError("Referrer must be *, a host or a .domain in ACL: \(Self.quoted(host))")
+        }
+    }
+
+    private init(cleaning value: some Collection<UInt8>, for right: Right) throws(ParseError) {
         var entries = [[UInt8]]()
         for raw in Array(value).split(separator: UInt8(ascii: ",")) {
             let entry = Array(raw.trimmed)
@@ -50,8 +58,15 @@ package struct ContainerACL: Sendable, Equatable {
 
     /// A list read back from storage, where it lies in canonical form; a damaged one grants nothing.
     package init(stored value: some Collection<UInt8>, for right: Right) {
-        if let parsed = try? ContainerACL(parsing: value, for: right) {
+        if let parsed = try? ContainerACL(cleaning: value, for: right) {
             self = parsed
+            // Earlier versions stored denials that name a URL. They apply to its host.
+            for index in referrers.indices where referrers[index].isDenied {
+                let host = referrers[index].host
+                guard host.contains(UInt8(ascii: "/")) else { continue }
+                let hasScheme = host.firstRange(of: "://".utf8) != nil
+                referrers[index].host = Self.host(ofReferrer: hasScheme ? host : Array("//".utf8) + host)
+            }
         } else {
             text = Array(value)
         }
@@ -125,7 +140,7 @@ package struct ContainerACL: Sendable, Equatable {
             var host = entry.dropFirst(prefix.count)
             let isDenied = host.first == UInt8(ascii: "-")
             if isDenied { host = host.dropFirst() }
-            referrers.append(Referrer(isDenied: isDenied, host: Array(host)))
+            referrers.append(Referrer(isDenied: isDenied, host: host.map { $0 &- 65 < 26 ? $0 | 32 : $0 }))
             return
         }
         if entry == Self.listingDesignator { allowsReferrerListings = true }

@@ -6,15 +6,26 @@ package enum JSONDocument: Equatable {
     case number([UInt8])
     case string([UInt8])
     case array([JSONDocument])
-    /// In order; for a repeated key the last value counts, as in Python.
+    /// In order. A key occurs more than once only if that was allowed when the document was read.
     case object([(key: [UInt8], value: JSONDocument)])
 
     static let maximumDepth = 8
 
-    /// Nil when `bytes` is not exactly one JSON document.
+    /// Where a text stops being JSON, and why.
+    package struct Malformed: Error, Equatable, CustomStringConvertible {
+        package let description: String
+    }
+
+    /// Nil when `bytes` is not exactly one JSON document, or repeats a key.
     package init?(parsing bytes: [UInt8]) {
-        var parser = JSONParser(bytes)
-        guard let value = parser.document() else { return nil }
+        guard let value = try? JSONDocument(reading: bytes) else { return nil }
+        self = value
+    }
+
+    /// Parses one JSON document in UTF-8 or, after a byte order mark, UTF-16.
+    package init(reading bytes: [UInt8], allowsRepeatedKeys: Bool = false) throws(Malformed) {
+        var parser = JSONParser(SavedText.utf8(bytes), allowsRepeatedKeys: allowsRepeatedKeys)
+        guard let value = parser.document() else { throw Malformed(description: parser.problem) }
         self = value
     }
 
@@ -33,21 +44,40 @@ package enum JSONDocument: Equatable {
 
 private struct JSONParser {
     private let bytes: [UInt8]
+    private let allowsRepeatedKeys: Bool
     private var position = 0
+    private var failure: (reason: String, offset: Int)?
 
-    init(_ bytes: [UInt8]) {
+    init(_ bytes: [UInt8], allowsRepeatedKeys: Bool) {
         self.bytes = bytes
+        self.allowsRepeatedKeys = allowsRepeatedKeys
+    }
+
+    /// Why `document()` returned nil.
+    var problem: String {
+        let (reason, offset) = failure ?? ("expected a value", position)
+        let cause = offset < bytes.count ? reason : "the text ends early; \(reason)"
+        return "\(SavedText.position(of: offset, in: bytes)): \(cause)"
+    }
+
+    /// Records the first failure, which is the innermost one.
+    private mutating func fail<Value>(_ reason: String, at offset: Int? = nil) -> Value? {
+        if failure == nil { failure = (reason, offset ?? position) }
+        return nil
     }
 
     mutating func document() -> JSONDocument? {
         guard let value = value(depth: 0) else { return nil }
         skipBlanks()
-        return position == bytes.count ? value : nil
+        return position == bytes.count ? value : fail("more text follows the end of the document")
     }
 
     private mutating func value(depth: Int) -> JSONDocument? {
         skipBlanks()
-        guard depth < JSONDocument.maximumDepth, position < bytes.count else { return nil }
+        guard depth < JSONDocument.maximumDepth else {
+            return fail("values are nested more than \(JSONDocument.maximumDepth) deep")
+        }
+        guard position < bytes.count else { return nil }
         switch bytes[position] {
         case UInt8(ascii: "{"): return object(depth: depth)
         case UInt8(ascii: "["): return array(depth: depth)
@@ -63,17 +93,28 @@ private struct JSONParser {
         position += 1
         var members = [(key: [UInt8], value: JSONDocument)]()
         if take(UInt8(ascii: "}")) { return .object([]) }
+        var keys = Set<[UInt8]>()
         while true {
             skipBlanks()
-            guard let key = string(), take(UInt8(ascii: ":")), let value = value(depth: depth + 1) else { return nil }
-            if let index = members.firstIndex(where: { $0.key == key }) {
-                members[index].value = value
-            } else {
-                members.append((key, value))
+            let start = position
+            guard let key = string() else { return fail("expected a key in double quotes") }
+            guard keys.insert(key).inserted || allowsRepeatedKeys else {
+                return fail("the key \(SavedText.quoted(key)) is repeated", at: start)
             }
+            guard take(UInt8(ascii: ":")) else { return fail("expected ':'") }
+            guard let value = value(depth: depth + 1) else { return nil }
+            members.append((key, value))
             if take(UInt8(ascii: "}")) { return .object(members) }
-            guard take(UInt8(ascii: ",")) else { return nil }
+            guard takeComma(before: "}") else { return fail("expected ',' or '}'") }
         }
+    }
+
+    /// Takes a comma that another member or element follows.
+    private mutating func takeComma(before end: Unicode.Scalar) -> Bool {
+        guard take(UInt8(ascii: ",")) else { return false }
+        let comma = position - 1
+        guard take(UInt8(ascii: end)) else { return true }
+        return fail("a comma is not allowed before '\(end)'", at: comma) ?? false
     }
 
     private mutating func array(depth: Int) -> JSONDocument? {
@@ -84,7 +125,7 @@ private struct JSONParser {
             guard let element = value(depth: depth + 1) else { return nil }
             elements.append(element)
             if take(UInt8(ascii: "]")) { return .array(elements) }
-            guard take(UInt8(ascii: ",")) else { return nil }
+            guard takeComma(before: "]") else { return fail("expected ',' or ']'") }
         }
     }
 
@@ -97,16 +138,16 @@ private struct JSONParser {
             position += 1
             switch byte {
             case UInt8(ascii: "\""):
-                return String(validating: text, as: UTF8.self) == nil ? nil : text
+                return String(validating: text, as: UTF8.self) == nil ? fail("a string is not UTF-8") : text
             case UInt8(ascii: "\\"):
-                guard escape(into: &text) else { return nil }
+                guard escape(into: &text) else { return fail("invalid escape sequence") }
             case 0..<0x20:
-                return nil
+                return fail("a string has a line break or control character in it", at: position - 1)
             default:
                 text.append(byte)
             }
         }
-        return nil
+        return fail("a string has no closing quote")
     }
 
     private mutating func escape(into text: inout [UInt8]) -> Bool {
@@ -154,7 +195,8 @@ private struct JSONParser {
             position += 1
         }
         let text = Array(bytes[start..<position])
-        return Double(String(decoding: text, as: UTF8.self)) == nil ? nil : .number(text)
+        guard Double(String(decoding: text, as: UTF8.self)) != nil else { return fail("expected a value", at: start) }
+        return .number(text)
     }
 
     private static let numberBytes = Array("+-.0123456789eE".utf8)

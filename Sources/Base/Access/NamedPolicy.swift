@@ -110,12 +110,20 @@ extension UserFile {
     package mutating func setPolicy(
         _ policy: NamedPolicy, account: [UInt8], name: [UInt8], now: UInt64
     ) throws(Failure) {
+        var policy = NamedPolicy(name: policy.name, document: SavedText.utf8(policy.document))
+        // As in AWS, white space does not count toward the limit. It is kept for as long as there is room.
+        if policy.document.count > NamedPolicy.limit { policy.document = JSONDocument.compacted(policy.document) }
         guard policy.isSound else { throw .badPolicy }
         try change(account, name, now: now) { user throws(Failure) in
             if let index = user.policies.firstIndex(where: { $0.name == policy.name }) {
                 user.policies[index] = policy
             } else {
                 user.policies.append(policy)
+            }
+            if user.policies.reduce(0, { $0 + $1.document.count }) > NamedPolicy.limit {
+                user.policies = user.policies.map {
+                    NamedPolicy(name: $0.name, document: JSONDocument.compacted($0.document))
+                }
             }
             guard user.policies.reduce(0, { $0 + $1.document.count }) <= NamedPolicy.limit else {
                 throw .tooManyPolicies

@@ -30,6 +30,7 @@ package struct RequestRule: Hashable, Sendable {
             switch byte {
             case UInt8(ascii: "*") where rest.first == byte:
                 rest.removeFirst()
+                if case .anything = parts.last { continue }
                 parts.append(.anything)
             case UInt8(ascii: "*"): parts.append(.segment)
             case UInt8(ascii: "{"):
@@ -41,23 +42,39 @@ package struct RequestRule: Hashable, Sendable {
         return parts
     }
 
-    /// Keeps all places that the pattern can have reached, so that no path takes long.
+    /// Runs the pattern as an automaton with one bit for each state: bit `n` is set when the first `n` parts match the
+    /// bytes read so far. Each byte of the path costs one step for every 64 parts, and a pattern has at most 255.
     private func matches(_ text: [UInt8]) -> Bool {
-        let slash = UInt8(ascii: "/")
-        var reached = [Bool](repeating: false, count: text.count + 1)
-        reached[0] = true
-        for part in parts {
-            var next = [Bool](repeating: false, count: text.count + 1)
-            if case .anything = part { next[0] = reached[0] }
-            for (index, byte) in text.enumerated() {
-                switch part {
-                case .byte(let wanted): next[index + 1] = reached[index] && byte == wanted
-                case .segment: next[index + 1] = (reached[index] || next[index]) && byte != slash
-                case .anything: next[index + 1] = next[index] || reached[index + 1]
-                }
+        let parts = parts
+        let words = parts.count / 64 + 1
+        var literals = [UInt64](repeating: 0, count: 256 * words)
+        var segments = [UInt64](repeating: 0, count: words)
+        var anything = segments
+        for (state, part) in zip(1..., parts) {
+            let (word, bit) = (state / 64, UInt64(1) << (state % 64))
+            switch part {
+            case .byte(let byte): literals[Int(byte) * words + word] |= bit
+            case .segment: segments[word] |= bit
+            case .anything: anything[word] |= bit
             }
-            reached = next
         }
-        return reached[text.count]
+        var states = [UInt64](repeating: 0, count: words)
+        states[0] = 1 | (anything[0] & 2)
+        for byte in text {
+            var (oldCarry, newCarry, live): (UInt64, UInt64, UInt64) = (0, 0, 0)
+            for word in 0..<words {
+                let old = states[word]
+                let segment = byte == UInt8(ascii: "/") ? 0 : segments[word]
+                let advanced: UInt64 = (old << 1 | oldCarry) & (literals[Int(byte) * words + word] | segment)
+                var new: UInt64 = advanced | (old & (segment | anything[word]))
+                // `**` also matches nothing. Two of them are never adjacent, so one step is enough.
+                new |= (new << 1 | newCarry) & anything[word]
+                (oldCarry, newCarry) = (old >> 63, new >> 63)
+                states[word] = new
+                live |= new
+            }
+            if live == 0 { return false }
+        }
+        return states[parts.count / 64] >> (parts.count % 64) & 1 == 1
     }
 }

@@ -57,6 +57,8 @@ private struct JSONParser {
     init(bytes: [UInt8], depthLimit: Int = JSONValue.depthLimit) {
         self.bytes = bytes
         self.depthLimit = depthLimit
+        // Some editors save a byte order mark; RFC 8259 8.1 lets parsers ignore it.
+        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { offset = 3 }
     }
 
     mutating func document() throws(JSONError) -> JSONValue {

@@ -113,7 +113,7 @@ final class ClientCertificates: Sendable {
         guard let bytes = try AtomicFile.read(path, limit: maximumFile) else {
             throw CommandError("there is no \(path)")
         }
-        return bytes
+        do { return try PEMText.normalized(bytes) } catch { throw CommandError("\(path): \(error)") }
     }
 
     private static func make(_ source: Source, _ basis: Basis) throws -> Shown {

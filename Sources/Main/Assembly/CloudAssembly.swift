@@ -76,7 +76,7 @@ final class CloudAssembly: Sendable {
         self.events = events
         var imagesService: Service
         do {
-            let protections = try Self.protections("\(own)/property-protections.conf")
+            let protections = try Self.protections("\(own)/property-protections.conf", logger: logger)
             images = try ImagesService(
                 path: Self.database(of: "images", directory, server: database),
                 node: try MemberFile.openOrCreate(directory).node, stores: proxy.stores(in: "images"),
@@ -132,9 +132,16 @@ final class CloudAssembly: Sendable {
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
 
     /// Who may do what with which properties of images; `nil` where there is no such file.
-    private static func protections(_ path: String) throws -> PropertyProtections? {
+    private static func protections(_ path: String, logger: Logger) throws -> PropertyProtections? {
         guard let text = try AtomicFile.read(path, limit: 1 << 20) else { return nil }
-        do { return try PropertyProtections(String(decoding: text, as: UTF8.self)) } catch {
+        do {
+            let protections = try PropertyProtections(String(decoding: SavedText.utf8(text), as: UTF8.self))
+            for problem in protections.problems {
+                logger.warning(
+                    "A property protection is unclear", metadata: ["file": "\(path)", "problem": "\(problem)"])
+            }
+            return protections
+        } catch {
             throw CommandError("\(path) is not understood, \(error)")
         }
     }

@@ -4,6 +4,7 @@ import Daemon
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import Proxy
 import Ring
 import StorageWire
 import Synchronization
@@ -39,7 +40,8 @@ struct MapChanger {
                 return ChangeResult(version: map.version, moved: [0, 0, 0], unmoved: [0, 0, 0], resting: [0, 0, 0])
             }
             let changed = try map.applying(change, id: id, now: Int(WallClock.system.seconds))
-            if case .changeSettings = change {
+            if case .changeSettings(let values) = change {
+                if let problem = Setting.problems(in: values).first { throw MapRefusal(problem) }
                 // Proxies would have to go on without them.
                 do { _ = try SettingsInForce(changed.map.proxySettings) } catch { throw MapRefusal("\(error)") }
             }

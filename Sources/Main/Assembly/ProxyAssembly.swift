@@ -39,6 +39,9 @@ final class ProxyAssembly: Sendable {
             throw CommandError("the settings of the cluster can't be in force here: \(error)")
         }
         self.settings = Mutex(settings)
+        for problem in Setting.problems(in: values.values) {
+            logger.warning("A stored setting is invalid; set it again", metadata: ["problem": "\(problem)"])
+        }
         let clock = WallClock.system
         let cluster = rings.cluster(nodes)
         inUse = RingsInUse(cluster, version: rings.version)

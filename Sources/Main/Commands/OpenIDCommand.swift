@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import Daemon
 import Glibc
@@ -94,10 +95,10 @@ struct OpenIDCommand: ParsableCommand {
             changed.secret = String(secret.reversed().drop { $0.isNewline }.reversed())
         }
         if let keys {
-            do { changed.keys = keys.isEmpty ? JSONValue?.none : try JSONValue(parsing: try Self.read(keys)) } catch let
-                error as JSONError
-            {
-                throw CommandError("\(keys) is no JSON: \(error)")
+            let text = keys.isEmpty ? [] : try Self.read(keys)
+            do { changed.keys = keys.isEmpty ? JSONValue?.none : try JSONValue(parsing: text) } catch {
+                let position = SavedText.position(of: error.offset, in: text)
+                throw CommandError("\(keys) is no JSON: \(position): \(error.reason)")
             }
         }
         if !dashboard.isEmpty {
@@ -116,7 +117,7 @@ struct OpenIDCommand: ParsableCommand {
         guard let bytes = try AtomicFile.read(path, limit: largestFile) else {
             throw CommandError("there is no file \(path)")
         }
-        return bytes
+        return SavedText.utf8(bytes)
     }
 
     /// Without the secret.

@@ -44,6 +44,9 @@ struct SettingsCommand: ParsableCommand {
                 let value = values[setting.rawValue].map { "\($0)  (set)" } ?? setting.standard
                 print("\(setting.rawValue.padded(26)) \(value.isEmpty ? "-" : value)")
                 print("    \(setting.meaning) (\(setting.form.rawValue))")
+                if let problem = values[setting.rawValue].flatMap({ setting.problem(with: $0) }) {
+                    print("    Invalid: \(problem)")
+                }
             }
         }
     }
@@ -61,6 +64,8 @@ struct SettingsCommand: ParsableCommand {
         @Argument(help: "Its value.") var value: String
 
         func run() throws {
+            let name = self.name.lowercased()
+            let value = Setting(rawValue: name)?.normalized(self.value) ?? self.value
             try options.ask { client in
                 // Where there are settings all nodes know them.
                 guard try client.map().settings.isEmpty else { return }
@@ -78,6 +83,7 @@ struct SettingsCommand: ParsableCommand {
         @Argument(help: "As `ringfort settings` shows it.") var name: String
 
         func run() throws {
+            let name = self.name.lowercased()
             guard let setting = Setting(rawValue: name) else {
                 throw CommandError("there is no setting \(name): `ringfort settings` shows them")
             }

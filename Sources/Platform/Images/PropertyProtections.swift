@@ -26,6 +26,8 @@ package final class PropertyProtections: Sendable {
     }
 
     private let sections: [Section]
+    /// Lines that are probably mistakes, and how they were read. None of them allows more than it clearly says.
+    package let problems: [String]
     /// Which section is for a property; -1: none.
     private let known = Mutex<[String: Int]>([:])
 
@@ -34,36 +36,51 @@ package final class PropertyProtections: Sendable {
     /// - Parameter text: of the file.
     package init(_ text: String) throws {
         var sections: [Section] = []
+        var problems: [String] = []
         for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
             func fail(_ reason: String) -> Malformed { Malformed(description: "line \(number + 1): \(reason)") }
-            let line = line.trimmed
+            func warn(_ reason: String) { problems.append(fail(reason).description) }
+            let line = line.trimmed.withoutComment
             guard let first = line.first, !"#;".contains(first) else { continue }
             if first == "[", line.last == "]" {
                 let pattern = String(line.dropFirst().dropLast())
+                if sections.contains(where: { $0.pattern == pattern }) {
+                    warn("[\(pattern)] is repeated; the first counts")
+                }
                 do { sections.append(Section(pattern: pattern, expression: try RegularExpression(pattern))) } catch {
                     throw fail("\(pattern.prefix(200)) is no regular expression: \(error)")
                 }
                 continue
             }
-            let sides = line.split(maxSplits: 1) { $0 == "=" || $0 == ":" }.map(\.trimmed)
-            guard sides.count == 2, let operation = Operation(rawValue: String(sides[0])), !sections.isEmpty else {
+            let sides = line.split(maxSplits: 1, omittingEmptySubsequences: false) { $0 == "=" || $0 == ":" }
+                .map(\.trimmed)
+            guard sides.count == 2, let operation = Operation(rawValue: sides[0].lowercased()), !sections.isEmpty else {
                 throw fail("expected [PATTERN], or create, read, update or delete with roles, and not: \(line)")
             }
-            let roles = sides[1].split(separator: ",").map { String($0.trimmed) }
+            let roles = sides[1].unquoted.split(separator: ",").map { $0.trimmed.unquoted.lowercased() }
+            for role in roles where role.contains(where: { $0.isWhitespace || "\"';#*".contains($0) }) {
+                warn("\(role) is read as the name of one role; separate roles with commas, and write @ for everybody")
+            }
             guard roles.count == 1 || !roles.contains(where: ["@", "!"].contains) else {
                 throw fail("@ and ! stand alone: \(line)")
             }
-            sections[sections.count - 1].roles[operation] = Set(roles)
+            var allowed = Set(roles)
+            if let earlier = sections[sections.count - 1].roles[operation] {
+                warn("\(operation) is repeated; only roles that both lines allow are allowed")
+                if !earlier.contains("@") { allowed = allowed.contains("@") ? earlier : allowed.intersection(earlier) }
+            }
+            sections[sections.count - 1].roles[operation] = allowed
         }
         for section in sections where section.roles.count < Operation.allCases.count {
             throw Malformed(description: "[\(section.pattern)] has to say who may create, read, update and delete")
         }
         self.sections = sections
+        self.problems = problems
     }
 
     func allow(_ operation: Operation, _ name: String, for caller: Caller?) -> Bool {
         guard let section = section(of: name), let roles = section.roles[operation] else { return false }
-        return roles.contains("@") || !roles.isDisjoint(with: caller?.roles ?? [])
+        return roles.contains("@") || (caller?.roles ?? []).contains { roles.contains($0.lowercased()) }
     }
 
     private func section(of name: String) -> Section? {
@@ -81,6 +98,22 @@ package final class PropertyProtections: Sendable {
 }
 
 extension Substring {
+    /// Without a comment at the end of the line: white space, then `#` or `;`. A pattern may have those in it.
+    fileprivate var withoutComment: Substring {
+        guard first != "[" || last != "]" else { return self }
+        let start = first == "[" ? lastIndex(of: "]") ?? endIndex : startIndex
+        let pairs = zip(self[start...].indices, self[start...].dropFirst())
+        let comment = pairs.first { self[$0.0].isWhitespace && "#;".contains($0.1) }
+        return comment.map { self[..<$0.0].trimmed } ?? self
+    }
+
+    /// Without one pair of quotes around the whole of it.
+    fileprivate var unquoted: Substring {
+        guard count >= 2, let quote = first, "\"'".contains(quote), last == quote else { return self }
+        let inner = dropFirst().dropLast()
+        return inner.contains(quote) ? self : inner
+    }
+
     fileprivate var trimmed: Substring {
         let start = drop(while: \.isWhitespace)
         return start.lastIndex { !$0.isWhitespace }.map { start[...$0] } ?? ""

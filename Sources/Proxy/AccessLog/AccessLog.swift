@@ -153,6 +153,9 @@ extension TableHead {
             switch key {
             case "aws:sourcearn": [Array("arn:aws:s3:::".utf8) + bucket]
             case "aws:sourceaccount": [account]
+            case "aws:resourceaccount", "s3:resourceaccount": [self.account]
+            case "aws:principalisawsservice": [Array("true".utf8)]
+            case "aws:principalservicename": [Array(service.utf8)]
             // Amazon's examples ask for it, and whoever owns a bucket owns what the store puts there.
             case "s3:x-amz-acl": [Array("bucket-owner-full-control".utf8)]
             default: nil

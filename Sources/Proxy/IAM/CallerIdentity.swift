@@ -1,4 +1,5 @@
 import Access
+import Logging
 import S3Protocol
 import Synchronization
 
@@ -8,14 +9,22 @@ final class UserPolicies: Sendable {
     private let known = Mutex<[[UInt8]: UserPolicy]>([:])
 
     /// - Throws: `MalformedPolicy`
-    func policy(_ document: [UInt8]) throws(S3Error) -> UserPolicy {
+    func policy(_ document: [UInt8], of user: [UInt8], logger: Logger) throws(S3Error) -> UserPolicy {
         if let policy = known.withLock({ $0[document] }) { return policy }
-        let policy = try UserPolicy(document)
+        let policy = try UserPolicy(stored: document)
+        if let problem = policy.problem { Self.report(problem, of: user, to: logger) }
         known.withLock { known in
             if known.count >= Self.most { known.removeAll() }
             known[document] = policy
         }
         return policy
+    }
+
+    /// Logs a stored policy that would be refused today.
+    static func report(_ problem: String, of principal: [UInt8], to logger: Logger) {
+        logger.warning(
+            "A stored IAM policy is invalid; replace it",
+            metadata: ["principal": "\(String(decoding: principal, as: UTF8.self))", "problem": "\(problem)"])
     }
 }
 
@@ -39,11 +48,14 @@ extension S3Call {
         signed = CallSignature(signature, secret: signer.secret)
         self.signer = signer
         guard !signer.policies.isEmpty || signer.session != nil else { return }
+        func read(_ document: [UInt8]) throws(S3Error) -> UserPolicy {
+            try api.userPolicies.policy(document, of: signer.identity.user, logger: api.logger)
+        }
         do {
             let limit = signer.session.flatMap { $0.policy.isEmpty ? nil : $0.policy }
             policies = CallerPolicies(
-                try signer.policies.map { policy throws(S3Error) in try api.userPolicies.policy(policy.document) },
-                limit: try limit.map { document throws(S3Error) in try api.userPolicies.policy(document) })
+                try signer.policies.map { policy throws(S3Error) in try read(policy.document) },
+                limit: try limit.map { document throws(S3Error) in try read(document) })
         } catch {
             // It may forbid something.
             throw S3Error(.accessDenied, "A policy of the user can't be read: \(error.message)")

@@ -116,8 +116,8 @@ extension ServiceRequest {
     }
 
     private func trust(_ field: StaticString) throws(ServiceError) -> [UInt8] {
-        let document = try required(field)
-        do throws(S3Error) { try check(newPolicy: document, naming: TrustPolicy(document).named) } catch {
+        let document = TrustPolicy.storedText(try required(field))
+        do throws(S3Error) { try check(principals: TrustPolicy(document).named) } catch {
             throw ServiceError(error)
         }
         return document

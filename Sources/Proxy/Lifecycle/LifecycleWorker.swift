@@ -1,4 +1,5 @@
 package import Daemon
+package import Logging
 package import NIOCore
 import Ring
 import S3Protocol
@@ -15,6 +16,7 @@ package final class LifecycleWorker: @unchecked Sendable {
     package static let item = S3Item.lifecycle
 
     private let walk: ContainerWalk
+    private let storedDocuments: StoredDocumentReports?
     private var loop: ProxyLoop { walk.loop }
     /// The day on which a bucket was gone through, since 1970, and the rules of then.
     private var done: [PathHash: (day: Int64, rules: [UInt8])] = [:]
@@ -30,10 +32,12 @@ package final class LifecycleWorker: @unchecked Sendable {
     /// - Parameters:
     ///   - interval: from the end of a pass to the next one.
     ///   - timestamps: the clock of this node.
+    ///   - logger: gets the stored rules that are ignored.
     package init(
         eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount = .seconds(30),
-        timestamps: TimestampSource, limits: StoreLimits = StoreLimits(), source: TableSource
+        timestamps: TimestampSource, limits: StoreLimits = StoreLimits(), source: TableSource, logger: Logger? = nil
     ) {
+        storedDocuments = logger.map { StoredDocumentReports(logger: $0) }
         walk = ContainerWalk(
             control, eventLoop: eventLoop, workers: workers, interval: interval, timestamps: timestamps, limits: limits,
             source: source)
@@ -93,9 +97,10 @@ package final class LifecycleWorker: @unchecked Sendable {
     private func visit(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
         let day = loop.settings?.lifecycleDay ?? LifecycleRules.day
-        guard let head = state.head, let text = head.item(Self.item), var rules = head.lifecycle,
-            done[bucket.hash].map({ $0.day != now / day || $0.rules != text }) ?? true
+        guard let head = state.head, let text = head.storedItem(Self.item),
+            done[bucket.hash].map({ $0.day != now / day || $0.rules != text }) ?? true, var rules = head.lifecycle
         else { return walk.eventLoop.makeSucceededVoidFuture() }
+        storedDocuments?.check(head)
         control.note(activity: "going through \(bucket.path)")
         rules.dayLength = day
         let turn = Turn(bucket, head, rules, now: now)

@@ -158,6 +158,7 @@ final class S3BucketPut: S3DocumentRequest {
     private var grants: AccessControlList?
     private var ownership: ObjectOwnership?
     private var tags: TagSet?
+    private var storedTags: [UInt8]?
     private var region: [UInt8]?
 
     private var isLocking: Bool {
@@ -197,6 +198,7 @@ final class S3BucketPut: S3DocumentRequest {
             self.ownership = ownership
         }
         if let list = document?.child("Tags") { tags = try TagSet(list: list, most: TagSet.mostOfBucket) }
+        if let tags { storedTags = try Self.stored(configuration: tags.query) }
         if let grants, grants != .owned(by: account) { try expectRight("PutBucketAcl", in: account) }
         if isLocking { try expectRight("PutBucketObjectLockConfiguration", in: account) }
         BucketIndex.find(container, for: self) { [self] result in
@@ -261,7 +263,7 @@ final class S3BucketPut: S3DocumentRequest {
             case .state(let state):
                 var metadata =
                     grants.map { [ObjectHead.Header(name: S3Item.accessControlList, value: $0.stored)] } ?? []
-                if let tags { metadata.append(.init(name: S3Item.tags, value: tags.query)) }
+                if let storedTags { metadata.append(.init(name: S3Item.tags, value: storedTags)) }
                 if let region { metadata.append(.init(name: S3Item.region, value: region)) }
                 if isLocking {
                     metadata.append(.init(name: S3Item.lock, value: LockConfiguration().stored))

@@ -14,7 +14,7 @@ extension SwiftRequest {
     /// Lets a browser show the answer to a page of another site, where the bucket's rules allow that.
     func addS3CORS(to headers: inout ResponseHeaders) {
         guard head.contains(.origin), head.method != .options, let origin = head.value(of: "origin"),
-            let rules = (facts ?? s3?.refusedBucket)?.head.corsRules
+            let rules = (facts ?? s3?.refusedBucket)?.corsRules
         else { return }
         let method = head.value(of: "access-control-request-method") ?? Array(head.methodBytes)
         for (name, value) in rules.answer(origin: origin, method: method, isPreflight: false) ?? [] {
@@ -72,7 +72,7 @@ final class S3Preflight: SwiftRequest {
         let wanted = (head.value(of: "access-control-request-headers") ?? []).split(separator: UInt8(ascii: ",")).map {
             Array($0.trimmed)
         }
-        let answer = facts?.head.corsRules?.answer(origin: origin, method: method, headers: wanted, isPreflight: true)
+        let answer = facts?.corsRules?.answer(origin: origin, method: method, headers: wanted, isPreflight: true)
         guard let answer else {
             return fail(S3Error(.accessForbidden, "CORSResponse: This CORS request is not allowed."))
         }

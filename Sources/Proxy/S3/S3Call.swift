@@ -16,6 +16,9 @@ final class S3Call {
     /// What is said of him, and of nobody else; `nil`: nothing.
     var policies: CallerPolicies?
 
+    /// Limits the work of all policies for this request.
+    lazy var matchBudget = MatchBudget()
+
     /// A policy of the bucket allows the request, whoever owns what.
     var isLetIn = false
 

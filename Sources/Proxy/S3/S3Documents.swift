@@ -50,7 +50,7 @@ enum S3Item {
 }
 
 extension TableHead {
-    func item(_ name: [UInt8]) -> [UInt8]? { metadata.first { $0.name == name && !$0.value.isEmpty }?.value }
+    func item(_ name: [UInt8]) -> [UInt8]? { storedItem(name).flatMap { CompressedItem.value(ofStored: $0) } }
 }
 
 extension ObjectHead {
@@ -78,12 +78,23 @@ final class S3AccelerationGet: SwiftRequest {
 
 extension SwiftRequest {
     /// Bytes that an item may have.
-    fileprivate static var longestItem: Int { 60_000 }
+    fileprivate static var longestItem: Int { CompressedItem.maxStoredLength }
+
+    /// Returns the stored form of a bucket's configuration.
+    static func stored(configuration value: [UInt8]) throws(S3Error) -> [UInt8] {
+        guard let stored = CompressedItem.stored(value) else {
+            throw S3Error(
+                .maxMessageLengthExceeded,
+                "A configuration has at most \(CompressedItem.maxLength) bytes, and \(longestItem) when compressed")
+        }
+        return stored
+    }
 
     /// Sets an item of the bucket that the request names; an empty value takes it away.
     func change(_ name: [UInt8], _ value: [UInt8], beside others: [ObjectHead.Header] = [], then: @escaping () -> Void)
     {
-        guard value.count <= Self.longestItem else { return fail(S3Error(.maxMessageLengthExceeded)) }
+        let stored: [UInt8]
+        do { stored = try Self.stored(configuration: value) } catch { return fail(error) }
         guard let account, let container else { return fail(SwiftError(404)) }
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
         TableRead.run(loop, target) { [self] outcome in
@@ -91,7 +102,7 @@ extension SwiftRequest {
             case .unavailable(let failure): fail(failure)
             case .state(let state) where !state.isLive: fail(SwiftError(404))
             case .state(let state):
-                let metadata = [ObjectHead.Header(name: name, value: value)] + others
+                let metadata = [ObjectHead.Header(name: name, value: stored)] + others
                 guard value.isEmpty || state.head?.hasRoom(for: metadata) ?? true else {
                     return fail(
                         S3Error(

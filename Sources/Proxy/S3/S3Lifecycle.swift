@@ -6,7 +6,7 @@ import StorageWire
 extension TableHead {
     /// When objects of the bucket go by themselves.
     var lifecycle: LifecycleRules? {
-        var rules = item(S3Item.lifecycle).flatMap { try? XMLElement.parse($0) }.flatMap { try? LifecycleRules($0) }
+        var rules = item(S3Item.lifecycle).flatMap { try? XMLElement.parse($0) }.map { LifecycleRules(stored: $0) }
         if item(S3Item.smallObjectsStay) != nil { rules?.smallestMoved = 128 << 10 }
         return rules
     }
@@ -48,14 +48,14 @@ final class S3LifecycleGet: SwiftRequest {
             var headers = headers()
             headers.append("Content-Type", "application/xml")
             headers.append(SmallObjects.header, bytes: bucket.item(S3Item.smallObjectsStay) ?? SmallObjects.move)
-            respond(.ok, headers, body: ByteBuffer(bytes: stored))
+            respond(.ok, headers, body: bucket.lifecycle?.document.written() ?? ByteBuffer(bytes: stored))
         }
     }
 }
 
 /// PutBucketLifecycleConfiguration.
 final class S3LifecyclePut: S3DocumentRequest {
-    override var longestBody: Int { 256 << 10 }
+    override var longestBody: Int { 2 * CompressedItem.maxLength }
 
     override func received(_ document: XMLElement?) throws(S3Error) {
         let rules = try LifecycleRules(document)

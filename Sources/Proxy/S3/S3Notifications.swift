@@ -26,6 +26,7 @@ final class S3NotificationsPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         guard isOwner else { throw S3Error(.accessDenied) }
         let rules = try NotificationRules(document)
+        try rules.checkFilters()
         let stored = rules.rules.isEmpty ? [] : Array(rules.document.written().readableBytesView)
         let isUnchecked = head.value(of: "x-amz-skip-destination-validation")?.isTrueValue ?? false
         var targets: [(rule: NotificationRules.Rule, target: NotificationTargets.Target)] = []

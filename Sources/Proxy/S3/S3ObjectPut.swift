@@ -180,7 +180,12 @@ class S3DocumentRequest: WholeBodyRequest {
         }
     }
 
-    func received(text: [UInt8]) throws(S3Error) { try received(text.isEmpty ? nil : try XMLElement.parse(text)) }
+    func received(text: [UInt8]) throws(S3Error) {
+        guard !text.isEmpty else { return try received(nil) }
+        let document = try XMLElement.parse(text)
+        let subresource = s3.flatMap { S3Operation.part($0.parameters) }.map { "\($0)" } ?? ""
+        try received(try XMLSchema.request(for: subresource)?.validate(document) ?? document)
+    }
 
     func received(_ document: XMLElement?) throws(S3Error) {}
 }

@@ -37,10 +37,11 @@ extension SwiftRequest {
     func ownVerdict(on action: StaticString) -> PolicyVerdict {
         guard let s3, let policies = s3.policies else { return .silent }
         let caller = s3.caller
-        return policies.judge(
-            PolicyQuestion(
-                action: "s3:\(action)", resource: s3.address.bucket ?? [], caller: caller,
-                values: { [self] in conditionValues($0, caller, nil) }))
+        var question = PolicyQuestion(
+            action: "s3:\(action)", resource: s3.address.bucket ?? [], caller: caller,
+            values: { [self] in conditionValues($0, caller, nil) })
+        question.budget = s3.matchBudget
+        return policies.judge(question)
     }
 
     private func follow(_ verdict: PolicyVerdict, _ then: () -> Void) {
@@ -176,20 +177,25 @@ extension SwiftRequest {
         var caller = s3?.caller
         let isOwn = caller?.belongs(to: facts.head.account) ?? false
         func question() -> PolicyQuestion {
-            PolicyQuestion(
+            var question = PolicyQuestion(
                 action: action, resource: facts.head.container + (key.map { [UInt8(ascii: "/")] + $0 } ?? []),
                 caller: caller,
                 values: { [self, caller] name in
                     if name == "s3:versionid", case .version(let id)? = version { return [id.s3Text] }
                     if name == "s3:versionid", let version { return [version.text] }
+                    if name == "s3:resourceaccount" || name == "aws:resourceaccount" { return [facts.head.account] }
                     return conditionValues(name, caller, tags)
                 })
+            if let s3 { question.budget = s3.matchBudget }
+            return question
         }
         let own = s3?.policies?.judge(question()) ?? .silent
         guard own != .denied else { return .denied }
         // What others give to his account he has if that lets him have it.
         if own == .allowed, let home = caller?.home { caller?.accounts.append(home) }
-        let verdict = facts.policy?.judge(question()) ?? .silent
+        var bucketQuestion = question()
+        bucketQuestion.isByOwner = facts.policy?.problem != nil && owns(facts.head.account)
+        let verdict = facts.policy?.judge(bucketQuestion) ?? .silent
         if verdict == .allowed, !isOwn, caller?.accounts.isEmpty ?? false {
             // The same for what they give to him by his name: here he has what anybody has.
             let anybody = PolicyQuestion(question(), by: nil)
@@ -223,14 +229,16 @@ extension SwiftRequest {
     }
 
     /// Who is not there can't be named: whoever got that name later would have the rights, and a denial with a slip in it would deny nothing.
-    func check(newPolicy text: [UInt8], naming principals: [NamedPrincipal]) throws(S3Error) {
-        try ConditionKeys.check(text)
+    func check(principals: [NamedPrincipal]) throws(S3Error) {
         let users = api.users.users(now: api.now()) { $0 }
         for (account, name) in principals {
             let short = Array(account.dropFirst(StorageAccount.resellerPrefix.count))
             guard api.users.knows(storageAccount: account, now: api.now()),
                 name.map({ (try? users.user(short, $0)) != nil }) ?? true
-            else { throw S3Error(.malformedPolicy, "Invalid principal in policy") }
+            else {
+                let shown = SavedText.quoted(account + (name.map { [UInt8(ascii: ":")] + $0 } ?? []))
+                throw S3Error(.malformedPolicy, "Invalid principal in policy: \(shown) does not exist")
+            }
         }
     }
 
@@ -257,6 +265,7 @@ extension SwiftRequest {
         case "s3:max-keys": return parameters.value(of: "max-keys").map { one($0) }
         case "s3:versionid": return parameters.value(of: "versionId").map { one($0) }
         case "s3:authtype":
+            if self is S3FormPost { return s3?.signed.map { _ in one("POST".utf8) } }
             return s3?.signed.map { one(($0.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER").utf8) }
         case "s3:signatureversion":
             return s3?.signed.map { one(($0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS").utf8) }
@@ -266,7 +275,10 @@ extension SwiftRequest {
                 return [decoded.first == UInt8(ascii: "/") ? Array(decoded.dropFirst()) : decoded]
             }
         case "s3:requestobjecttagkeys": return requestedTags.map { $0.tags.map(\.key) }
-        default: break
+        case "s3:object-lock-remaining-retention-days":
+            let date = header(Array("x-amz-object-lock-retain-until-date".utf8))
+            return date.flatMap { remainingRetentionDays(until: $0) }.map { [$0] }
+        default: if let value = requestConditionValue(key, caller) { return [value] }
         }
         func value(in tags: TagSet?, after prefix: String) -> [[UInt8]]? {
             let name = Array(key.dropFirst(prefix.count).utf8)
@@ -327,13 +339,13 @@ extension S3Call {
 
 /// PutBucketPolicy.
 final class S3PolicyPut: S3DocumentRequest {
-    override var longestBody: Int { 64 << 10 }
+    override var longestBody: Int { 256 << 10 }
 
     override func received(text: [UInt8]) throws(S3Error) {
         guard let container else { throw S3Error(.noSuchBucket) }
         let policy = try BucketPolicy(text, bucket: container)
-        try policy.checkActions()
-        try check(newPolicy: text, naming: policy.named)
+        try check(principals: policy.named)
+        let stored = BucketPolicy.storedText(text)
         readBucket { [self] bucket in
             guard isOwner else { return fail(SwiftError(403)) }
             guard !policy.isPublic || bucket.publicAccess?.blocksPolicy != true else {
@@ -341,7 +353,7 @@ final class S3PolicyPut: S3DocumentRequest {
             }
             let binds = head.value(of: "x-amz-confirm-remove-self-bucket-access")?.isTrueValue ?? false
             let consent = ObjectHead.Header(name: S3Item.policyBindsOwner, value: binds ? Array("True".utf8) : [])
-            change(S3Item.policy, text, beside: [consent]) { [self] in respond(.noContent, headers()) }
+            change(S3Item.policy, stored, beside: [consent]) { [self] in respond(.noContent, headers()) }
         }
     }
 }
@@ -375,7 +387,7 @@ final class S3PolicyStatus: SwiftRequest {
 extension TableHead {
     /// What the owner of the bucket lets others do; `policy` is how the objects are stored.
     var bucketPolicy: BucketPolicy? {
-        item(S3Item.policy).flatMap { try? BucketPolicy($0, bucket: container) }
+        item(S3Item.policy).flatMap { try? BucketPolicy(stored: $0, bucket: container) }
     }
 
     var publicAccess: PublicAccessBlock? { item(S3Item.publicAccess).map { PublicAccessBlock(stored: $0) } }

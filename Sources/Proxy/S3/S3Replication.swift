@@ -6,7 +6,7 @@ import StorageWire
 extension TableHead {
     /// To which other buckets new objects are copied.
     var replication: ReplicationRules? {
-        item(S3Item.replication).flatMap { try? XMLElement.parse($0) }.flatMap { try? ReplicationRules($0) }
+        item(S3Item.replication).flatMap { try? XMLElement.parse($0) }.map { ReplicationRules(stored: $0) }
     }
 }
 
@@ -23,6 +23,8 @@ final class S3ReplicationGet: SwiftRequest {
 
 /// PutBucketReplication. Both buckets keep versions, and belong to the same account.
 final class S3ReplicationPut: S3DocumentRequest {
+    override var longestBody: Int { 2 * CompressedItem.maxLength }
+
     override func received(_ document: XMLElement?) throws(S3Error) {
         // Whoever is only let in by this bucket's policy could write into others so.
         guard let account, owns(account) else { throw S3Error(.accessDenied) }
@@ -56,7 +58,8 @@ final class S3ReplicationPut: S3DocumentRequest {
                         .invalidRequest,
                         "Versioning must be 'Enabled' on the bucket to apply a replication configuration"))
             }
-            check(rules.rules[...])
+            var buckets = Set<[UInt8]>()
+            check(rules.rules.filter { buckets.insert($0.bucket).inserted }[...])
         }
     }
 }

@@ -25,7 +25,7 @@ final class S3SiteGet: S3ObjectGet {
             fail(S3Error(.methodNotAllowed))
             return nil
         }
-        guard let site = facts.head.website else {
+        guard let site = facts.website else {
             fail(S3Error(.noSuchWebsiteConfiguration))
             return nil
         }
@@ -131,7 +131,7 @@ final class S3WebsiteGet: SwiftRequest {
 
 /// PutBucketWebsite.
 final class S3WebsitePut: S3DocumentRequest {
-    override var longestBody: Int { 128 << 10 }
+    override var longestBody: Int { 256 << 10 }
 
     override func received(_ document: XMLElement?) throws(S3Error) {
         _ = try WebsiteConfiguration(document)

@@ -44,7 +44,7 @@ final class RateLimits: Sendable {
         listings = try SizedRates(values, .rateLimitListing)
         longestWait = try values.number(.rateLimitLongestWait, in: 0...3600)
         exempt = values.accounts(.rateLimitExempt)
-        denied = values.accounts(.rateLimitDenied)
+        denied = values.restrictedAccounts(.rateLimitDenied)
         self.proxies = share
         if containers == nil, objects.isEmpty, listings.isEmpty, denied.isEmpty { return nil }
     }

@@ -13,7 +13,7 @@ struct ReadOnlyMode: Equatable, Sendable {
     /// `nil` when it is for no account.
     init?(_ values: SettingValues) throws(SettingError) {
         isForAll = try values.flag(.readOnly)
-        accounts = values.accounts(.readOnlyAccounts)
+        accounts = values.restrictedAccounts(.readOnlyAccounts)
         exceptions = values.accounts(.readOnlyExcept)
         allowsDeletes = try values.flag(.readOnlyAllowsDeletes)
         if !isForAll, accounts.isEmpty { return nil }

@@ -44,6 +44,13 @@ struct SettingValues {
 
     func accounts(_ setting: Setting) -> Set<[UInt8]> { Set(list(setting).map(account)) }
 
+    /// The same for a list that restricts accounts. Earlier versions stored lists with other separators, such as
+    /// `a b`; the accounts in those are restricted too.
+    func restrictedAccounts(_ setting: Setting) -> Set<[UInt8]> {
+        let names = text(setting).split { $0.isWhitespace || ",;\"[]".contains($0) }
+        return accounts(setting).union(names.map { account(String($0)) })
+    }
+
     /// Accounts by addresses, which are in lower case.
     func emails(_ setting: Setting) throws(SettingError) -> [[UInt8]: [UInt8]] {
         var accounts: [[UInt8]: [UInt8]] = [:]

@@ -122,6 +122,9 @@ struct ManifestRequest: Equatable {
         guard foreign.isEmpty else {
             return .failure(Problem("extraneous keys " + foreign.map { "\"\($0)\"" }.joined(separator: ", ")))
         }
+        if let name = known.first(where: { name in members.count { $0.name == name } > 1 }) {
+            return .failure(Problem("repeated key \"\(name)\""))
+        }
         return isData ? data(element) : object(element, own: own)
     }
 

@@ -7,34 +7,44 @@ internal import Access
 ///
 /// Source: Amazon S3 User Guide, "Policies and permissions in Amazon S3".
 package struct BucketPolicy: Sendable {
-    private struct Statement: Sendable {
-        var principals: PolicyPrincipals
-        var rest: PolicyStatement
-    }
-
-    /// Bytes of a document.
+    /// Bytes of a document, without the white space between its tokens.
     package static let limit = 20 << 10
 
-    private let statements: [Statement]
+    private let document: PolicyDocument
+    private var statements: [PolicyStatement] { document.statements }
 
     /// - Parameter bucket: the one that the policy is for. It can say nothing of others.
     /// - Throws: `MalformedPolicy`
     package init(_ text: [UInt8], bucket: [UInt8]) throws(S3Error) {
-        guard text.count <= Self.limit else { throw Self.malformed("Policies must be at most 20 KB long") }
-        statements = try PolicyStatement.members(of: text).map { members throws(S3Error) in
-            let rest = try PolicyStatement(members, others: ["Principal", "NotPrincipal"])
-            guard rest.actions.patterns.allSatisfy({ $0 == [UInt8(ascii: "*")] || $0.starts(with: "s3:") }) else {
-                throw Self.malformed("Policy has invalid action")
+        guard Self.storedText(text).count <= Self.limit else {
+            throw Self.malformed("Policies must be at most 20 KB long")
+        }
+        try self.init(stored: text, bucket: bucket)
+        if let problem { throw Self.malformed(problem) }
+    }
+
+    /// Reads a stored policy, also one that would be refused today; see `problem`.
+    package init(stored text: [UInt8], bucket: [UInt8]) throws(S3Error) {
+        document = try PolicyDocument(text) { members throws(S3Error) in
+            var statement = try PolicyStatement(members, others: ["Principal", "NotPrincipal"])
+            let star = [UInt8(ascii: "*")]
+            for action in statement.actions.patterns where action != star && !action.starts(with: "s3:") {
+                throw Self.malformed("Policy has invalid action: \(SavedText.quoted(action))")
             }
-            guard rest.resources.patterns.allSatisfy({ Self.isResource($0, of: bucket) }) else {
-                throw Self.malformed("Policy has invalid resource")
+            for resource in statement.resources.patterns where !Self.isResource(resource, of: bucket) {
+                throw Self.malformed("Policy has invalid resource: \(SavedText.quoted(resource))")
             }
-            return Statement(
-                principals: try PolicyPrincipals(
-                    members["Principal"], not: members["NotPrincipal"], isDenial: rest.isDenial),
-                rest: rest)
+            statement.principals = try PolicyPrincipals(
+                members["Principal"], not: members["NotPrincipal"], isDenial: statement.isDenial)
+            return statement
         }
     }
+
+    /// Returns the text to store for a new policy.
+    package static func storedText(_ text: [UInt8]) -> [UInt8] { PolicyDocument.fitted(text, into: limit) }
+
+    /// Why a stored policy would be refused today.
+    package var problem: String? { document.problem }
 
     private static func isResource(_ text: [UInt8], of bucket: [UInt8]) -> Bool {
         guard text != [UInt8(ascii: "*")] else { return true }
@@ -42,35 +52,26 @@ package struct BucketPolicy: Sendable {
         return text.starts(with: PolicyQuestion.arn) && Wildcards.match(name, bucket)
     }
 
-    /// Refuses a new policy with an action that there is not: a denial with a slip in it would deny nothing. Those that are stored go on counting.
-    ///
-    /// - Throws: `MalformedPolicy`
-    package func checkActions() throws(S3Error) {
-        guard statements.allSatisfy({ $0.rest.actions.patterns.allSatisfy(S3Actions.hasAny) }) else {
-            throw Self.malformed("Policy has invalid action")
-        }
-    }
-
     static func malformed(_ reason: String) -> S3Error { S3Error(.malformedPolicy, reason) }
 
     /// A denial counts, whatever else is allowed.
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
-        question.judge(statements.lazy.filter { $0.principals.match(question.caller) }.map(\.rest))
+        document.judge(question)
     }
 
     /// Whether anybody at all is let in, wherever he comes from.
     package var isPublic: Bool {
         statements.contains { statement in
-            !statement.rest.isDenial && statement.principals.isEverybody
-                && !statement.rest.conditions.contains(where: \.isNarrow)
+            !statement.isDenial && statement.principals?.isEverybody == true
+                && !statement.conditions.contains(where: \.isNarrow)
         }
     }
 
     /// Whether a condition looks at something whose name begins so, in lower case.
     package func looks(at key: String) -> Bool {
-        statements.contains { $0.rest.looks(at: key) }
+        document.looks(at: key)
     }
 
     /// Whom it names.
-    package var named: [NamedPrincipal] { statements.flatMap(\.principals.named) }
+    package var named: [NamedPrincipal] { document.named }
 }

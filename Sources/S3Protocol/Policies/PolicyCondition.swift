@@ -25,6 +25,20 @@ struct PolicyCondition: Sendable {
         case arnEquals = "ArnEquals"
         case arnLike = "ArnLike"
         case null = "Null"
+
+        var kind: ConditionKeys.Kind {
+            switch self {
+            case .stringEquals, .stringEqualsIgnoreCase, .stringLike, .arnEquals, .arnLike: .string
+            case .numericEquals, .numericLessThan, .numericLessThanEquals, .numericGreaterThan,
+                .numericGreaterThanEquals:
+                .number
+            case .dateEquals, .dateLessThan, .dateLessThanEquals, .dateGreaterThan, .dateGreaterThanEquals: .date
+            case .bool, .null: .bool
+            case .ipAddress: .address
+            }
+        }
+
+        var hasWildcards: Bool { self == .stringLike || self == .arnEquals || self == .arnLike }
     }
 
     /// What is asked of several values of the request.
@@ -38,14 +52,26 @@ struct PolicyCondition: Sendable {
     private let ifExists: Bool
     private let quantifier: Quantifier?
     private let wanted: [[UInt8]]
+    /// One for each of `wanted`; `nil` for a value that the operator can't compare.
+    private var patterns: [PolicyPattern?] = []
+    private var isKeyKnown = true
+    /// Why the condition is refused in a new policy; earlier versions stored it.
+    private(set) var problem: String?
+
+    /// The cost of one byte that is not handled in bulk; see `MatchBudget`.
+    private static let stepsPerByte = 8
 
     /// - Throws: `MalformedPolicy`
     static func all(_ document: JSONDocument?) throws(S3Error) -> [PolicyCondition] {
         guard let document else { return [] }
-        guard case .object(let operators) = document else { throw BucketPolicy.malformed("Invalid condition") }
+        guard case .object(let operators) = document else {
+            throw BucketPolicy.malformed("Invalid condition: Condition must be an object")
+        }
         var conditions: [PolicyCondition] = []
         for (name, keys) in operators {
-            guard case .object(let keys) = keys else { throw BucketPolicy.malformed("Invalid condition") }
+            guard case .object(let keys) = keys else {
+                throw BucketPolicy.malformed("Invalid condition: \(SavedText.quoted(name)) must be an object")
+            }
             for (key, values) in keys {
                 conditions.append(try PolicyCondition(String(decoding: name, as: UTF8.self), key, values))
             }
@@ -71,16 +97,60 @@ struct PolicyCondition: Sendable {
             throw BucketPolicy.malformed("Invalid Condition type : \(name)")
         }
         guard let wanted = values.scalars, !wanted.isEmpty else {
-            throw BucketPolicy.malformed("Invalid condition value")
+            throw BucketPolicy.malformed("Invalid condition value for \(SavedText.quoted(key))")
         }
         self.key = String(decoding: key, as: UTF8.self).lowercased()
         self.wanted = self.key == "aws:principalarn" ? wanted.flatMap(ARNAccount.spellings) : wanted
         guard self.key.hasPrefix("aws:") || self.key.hasPrefix("s3:") || self.key.hasPrefix("sts:") else {
-            throw BucketPolicy.malformed("Policy has an invalid condition key")
+            throw BucketPolicy.malformed("Policy has an invalid condition key: \(SavedText.quoted(key))")
         }
-        guard
-            comparison != .ipAddress || wanted.allSatisfy({ AddressRange(String(decoding: $0, as: UTF8.self)) != nil })
-        else { throw BucketPolicy.malformed("Invalid IP address in Conditions") }
+        for text in wanted where comparison == .ipAddress {
+            guard AddressRange(String(decoding: text, as: UTF8.self)) == nil else { continue }
+            throw BucketPolicy.malformed("Invalid IP address in Conditions: \(SavedText.quoted(text))")
+        }
+        compile(operator: String(name), key: SavedText.quoted(key))
+    }
+
+    /// Sets `patterns`, and `problem` to the first thing that could never work as it is written.
+    private mutating func compile(operator name: String, key shownKey: String) {
+        let kind = ConditionKeys.kind(of: key)
+        isKeyKnown = kind != nil
+        if !isKeyKnown { problem = "The condition key \(shownKey) is not supported" }
+        if let kind, !canCompare(kind) {
+            problem = "\(name) can't be used with \(shownKey), whose type is \(kind.rawValue)"
+            patterns = wanted.map { _ in nil }
+            return
+        }
+        for text in wanted {
+            let pattern = PolicyPattern(text, hasWildcards: comparison.hasWildcards)
+            let expected = pattern.hasVariables && comparison != .null ? nil : expectation(unmetBy: text, kind)
+            patterns.append(expected == nil ? pattern : nil)
+            let unmet = expected.map { "\(name) of \(shownKey) takes \($0), not \(SavedText.quoted(text))" }
+            problem = problem ?? unmet ?? pattern.problem
+        }
+    }
+
+    /// Every value is a string, and a string such as a tag may hold anything.
+    private func canCompare(_ kind: ConditionKeys.Kind) -> Bool {
+        if comparison == .null || comparison.kind == .string || kind == .string { return true }
+        return kind == .epochTime ? comparison.kind == .date || comparison.kind == .number : kind == comparison.kind
+    }
+
+    /// Returns what a value should be; `nil` if it is that.
+    private func expectation(unmetBy text: [UInt8], _ keyKind: ConditionKeys.Kind?) -> String? {
+        func isBool(_ text: [UInt8]) -> Bool { text.elementsEqual("true") || text.elementsEqual("false") }
+        switch comparison.kind {
+        case .bool: return isBool(text.lowercased) ? nil : "true or false"
+        case .number:
+            let isDecimal = text.allSatisfy { $0 &- 48 < 10 || "+-.eE".utf8.contains($0) }
+            return isDecimal && Self.number(text)?.isFinite == true ? nil : "a number"
+        case .date, .epochTime: return Self.seconds(text) == nil ? "an ISO 8601 date or seconds since 1970" : nil
+        case .address: return nil
+        case .string:
+            if keyKind == .address, text.contains(UInt8(ascii: "/")) { return "one address (use IpAddress for ranges)" }
+            guard keyKind == .bool, !text.contains(UInt8(ascii: "*")) else { return nil }
+            return isBool(comparison == .stringEqualsIgnoreCase ? text.lowercased : text) ? nil : "true or false"
+        }
     }
 
     /// `StringNotEquals`, `NotIpAddress`
@@ -92,12 +162,32 @@ struct PolicyCondition: Sendable {
         return nil
     }
 
-    func holds(_ values: (String) -> [[UInt8]]?) -> Bool {
-        let present = values(key).flatMap { $0.isEmpty ? nil : $0 }
-        if comparison == .null { return wanted.contains { $0.lowercased.elementsEqual("true") == (present == nil) } }
-        guard let present else { return ifExists || isNegated || quantifier == .all }
-        let wanted = wanted.compactMap { Wildcards.expanded($0, values) }
-        func holds(_ value: [UInt8]) -> Bool { wanted.contains { matches(value, $0) } != isNegated }
+    func outcome(_ context: PolicyContext) -> PolicyOutcome {
+        let present = context.values(of: key)
+        var outcome = PolicyOutcome(isCertain: problem == nil) { holds(present, context, countsUnreadable: $0) }
+        // The request might have the key that was meant.
+        if !isKeyKnown, present.isEmpty { (outcome.mayHold, outcome.mustHold) = (true, false) }
+        return outcome
+    }
+
+    private func holds(_ present: [[UInt8]], _ context: PolicyContext, countsUnreadable: Bool) -> Bool {
+        if comparison == .null {
+            return zip(wanted, patterns).contains { text, pattern in
+                pattern == nil ? countsUnreadable : text.lowercased.elementsEqual("true") == present.isEmpty
+            }
+        }
+        guard !present.isEmpty else { return ifExists || isNegated || quantifier == .all }
+        func holds(_ value: [UInt8]) -> Bool {
+            let matches = matcher(for: value, context.budget)
+            return patterns.contains { pattern in
+                guard let pattern else { return countsUnreadable }
+                guard pattern.problem == nil || countsUnreadable, let resolved = pattern.resolved(context) else {
+                    return false
+                }
+                guard let matches, let text = resolved.literal else { return resolved.matches(value, context.budget) }
+                return context.budget.spend(text.count * Self.stepsPerByte) && matches(text)
+            } != isNegated
+        }
         return switch quantifier {
         case .all: present.allSatisfy(holds)
         case .any: present.contains(where: holds)
@@ -106,38 +196,41 @@ struct PolicyCondition: Sendable {
         }
     }
 
-    private func matches(_ value: [UInt8], _ wanted: [UInt8]) -> Bool {
-        func numbers(_ compare: (Double, Double) -> Bool) -> Bool {
-            guard let value = Self.number(value), let wanted = Self.number(wanted) else { return false }
-            return compare(value, wanted)
+    /// Parses the request's value once and returns its comparison with a value of the policy; `nil` for the operators
+    /// that match patterns.
+    private func matcher(for value: [UInt8], _ budget: MatchBudget) -> (([UInt8]) -> Bool)? {
+        func compare<Value>(
+            _ parse: @escaping ([UInt8]) -> Value?, _ relation: @escaping (Value, Value) -> Bool
+        ) -> ([UInt8]) -> Bool {
+            guard budget.spend(value.count * Self.stepsPerByte), let given = parse(value) else { return { _ in false } }
+            return { wanted in parse(wanted).map { relation(given, $0) } ?? false }
         }
-        func moments(_ compare: (Int64, Int64) -> Bool) -> Bool {
-            guard let value = Moment.seconds(value), let wanted = Moment.seconds(wanted) else { return false }
-            return compare(value, wanted)
-        }
-        return switch comparison {
-        case .stringEquals: value == wanted
-        case .stringEqualsIgnoreCase: value.lowercased == wanted.lowercased
-        case .stringLike, .arnEquals, .arnLike: Wildcards.match(wanted, value)
-        case .numericEquals: numbers(==)
-        case .numericLessThan: numbers(<)
-        case .numericLessThanEquals: numbers(<=)
-        case .numericGreaterThan: numbers(>)
-        case .numericGreaterThanEquals: numbers(>=)
-        case .dateEquals: moments(==)
-        case .dateLessThan: moments(<)
-        case .dateLessThanEquals: moments(<=)
-        case .dateGreaterThan: moments(>)
-        case .dateGreaterThanEquals: moments(>=)
-        case .bool: value.lowercased == wanted.lowercased
+        switch comparison {
+        case .stringEquals, .stringLike, .arnEquals, .arnLike, .null: return nil
+        case .stringEqualsIgnoreCase, .bool: return compare({ (text: [UInt8]) -> [UInt8]? in text.lowercased }, ==)
+        case .numericEquals: return compare(Self.number, ==)
+        case .numericLessThan: return compare(Self.number, <)
+        case .numericLessThanEquals: return compare(Self.number, <=)
+        case .numericGreaterThan: return compare(Self.number, >)
+        case .numericGreaterThanEquals: return compare(Self.number, >=)
+        case .dateEquals: return compare(Self.seconds, ==)
+        case .dateLessThan: return compare(Self.seconds, <)
+        case .dateLessThanEquals: return compare(Self.seconds, <=)
+        case .dateGreaterThan: return compare(Self.seconds, >)
+        case .dateGreaterThanEquals: return compare(Self.seconds, >=)
         case .ipAddress:
-            AddressRange(String(decoding: wanted, as: UTF8.self))?.contains(String(decoding: value, as: UTF8.self))
-                ?? false
-        case .null: false
+            let address = budget.spend(value.count * Self.stepsPerByte) ? String(decoding: value, as: UTF8.self) : ""
+            return { AddressRange(String(decoding: $0, as: UTF8.self))?.contains(address) ?? false }
         }
     }
 
     private static func number(_ text: [UInt8]) -> Double? { Double(String(decoding: text, as: UTF8.self)) }
+
+    /// A date in ISO 8601 or in seconds since 1970. Shorter numbers are refused: `20300101` is not meant to be in 1970.
+    private static func seconds(_ text: [UInt8]) -> Int64? {
+        guard text.allSatisfy({ $0 &- 48 < 10 }) else { return Moment.seconds(text) }
+        return 9...11 ~= text.count || text.elementsEqual("0") ? Int64(String(decoding: text, as: UTF8.self)) : nil
+    }
 
     /// Whether it lets in only who comes from a certain place or is somebody certain.
     var isNarrow: Bool {

@@ -73,7 +73,7 @@ struct PolicyPrincipals: Sendable {
                 switch String(decoding: kind, as: UTF8.self) {
                 case "AWS", "CanonicalUser": for text in texts { principals.append(try Self.principal(text)) }
                 case "Service": principals += texts.map { .service($0) }
-                default: throw BucketPolicy.malformed("Invalid principal in policy")
+                default: throw BucketPolicy.malformed("Invalid principal in policy: \(SavedText.quoted(kind))")
                 }
             }
         default: throw BucketPolicy.malformed("Invalid principal in policy")
@@ -88,13 +88,13 @@ struct PolicyPrincipals: Sendable {
         let parts = text.split(separator: UInt8(ascii: ":"), maxSplits: 5, omittingEmptySubsequences: false).map(
             Array.init)
         guard parts.count == 6, parts[2].elementsEqual("iam"), !parts[4].isEmpty else {
-            throw BucketPolicy.malformed("Invalid principal in policy")
+            throw BucketPolicy.malformed("Invalid principal in policy: \(SavedText.quoted(text))")
         }
         let account = ARNAccount.id(parts[4])
         if parts[5].elementsEqual("root") { return .account(account) }
         let kind = PrincipalKind(of: parts[5])
         guard kind == .role || parts[5].starts(with: "user/"), parts[5].count > 5 else {
-            throw BucketPolicy.malformed("Invalid principal in policy")
+            throw BucketPolicy.malformed("Invalid principal in policy: \(SavedText.quoted(text))")
         }
         // The path before the name gives nothing.
         return .user(account: account, name: kind.name(parts[5].split(separator: UInt8(ascii: "/")).last ?? []))

@@ -18,6 +18,10 @@ package struct PolicyQuestion {
     let caller: PolicyCaller?
     /// What conditions look at, by their keys in lower case; `nil` for what there is not.
     let values: (_ key: String) -> [[UInt8]]?
+    /// Shared by all questions about one request.
+    package var budget = MatchBudget()
+    /// Whether the caller owns the bucket. A stored denial that can't be read does not lock the owner out.
+    package var isByOwner = false
 
     /// What all resources of S3 begin with.
     static let arn = Array("arn:aws:s3:::".utf8)
@@ -42,17 +46,23 @@ package struct PolicyQuestion {
     package init(_ other: PolicyQuestion, by caller: PolicyCaller?) {
         (action, resource, values) = (other.action, other.resource, other.values)
         self.caller = caller
+        budget = other.budget
     }
 
     /// A denial counts, whatever else is allowed.
-    func judge(_ statements: some Sequence<PolicyStatement>) -> PolicyVerdict {
+    ///
+    /// Where part of a stored statement can't be read, an `Allow` does not apply and a `Deny` does.
+    func judge(_ statements: [PolicyStatement]) -> PolicyVerdict {
+        let context = PolicyContext(values, budget: budget)
         var verdict = PolicyVerdict.silent
         for statement in statements where statement.isDenial || verdict == .silent {
-            guard statement.actions.match(action), statement.resources.match(resource, values),
-                statement.conditions.allSatisfy({ $0.holds(values) })
-            else { continue }
-            if statement.isDenial { return .denied }
-            verdict = .allowed
+            let outcome = statement.applies(to: self, context)
+            if budget.isExhausted { return .denied }
+            if statement.isDenial {
+                if outcome.holds || (outcome.mayHold && !isByOwner) { return .denied }
+            } else if outcome.mustHold {
+                verdict = .allowed
+            }
         }
         return verdict
     }
@@ -62,29 +72,34 @@ package struct PolicyQuestion {
 struct PolicyStatement: Sendable {
     /// The fields of a JSON object.
     struct Members {
-        fileprivate let members: [(key: [UInt8], value: JSONDocument)]
+        let members: [(key: [UInt8], value: JSONDocument)]
 
         subscript(_ name: String) -> JSONDocument? { members.first { $0.key == Array(name.utf8) }?.value }
     }
 
     /// Texts with `*` and `?`, of which one has to match, or none may.
     struct Patterns: Sendable {
-        fileprivate(set) var patterns: [[UInt8]]
-        fileprivate var isInverse: Bool
+        let patterns: [[UInt8]]
+        fileprivate let isInverse: Bool
+        fileprivate let compiled: [PolicyPattern]
 
-        /// - Parameter values: what `${aws:username}` and the like stand for; one that has none matches nothing.
-        func match(_ text: [UInt8], _ values: ((String) -> [[UInt8]]?)? = nil) -> Bool {
-            patterns.contains { pattern in
-                guard let values, pattern.contains(UInt8(ascii: "$")) else { return Wildcards.match(pattern, text) }
-                return Wildcards.expanded(pattern, values).map { Wildcards.match($0, text) } ?? false
-            } != isInverse
+        fileprivate init(_ patterns: [[UInt8]], isInverse: Bool) {
+            self.patterns = patterns
+            self.isInverse = isInverse
+            compiled = patterns.map { PolicyPattern($0, hasWildcards: true) }
+        }
+
+        fileprivate func match(_ text: [UInt8], _ context: PolicyContext) -> PolicyOutcome {
+            PolicyOutcome(isCertain: compiled.allSatisfy { $0.problem == nil }) { countsUnreadable in
+                compiled.contains { pattern in
+                    (pattern.problem == nil || countsUnreadable)
+                        && pattern.resolved(context)?.matches(text, context.budget) ?? false
+                } != isInverse
+            }
         }
     }
 
-    private static let mostStatements = 500
-    private static let fields = [
-        "Sid", "Effect", "Action", "NotAction", "Condition",
-    ]
+    private static let fields = ["Sid", "Effect", "Action", "NotAction", "Condition"]
 
     let isDenial: Bool
     /// In lower case.
@@ -92,40 +107,10 @@ struct PolicyStatement: Sendable {
     let resources: Patterns
     let conditions: [PolicyCondition]
 
-    /// The statements of a document, still to be looked at.
-    ///
-    /// - Parameter hasNames: whether each has a name of its own, if any; S3 doesn't mind.
-    /// - Throws: `MalformedPolicy`
-    static func members(of text: [UInt8], hasNames: Bool = false) throws(S3Error) -> [Members] {
-        guard case .object(let members) = JSONDocument(parsing: text) else {
-            throw BucketPolicy.malformed("Policies must be valid JSON and the first byte must be '{'")
-        }
-        let document = Members(members: members)
-        if let version = document["Version"] {
-            let known = ["2012-10-17", "2008-10-17"].map { JSONDocument.string(Array($0.utf8)) }
-            guard known.contains(version) else {
-                throw BucketPolicy.malformed("The policy must contain a valid version string")
-            }
-        }
-        let elements: [JSONDocument] =
-            switch document["Statement"] {
-            case .array(let elements): elements
-            case .object(let members): [.object(members)]
-            default: []
-            }
-        guard 1...mostStatements ~= elements.count else {
-            throw BucketPolicy.malformed("Missing required field Statement")
-        }
-        var names: Set<[UInt8]> = []
-        return try elements.map { element throws(S3Error) in
-            guard case .object(let members) = element else { throw BucketPolicy.malformed("A statement is an object") }
-            let statement = Members(members: members)
-            if hasNames, case .string(let name) = statement["Sid"], !name.isEmpty, !names.insert(name).inserted {
-                throw BucketPolicy.malformed("Statement IDs (SID) in a single policy must be unique")
-            }
-            return statement
-        }
-    }
+    /// `nil` in a user's policy, which is about that user.
+    var principals: PolicyPrincipals?
+    /// The first action of S3 that does not exist.
+    private let unknownAction: [UInt8]?
 
     /// - Parameters:
     ///   - others: fields that the policy has beside those of all.
@@ -135,25 +120,44 @@ struct PolicyStatement: Sendable {
         if let unknown = members.members.first(where: { !known.contains($0.key) }) {
             throw BucketPolicy.malformed("Unknown field \(String(decoding: unknown.key, as: UTF8.self))")
         }
-        func patterns(_ name: String) throws(S3Error) -> Patterns {
+        func patterns(_ name: String, _ spellings: ([UInt8]) -> [[UInt8]]) throws(S3Error) -> Patterns {
             let (plain, inverse) = (members[name], members["Not" + name])
-            guard let given = plain ?? inverse, (plain == nil) != (inverse == nil), let texts = given.texts,
-                !texts.isEmpty
-            else { throw BucketPolicy.malformed("Missing required field \(name)") }
-            return Patterns(patterns: texts, isInverse: plain == nil)
+            guard let given = plain ?? inverse else { throw BucketPolicy.malformed("Missing required field \(name)") }
+            guard plain == nil || inverse == nil else {
+                throw BucketPolicy.malformed("A statement has either \(name) or Not\(name), not both")
+            }
+            guard let texts = given.texts, !texts.isEmpty else {
+                throw BucketPolicy.malformed("\(name) must be a string or a list of one or more strings")
+            }
+            return Patterns(texts.flatMap(spellings), isInverse: plain == nil)
         }
         switch members["Effect"] {
         case .string(let text) where text.elementsEqual("Allow"): isDenial = false
         case .string(let text) where text.elementsEqual("Deny"): isDenial = true
-        default: throw BucketPolicy.malformed("Invalid effect")
+        default: throw BucketPolicy.malformed("Invalid effect: Effect must be \"Allow\" or \"Deny\"")
         }
-        var actions = try patterns("Action")
-        actions.patterns = actions.patterns.map(\.lowercased)
-        self.actions = actions
-        var resources = hasResources ? try patterns("Resource") : Patterns(patterns: [], isInverse: true)
-        resources.patterns = resources.patterns.flatMap(ARNAccount.spellings)
-        self.resources = resources
+        actions = try patterns("Action") { [$0.lowercased] }
+        resources = hasResources ? try patterns("Resource", ARNAccount.spellings) : Patterns([], isInverse: true)
         conditions = try PolicyCondition.all(members["Condition"])
+        unknownAction = (members["Action"] ?? members["NotAction"])?.texts?.first {
+            $0.lowercased.starts(with: "s3:") && !S3Actions.hasAny(like: $0.lowercased)
+        }
+    }
+
+    /// Why the statement is refused in a new policy; earlier versions stored it.
+    var problem: String? {
+        if let unknownAction { return "Policy has invalid action: \(SavedText.quoted(unknownAction))" }
+        return resources.compiled.lazy.compactMap(\.problem).first ?? conditions.lazy.compactMap(\.problem).first
+    }
+
+    fileprivate func applies(to question: PolicyQuestion, _ context: PolicyContext) -> PolicyOutcome {
+        guard principals?.match(question.caller) ?? true else { return PolicyOutcome(false) }
+        var outcome = actions.match(question.action, context)
+        // The action that a misspelled `NotAction` was meant to exclude could be this one.
+        if actions.isInverse, unknownAction != nil { outcome.mustHold = false }
+        if outcome.mayHold { outcome.require(resources.match(question.resource, context)) }
+        for condition in conditions where outcome.mayHold { outcome.require(condition.outcome(context)) }
+        return outcome
     }
 
     func looks(at key: String) -> Bool { conditions.contains { $0.key.hasPrefix(key) } }

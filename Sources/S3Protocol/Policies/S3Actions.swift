@@ -17,6 +17,7 @@ enum S3Actions {
     private static let others = [
         "AbortMultipartUpload", "AllowVendedLogDeliveryForResource", "BypassGovernanceRetention", "CreateBucket",
         "DeleteBucket", "DeleteBucketPolicy", "DeleteBucketWebsite", "DeleteObject", "DeleteObjectTagging",
+        "DescribeJob",
         "DeleteObjectVersion", "DeleteObjectVersionTagging", "GetBucketLocation", "GetBucketPolicyStatus",
         "GetDataAccess", "GetObjectAttributes", "GetObjectTorrent", "GetObjectVersion", "GetObjectVersionAttributes",
         "GetObjectVersionForReplication", "GetObjectVersionTorrent", "InitiateReplication", "ListAllMyBuckets",
@@ -24,9 +25,8 @@ enum S3Actions {
         "ListTagsForResource", "ObjectOwnerOverrideToBucketOwner", "PauseReplication", "ReplicateDelete",
         "ReplicateObject", "ReplicateTags", "RestoreObject", "TagResource", "UntagResource", "UpdateObjectEncryption",
     ]
-    private static let names = (settings.flatMap { ["Get" + $0, "Put" + $0] } + others).map {
-        Array("s3:\($0)".utf8).lowercased
-    }
+    private static let names = Set<[UInt8]>(
+        (settings.flatMap { ["Get" + $0, "Put" + $0] } + others).map { Array("s3:\($0)".utf8).lowercased })
 
     /// Of these there is nothing here, so that a slip in one of their many actions does no harm.
     private static let absentSubjects = [
@@ -35,7 +35,8 @@ enum S3Actions {
 
     /// Whether a pattern, in lower case, stands for any of them.
     static func hasAny(like pattern: [UInt8]) -> Bool {
-        names.contains { Wildcards.match(pattern, $0) }
+        let (compiled, budget) = (Wildcards(pattern), MatchBudget())
+        return compiled.literal.map { names.contains($0) } ?? names.contains { compiled.matches($0, budget) }
             || absentSubjects.contains { Wildcards.match("s3:*\($0)*".utf8, pattern) }
     }
 }

@@ -7,24 +7,37 @@ package struct TrustPolicy: Sendable {
     /// Bytes of a document.
     private static let limit = 2048
 
-    private let statements: [(principals: PolicyPrincipals, rest: PolicyStatement)]
+    private let document: PolicyDocument
 
     /// - Throws: `MalformedPolicy`
     package init(_ text: [UInt8]) throws(S3Error) {
-        guard text.count <= Self.limit else {
+        guard Self.storedText(text).count <= Self.limit else {
             throw BucketPolicy.malformed("A trust policy has \(Self.limit) bytes at most")
         }
-        statements = try PolicyStatement.members(of: text, hasNames: true).map { members throws(S3Error) in
-            let rest = try PolicyStatement(members, others: ["Principal"], hasResources: false)
-            return (try PolicyPrincipals(members["Principal"], not: nil, isDenial: rest.isDenial), rest)
+        try self.init(stored: text)
+        if let problem { throw BucketPolicy.malformed(problem) }
+    }
+
+    /// Reads a stored policy, also one that would be refused today; see `problem`.
+    package init(stored text: [UInt8]) throws(S3Error) {
+        document = try PolicyDocument(text, hasNames: true) { members throws(S3Error) in
+            var statement = try PolicyStatement(members, others: ["Principal"], hasResources: false)
+            statement.principals = try PolicyPrincipals(members["Principal"], not: nil, isDenial: statement.isDenial)
+            return statement
         }
     }
 
+    /// Returns the text to store for a new policy.
+    package static func storedText(_ text: [UInt8]) -> [UInt8] { PolicyDocument.fitted(text, into: limit) }
+
+    /// Why a stored policy would be refused today.
+    package var problem: String? { document.problem }
+
     /// Whom it names.
-    package var named: [NamedPrincipal] { statements.flatMap(\.principals.named) }
+    package var named: [NamedPrincipal] { document.named }
 
     /// A denial counts, whatever else is allowed.
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
-        question.judge(statements.lazy.filter { $0.principals.match(question.caller) }.map(\.rest))
+        document.judge(question)
     }
 }

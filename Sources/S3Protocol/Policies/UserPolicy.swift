@@ -7,34 +7,43 @@ internal import Access
 ///
 /// Source: AWS Identity and Access Management User Guide, "Policies and permissions in IAM".
 package struct UserPolicy: Sendable {
-    private let statements: [PolicyStatement]
+    private let document: PolicyDocument
 
     /// - Throws: `MalformedPolicy`
     package init(_ text: [UInt8]) throws(S3Error) {
-        statements = try PolicyStatement.members(of: text, hasNames: true).map { members throws(S3Error) in
+        try self.init(stored: text)
+        if let problem { throw BucketPolicy.malformed(problem) }
+    }
+
+    /// Reads a stored policy, also one that would be refused today; see `problem`.
+    package init(stored text: [UInt8]) throws(S3Error) {
+        document = try PolicyDocument(text, hasNames: true) { members throws(S3Error) in
             let statement = try PolicyStatement(members)
             let star = [UInt8(ascii: "*")]
-            guard statement.actions.patterns.allSatisfy({ $0 == star || $0.contains(UInt8(ascii: ":")) }) else {
-                throw BucketPolicy.malformed("Actions must be prefaced by a vendor, e.g., s3:GetObject")
+            for action in statement.actions.patterns where action != star && !action.contains(UInt8(ascii: ":")) {
+                throw BucketPolicy.malformed(
+                    "Actions must be prefaced by a vendor, e.g., s3:GetObject: \(SavedText.quoted(action))")
             }
-            guard statement.resources.patterns.allSatisfy({ $0 == star || $0.starts(with: "arn:".utf8) }) else {
-                throw BucketPolicy.malformed("Resources must be in ARN format or \"*\"")
+            for resource in statement.resources.patterns where resource != star && !resource.starts(with: "arn:".utf8) {
+                throw BucketPolicy.malformed("Resources must be in ARN format or \"*\": \(SavedText.quoted(resource))")
             }
             return statement
         }
     }
+
+    /// Why a stored policy would be refused today.
+    package var problem: String? { document.problem }
 
     /// Refuses a document that is not to be stored.
     ///
     /// - Throws: `MalformedPolicy`
     package static func check(_ text: [UInt8]) throws(S3Error) {
         _ = try UserPolicy(text)
-        try ConditionKeys.check(text)
     }
 
-    package func judge(_ question: PolicyQuestion) -> PolicyVerdict { question.judge(statements) }
+    package func judge(_ question: PolicyQuestion) -> PolicyVerdict { document.judge(question) }
 
-    fileprivate func looks(at key: String) -> Bool { statements.contains { $0.looks(at: key) } }
+    fileprivate func looks(at key: String) -> Bool { document.looks(at: key) }
 }
 
 /// All that the policies of whoever has signed say.

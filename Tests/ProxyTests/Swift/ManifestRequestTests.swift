@@ -37,6 +37,8 @@ import Testing
             "[{\"path\": \"/c/x\"}, {\"path\": \"/c/y\", \"teag\": 1, \"b\": 2}]",
             "Index 1: extraneous keys \"b\", \"teag\"\n"
         ),
+        ("[{\"path\": \"/c/x\", \"path\": \"/c/y\"}]", "Index 0: repeated key \"path\"\n"),
+        ("\u{FEFF}[7]", "Index 0: not a JSON object\n"),
         ("[{\"path\": 5}]", "Index 0: \"path\" must be a string\n"),
         ("[{\"path\": \"/c/x\", \"etag\": 5}]", "Index 0: \"etag\" must be a string or null (if provided)\n"),
         (

@@ -22,19 +22,26 @@ package final class ContainerFacts: Sendable {
     let policy: BucketPolicy?
     let publicAccess: PublicAccessBlock?
     let lock: LockConfiguration?
-    let lifecycle: LifecycleRules?
+    var lifecycle: LifecycleRules? { lifecycleItem?.value }
+    var corsRules: CORSRules? { corsItem?.value }
+    var website: WebsiteConfiguration? { websiteItem?.value }
     /// How new objects are encrypted if nobody says so.
     let encryption: Encryption?
     /// Where requests are written down, if anywhere.
     let logging: LoggingConfiguration?
     /// Who hears of what happens to objects; `nil`: nobody.
-    let notifications: NotificationRules?
+    var notifications: NotificationRules? { notificationsItem?.value }
     /// To which other buckets new objects are copied.
-    let replication: ReplicationRules?
+    var replication: ReplicationRules? { replicationItem?.value }
     /// Whether versions may be there, if none are kept any more.
     let hasVersions: Bool
     /// Whether others than the owner pay for what they ask.
     let isRequesterPays: Bool
+    private let lifecycleItem: ParsedOnce<LifecycleRules>?
+    private let corsItem: ParsedOnce<CORSRules>?
+    private let websiteItem: ParsedOnce<WebsiteConfiguration>?
+    private let notificationsItem: ParsedOnce<NotificationRules>?
+    private let replicationItem: ParsedOnce<ReplicationRules>?
 
     convenience package init(of hash: PathHash, head: TableHead) {
         self.init(of: hash, head: head, account: nil, quotas: nil)
@@ -51,11 +58,13 @@ package final class ContainerFacts: Sendable {
         policy = head.bucketPolicy
         publicAccess = head.publicAccess
         lock = head.lock
-        lifecycle = head.lifecycle
+        lifecycleItem = ParsedOnce(S3Item.lifecycle, of: head) { $0.lifecycle }
+        corsItem = ParsedOnce(S3Item.cors, of: head) { $0.corsRules }
+        websiteItem = ParsedOnce(S3Item.website, of: head) { $0.website }
         encryption = head.encryption
         logging = head.logging
-        notifications = head.notifications
-        replication = head.replication
+        notificationsItem = ParsedOnce(S3Item.notifications, of: head) { $0.notifications }
+        replicationItem = ParsedOnce(S3Item.replication, of: head) { $0.replication }
         hasVersions = head.value(of: "X-Versions-Enabled") != nil
         isRequesterPays = head.item(S3Item.payer) != nil
         let readACL = head.value(of: "X-Container-Read").map { ContainerACL(stored: $0, for: .read) }

@@ -14,6 +14,7 @@ package final class SwiftAPI: Sendable {
     let metadataTurns = MetadataTurns()
     let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
+    let storedDocuments: StoredDocumentReports
     let accessLog = AccessLog()
     package let metrics: ProxyMetrics
     package let logger: Logger
@@ -32,6 +33,7 @@ package final class SwiftAPI: Sendable {
         self.constraints = constraints
         self.metrics = metrics
         self.logger = logger
+        storedDocuments = StoredDocumentReports(logger: logger)
         logsRequests = logger.logLevel <= .debug
         self.timestamps = timestamps
         self.version = version

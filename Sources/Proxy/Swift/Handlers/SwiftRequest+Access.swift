@@ -337,6 +337,7 @@ extension SwiftRequest {
                         container: head, account: standing.head, policy: loop.cluster.policyName(head.policy))
                     let facts = ContainerFacts(
                         of: hash, head: head, account: standing.head, quotas: quotas.isEmpty ? nil : quotas)
+                    api.storedDocuments.check(head)
                     api.facts.insert(facts, generation: generation, now: .now())
                     then(.success(facts))
                 }

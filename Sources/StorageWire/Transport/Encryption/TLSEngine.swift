@@ -17,6 +17,8 @@ final class TLSEngine {
     private(set) var isEstablished = false
     /// The peer has said that nothing more comes.
     private(set) var isEnded = false
+    /// The negotiated protocol version, such as `1.3`.
+    var version: String { String(String(cString: SSL_get_version(ssl)).dropFirst("TLSv".count)) }
 
     /// False if libssl refused the server name, as it does above 255 bytes.
     private var isHostValid = true

@@ -29,6 +29,8 @@ final class TLSHandler: ChannelDuplexHandler {
         self.answersLast = answersLast
     }
 
+    var version: String { engine.version }
+
     // MARK: Handshake
 
     func handlerAdded(context: ChannelHandlerContext) {

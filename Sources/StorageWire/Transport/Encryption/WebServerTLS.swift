@@ -15,6 +15,11 @@ package struct WebServerTLS: Sendable {
     package func handler() -> any ChannelHandler {
         TLSHandler(TLSEngine(context, role: .server), answersLast: true)
     }
+
+    /// Returns the TLS version of a connection, such as `1.3`, or `nil` without TLS. Call it on the event loop.
+    package static func version(of pipeline: ChannelPipeline) -> String? {
+        (try? pipeline.syncOperations.handler(type: TLSHandler.self))?.version
+    }
 }
 
 /// Why a server can't show a certificate, in words for who configured it.

@@ -1,0 +1,44 @@
+import CZlib
+import StorageWire
+
+/// The stored form of a bucket configuration that is too long for one metadata item, such as 1,000 lifecycle rules.
+///
+/// Format: Documentation/formats/bucket-configuration.md. Shorter documents are stored as they are.
+enum CompressedItem {
+    /// The bytes of an item as it is stored. Its length has 16 bits.
+    static let maxStoredLength = 60_000
+    /// The bytes of a document before compression.
+    static let maxLength = 1 << 20
+
+    /// No text begins with a zero byte. The second byte is the version.
+    private static let marker: [UInt8] = [0, 1]
+    private static let headerLength = 6
+
+    /// Returns the value to store; `nil` if it is too long even when compressed.
+    static func stored(_ value: [UInt8]) -> [UInt8]? {
+        guard value.count > maxStoredLength else { return value }
+        guard value.count <= maxLength else { return nil }
+        var output = [UInt8](repeating: 0, count: maxStoredLength - headerLength)
+        var length = uLongf(output.count)
+        guard compress2(&output, &length, value, uLong(value.count), Z_DEFAULT_COMPRESSION) == Z_OK else { return nil }
+        let size = withUnsafeBytes(of: UInt32(value.count).bigEndian) { Array($0) }
+        return marker + size + output.prefix(Int(length))
+    }
+
+    /// Returns the value that was stored; `nil` if it is damaged or of a later version.
+    static func value(ofStored stored: [UInt8]) -> [UInt8]? {
+        guard stored.first == 0 else { return stored }
+        guard stored.starts(with: marker), stored.count > headerLength else { return nil }
+        let size = stored[marker.count..<headerLength].reduce(0) { $0 << 8 | Int($1) }
+        guard 1...maxLength ~= size else { return nil }
+        let input = Array(stored[headerLength...])
+        var output = [UInt8](repeating: 0, count: size)
+        var length = uLongf(size)
+        return uncompress(&output, &length, input, uLong(input.count)) == Z_OK && length == size ? output : nil
+    }
+}
+
+extension TableHead {
+    /// Returns an item as it is stored, which may be compressed.
+    func storedItem(_ name: [UInt8]) -> [UInt8]? { metadata.first { $0.name == name && !$0.value.isEmpty }?.value }
+}
