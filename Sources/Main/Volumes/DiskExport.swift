@@ -29,7 +29,7 @@ struct DiskExport {
     /// Returns after SIGTERM or SIGINT, when every acknowledged write is durable. Throws if the disk is fenced.
     ///
     /// - Parameter onReady: called once, when the socket accepts connections.
-    func run(onReady: () -> Void) throws {
+    func run(onReady: () throws -> Void) throws {
         SignalWaiter.blockSignals()
         // Batches come and go at a high rate, and faulting their pages in again would cost more than filling them.
         kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 6 << 20, /* arenas: */ 1)
@@ -71,7 +71,8 @@ struct DiskExport {
     }
 
     private func serve(
-        _ session: DiskSession, on eventLoop: any EventLoop, until stop: Latch, logger: Logger, onReady: () -> Void
+        _ session: DiskSession, on eventLoop: any EventLoop, until stop: Latch, logger: Logger,
+        onReady: () throws -> Void
     ) throws {
         let server: NBDServer
         // Whoever can connect can read the disk, so the socket is never open to others.
@@ -83,7 +84,7 @@ struct DiskExport {
                 eventLoop: eventLoop, logger: logger)
         } catch { throw CommandError("cannot listen on \(socket): \(error)") }
         defer { server.close() }
-        onReady()
+        try onReady()
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
         var nextTrim = NIODeadline.now()

@@ -16,7 +16,7 @@ struct FileExport {
 
     private final class Flag: Sendable { let isSet = Atomic(false) }
 
-    func run(onReady: () -> Void) throws {
+    func run(onReady: () throws -> Void) throws {
         guard ChildProcess.isInstalled("qemu-nbd") else {
             throw CommandError("qemu-nbd is not installed (Debian: qemu-utils).")
         }
@@ -27,7 +27,7 @@ struct FileExport {
         defer { signals.stop() }
         let child = try start()
         defer { unlink(socket) }
-        onReady()
+        try onReady()
         var wasDetached = false
         while !stop.isSet.load(ordering: .relaxed), !wasDetached {
             guard child.wait(milliseconds: Self.pollMilliseconds) == nil else {

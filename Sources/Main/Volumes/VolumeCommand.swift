@@ -62,18 +62,23 @@ struct VolumeExportCommand: ServingCommand {
         // Before the volume is taken from an earlier export.
         try DiskExport.clearSocketPath(socket)
         let export = try VolumeCommand.reportingFaults { try exports.attach(volume, readOnly: readOnly) }
+        func announce() throws {
+            // A detach between attaching and opening the disk had nobody to fence.
+            guard try exports.isAttached(export) else { throw CommandError("The volume was detached meanwhile.") }
+            printReady()
+        }
         let outcome = Result {
             switch export.disk.backend.driver {
             case .store:
                 try DiskExport(
                     data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
                     socket: socket, isReadOnly: export.isReadOnly
-                ).run(onReady: printReady)
+                ).run(onReady: announce)
             case .file:
                 try FileExport(
                     file: export.file(in: CloudAssembly.directory(directory)), socket: socket,
                     isReadOnly: export.isReadOnly, isAttached: { (try? exports.isAttached(export)) ?? true }
-                ).run(onReady: printReady)
+                ).run(onReady: announce)
             }
         }
         do { try exports.detach(export) } catch {

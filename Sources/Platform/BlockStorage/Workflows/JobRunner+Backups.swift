@@ -6,6 +6,7 @@ import VolumeBackups
 
 extension JobRunner {
     func createBackup(_ progress: Progress) throws -> Commit {
+        let (archive, snapshot) = (try lockArchive(exclusively: false), try required(job.snapshot))
         let (backup, details) = try context.read { rows in
             let backup = try subject(Backup.self, in: rows)
             let volume = try Volume.find(backup.volumeID, in: rows)
@@ -19,7 +20,6 @@ extension JobRunner {
                 bootable: snapshot?.bootable ?? volume?.bootable ?? false)
             return (backup, details)
         }
-        let (archive, snapshot) = (try lockArchive(exclusively: false), try required(job.snapshot))
         let manifest = try archive.create(
             backup.id, of: driver(snapshot).open(snapshot.id, progress: progress), since: backup.parentID,
             details: details.stored, progress: progress)

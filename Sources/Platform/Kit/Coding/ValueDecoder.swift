@@ -74,7 +74,7 @@ private final class Node: Decoder, SingleValueDecodingContainer {
     func decodeNil() -> Bool { value == .null }
 
     func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        if let result = try builtIn(type) as? Value { return result }
+        if let known = try builtIn(type), let result = known as? Value { return result }
         let result: Value
         do { result = try Value(from: self) } catch is DecodingError {
             throw invalid("\(value.text.prefix(100)) is not one of the allowed values.")
