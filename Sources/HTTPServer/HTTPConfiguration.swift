@@ -11,6 +11,8 @@ package struct HTTPConfiguration: Sendable {
     package var backlog = 1024
     /// Makes what encrypts a new connection; without it connections are in the clear.
     package var encryption: (@Sendable () -> any ChannelHandler)?
+    /// Whether an IP address is a reverse proxy whose `X-Forwarded-For` names the client; `nil` trusts none.
+    package var isTrustedProxy: (@Sendable (String) -> Bool)?
 
     /// From the first byte of a head to its last; then 408.
     package var headTimeout = TimeAmount.seconds(10)

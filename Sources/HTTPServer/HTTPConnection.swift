@@ -55,7 +55,8 @@ final class HTTPConnection: ChannelInboundHandler {
         parser = HTTPRequestParser(limits: loop.configuration.limits)
     }
 
-    var remoteAddress: SocketAddress? { context?.channel.remoteAddress }
+    /// First read when a request begins.
+    private(set) lazy var remoteAddress: SocketAddress? = context?.channel.remoteAddress
     var isWritable: Bool { context?.channel.isWritable ?? false }
 }
 
@@ -199,6 +200,7 @@ extension HTTPConnection {
         switch event {
         case .head(let head): begin(head)
         case .body(let chunk):
+            exchange?.receivedBytes &+= UInt64(chunk.readableBytes)
             if phase == .exchanging { deliver(chunk) } else { drop(chunk.readableBytes) }
         case .end:
             request.isBodyEnded = true
@@ -221,6 +223,7 @@ extension HTTPConnection {
         buffers.progressAt = loop.now
         let exchange = HTTPExchange(
             connection: self, connectionID: id, eventLoop: loop.eventLoop, allocator: context.channel.allocator)
+        if let isTrusted = loop.configuration.isTrustedProxy { exchange.forwarding = (head, isTrusted) }
         self.exchange = exchange
         let handler = loop.application.accept(head, exchange: exchange)
         guard self.exchange === exchange else { return }

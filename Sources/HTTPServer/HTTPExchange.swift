@@ -13,16 +13,36 @@ package final class HTTPExchange: @unchecked Sendable {
     package let allocator: ByteBufferAllocator
     /// Nil once the response is finished or the client is gone.
     private(set) var connection: HTTPConnection?
+    /// Bytes of the request body that have been passed to the handler.
+    package internal(set) var receivedBytes: UInt64 = 0
+    /// Bytes of the response body that the handler has written.
+    package private(set) var sentBytes: UInt64 = 0
+    /// The other end of the connection.
+    private let peer: SocketAddress?
+    /// Set when the listener has trusted proxies.
+    var forwarding: (head: RequestHead, isTrusted: @Sendable (String) -> Bool)?
 
     init(connection: HTTPConnection, connectionID: UInt64, eventLoop: any EventLoop, allocator: ByteBufferAllocator) {
         self.connection = connection
+        peer = connection.remoteAddress
         self.connectionID = connectionID
         self.eventLoop = eventLoop
         self.allocator = allocator
     }
 
     /// The client's address; nil when the connection is gone.
-    package var remoteAddress: SocketAddress? { active?.remoteAddress }
+    package var remoteAddress: SocketAddress? { active == nil ? nil : clientAddress }
+
+    /// The client's address, as reported by trusted proxies if it came through them. Stays known after the response.
+    package var clientAddress: SocketAddress? {
+        guard let forwarding, let peer else { return peer }
+        return ForwardedFor.client(of: forwarding.head, peer: peer, isTrusted: forwarding.isTrusted)
+    }
+
+    /// Whether `X-Forwarded-Proto` counts: from trusted proxies only, or from anyone if the listener has none.
+    package var trustsForwardedScheme: Bool {
+        forwarding.map { peer?.ipAddress.map($0.isTrusted) ?? false } ?? true
+    }
 
     /// Whether nobody between the client and this server can read along. False when the connection is gone.
     package var isEncrypted: Bool { active?.loop.configuration.encryption != nil }
@@ -48,6 +68,7 @@ package final class HTTPExchange: @unchecked Sendable {
 
     /// Sends a whole response in one write. For HEAD the length of `body` is told and the bytes are left out.
     package func respond(_ status: HTTPStatus, headers: ResponseHeaders, body: ByteBuffer? = nil) {
+        sentBytes &+= UInt64(body?.readableBytes ?? 0)
         active?.respond(status, headers: headers, body: body)
     }
 
@@ -58,7 +79,11 @@ package final class HTTPExchange: @unchecked Sendable {
     }
 
     /// Sends a piece of the body. More than the length that was told cuts the connection.
-    package func write(_ bytes: ByteBuffer) { active?.write(bytes) }
+    package func write(_ bytes: ByteBuffer) {
+        guard let active else { return }
+        sentBytes &+= UInt64(bytes.readableBytes)
+        active.write(bytes)
+    }
 
     /// Ends the response. Less than the length that was told cuts the connection.
     package func finish() { active?.finish() }

@@ -1,6 +1,7 @@
 import Access
 import ArgumentParser
 import Daemon
+import Glibc
 import StorageWire
 
 /// The one binary.
@@ -27,7 +28,7 @@ struct Ringfort: ParsableCommand {
             UpCommand.self, TokenCommand.self, JoinCommand.self, NodeCommand.self, DeviceCommand.self,
             StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
             WorkersCommand.self,
-            VerifyCommand.self,
+            VerifyCommand.self, DoctorCommand.self, BackupCommand.self,
             UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self,
             ObjectCommand.self,
             RingCommand.self,
@@ -37,11 +38,22 @@ struct Ringfort: ParsableCommand {
     static func main() {
         CryptographyLibrary.staysUntilTheEnd()
         do {
-            var command = try parseAsRoot()
+            var command = try parseWithEnvironment()
             // Before any thread is started: threads inherit the mask. Other commands end with Ctrl-C, as everybody expects.
             if command is any ServingCommand { SignalWaiter.blockSignals() }
             try command.run()
         } catch { exit(withError: error) }
+    }
+
+    private static func parseWithEnvironment() throws -> any ParsableCommand {
+        let environment = try CommandEnvironment(arguments: Array(CommandLine.arguments.dropFirst()))
+        do { return try parseAsRoot(environment.arguments) } catch {
+            if !environment.usedVariables.isEmpty, !exitCode(for: error).isSuccess {
+                let note = "Options from the environment: \(environment.usedVariables.joined(separator: ", "))\n"
+                _ = write(STDERR_FILENO, note, note.utf8.count)
+            }
+            throw error
+        }
     }
 }
 

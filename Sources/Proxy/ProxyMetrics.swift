@@ -1,12 +1,15 @@
 package import Daemon
 package import HTTPServer
+import Synchronization
 
 /// What the proxy counts.
-package struct ProxyMetrics: Sendable {
+package final class ProxyMetrics: Sendable {
     private let requests: [Counter]
     private let durations: [Histogram]
     package let bytesIn: Counter
     package let bytesOut: Counter
+    let recorder: RequestRecorder
+    private let operations = Mutex<[RequestOperation: OperationMetrics]>([:])
 
     private static let methods: [(HTTPMethod?, String)] = [
         (.get, "GET"), (.head, "HEAD"), (.put, "PUT"), (.post, "POST"), (.delete, "DELETE"), (.copy, "COPY"),
@@ -14,7 +17,8 @@ package struct ProxyMetrics: Sendable {
     ]
     private static let classes = 6
 
-    package init(registry: MetricsRegistry) throws(MetricsError) {
+    package init(registry: MetricsRegistry, recorder: RequestRecorder) throws(MetricsError) {
+        self.recorder = recorder
         var requests: [Counter] = []
         var durations: [Histogram] = []
         for (_, method) in Self.methods {
@@ -35,6 +39,16 @@ package struct ProxyMetrics: Sendable {
             "ringfort_http_received_bytes_total", "Bytes of request bodies", labels: [])
         bytesOut = try registry.counter(
             "ringfort_http_sent_bytes_total", "Bytes of object bodies sent", labels: [])
+    }
+
+    /// Returns the series of an operation. Its name is only built the first time.
+    func metrics(of operation: RequestOperation) -> OperationMetrics {
+        operations.withLock { operations in
+            if let known = operations[operation] { return known }
+            let metrics = recorder.metrics(api: operation.api, operation: operation.name)
+            operations[operation] = metrics
+            return metrics
+        }
     }
 
     package func answered(_ method: HTTPMethod, status: UInt16, nanoseconds: UInt64) {

@@ -167,8 +167,8 @@ import Testing
                 try UserFile(parsing: Array(bytes.utf8), clusterKey: clusterKey)
             }
         }
-        let newer = UserFile.Failure.unknownVersion(5)
-        #expect(throws: newer) { try UserFile(parsing: Array("ringfort-users 5\n".utf8), clusterKey: clusterKey) }
+        let newer = UserFile.Failure.unknownVersion(6)
+        #expect(throws: newer) { try UserFile(parsing: Array("ringfort-users 6\n".utf8), clusterKey: clusterKey) }
         #expect(
             newer.description
                 == "the users file has format 5, and this program knows 4: a newer ringfort wrote it. Start that one")

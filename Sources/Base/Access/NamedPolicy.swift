@@ -46,7 +46,7 @@ extension UserFile.User {
 
     /// What is sealed: the key and, each on a line of its own, everything else that he has.
     var secrets: [UInt8] {
-        var lines = accessKeys.map(\.text) + policies.map(\.text) + (path == Self.root ? [] : [Self.path + path])
+        var lines = accessKeys.map(\.line) + policies.map(\.text) + (path == Self.root ? [] : [Self.path + path])
         lines += groups.map { Self.group + $0 }
         lines += attached.map { Self.managed + $0.rawValue.utf8 }
         if let terms { lines.append(terms.text) }
@@ -58,7 +58,7 @@ extension UserFile.User {
         let lines = secrets.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         key = Array(lines[0])
         for line in lines.dropFirst() {
-            if let pair = AccessKey(line) {
+            if let pair = AccessKey(line) ?? AccessKey(importedLine: line) {
                 accessKeys.append(pair)
             } else if let policy = NamedPolicy(line) {
                 policies.append(policy)
@@ -94,6 +94,7 @@ extension UserFile.User {
 
     /// The first one of the users file that has everything for the line.
     var version: Int {
+        if accessKeys.contains(where: \.isImported) { return 5 }
         guard kind == .user, groups.isEmpty, attached.isEmpty else { return 4 }
         return accessKeys.isEmpty && policies.isEmpty && path == Self.root ? Self.plainVersion : 3
     }

@@ -286,7 +286,7 @@ package struct UserFile: Sendable {
 
     private static let magic = "ringfort-users "
     /// The newest one. A file has the oldest that does for what is in it, so that earlier programs can read it.
-    private static let version = 4
+    private static let version = 5
     /// Seconds instead of ticks, and no removed users.
     private static let oldestVersion = 1
 

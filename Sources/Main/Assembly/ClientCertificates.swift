@@ -20,8 +20,16 @@ final class ClientCertificates: Sendable {
     private struct Shown {
         var tls: WebServerTLS
         var basis: Basis
+        /// Seconds since 1970.
+        var expiry: Int64?
         /// The last problem that was reported, so that it is reported once.
         var problem: String?
+
+        init(_ identity: ServerIdentity, basis: Basis) throws(CertificateError) {
+            tls = try WebServerTLS(chain: identity.chain, key: identity.key)
+            self.basis = basis
+            expiry = ServerIdentity.expiry(ofChain: identity.chain)
+        }
     }
 
     /// What a certificate was made from: another one is due when that has changed.
@@ -73,6 +81,14 @@ final class ClientCertificates: Sendable {
         return String(cString: path) + "/" + authorityName
     }
 
+    /// Exports when the certificate in use expires.
+    func register(on registry: MetricsRegistry) throws {
+        let name = "ringfort_tls_certificate_expiry_timestamp_seconds"
+        try registry.gauge(name, "When the TLS certificate for clients expires, in seconds since 1970") { [self] in
+            shown.withLock { $0.expiry.map { Double($0) } ?? .nan }
+        }
+    }
+
     /// For one more connection.
     func handler() -> any ChannelHandler { shown.withLock { $0.tls }.handler() }
 
@@ -109,7 +125,7 @@ final class ClientCertificates: Sendable {
         }
     }
 
-    private static func read(_ path: String) throws -> [UInt8] {
+    static func read(_ path: String) throws -> [UInt8] {
         guard let bytes = try AtomicFile.read(path, limit: maximumFile) else {
             throw CommandError("there is no \(path)")
         }
@@ -120,10 +136,10 @@ final class ClientCertificates: Sendable {
         switch (source, basis) {
         case (.authority(let authority, _), .hosts(let hosts, let since)):
             let identity = try authority.issue(for: hosts, now: since)
-            return Shown(tls: try WebServerTLS(chain: identity.chain, key: identity.key), basis: basis)
+            return try Shown(identity, basis: basis)
         case (.files(let certificate, let key), .files(let identity)):
             do throws(CertificateError) {
-                return Shown(tls: try WebServerTLS(chain: identity.chain, key: identity.key), basis: basis)
+                return try Shown(identity, basis: basis)
             } catch {
                 throw CommandError("clients can't be shown \(certificate) with the key in \(key): \(error)")
             }

@@ -27,6 +27,7 @@ final class CloudAssembly: Sendable {
     private let movers: WorkerPool
     private let encryption: ClientEncryption
     private let host: String
+    private let frontend: FrontendSettings
     private let logger: Logger
     private let group: MultiThreadedEventLoopGroup
     private let isClosing = Atomic(false)
@@ -67,6 +68,7 @@ final class CloudAssembly: Sendable {
         self.group = group
         encryption = places.encryption
         host = places.host
+        frontend = places.frontend
         movers = WorkerPool(named: "mover", threads: Transfers.most)
         try movers.start()
         let service = identity.service
@@ -105,12 +107,13 @@ final class CloudAssembly: Sendable {
             workers.close()
             throw error
         }
-        var configuration = HTTPConfiguration()
+        var configuration = proxy.frontend.httpConfiguration
         configuration.budget = proxy.buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
         let application = ServiceApplication(
             [service, imagesService, volumes.service], isEncrypted: certificates != nil, workers: workers, movers: movers,
-            logger: logger, tell: events.tell)
+            logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
+            tell: events.tell)
         do {
             listener = try HTTPListener.bind(
                 host: places.listen, port: port, group: group, application: application, configuration: configuration,
@@ -183,14 +186,18 @@ final class CloudAssembly: Sendable {
 
     /// Where clients sign in.
     private var url: String { "\(origin)/identity" }
-    private var origin: String { "\(encryption.scheme)://\(host):\(listener.address.port ?? 0)" }
+    private var origin: String { frontend.cloudOrigin ?? origin(of: listener) }
+
+    private func origin(of listener: HTTPListener) -> String {
+        "\(encryption.scheme)://\(Quoting.authority(host, listener.address.port ?? 0))"
+    }
 
     /// Makes the first user and the catalog, lets the store accept tokens, and writes down how to sign in.
     ///
     /// - Parameter password: of the first user.
     func open(for proxy: ProxyAssembly, directory: ClusterDirectory, password: [UInt8]) throws {
         let password = String(decoding: password, as: UTF8.self)
-        let store = "\(encryption.scheme)://\(host):\(proxy.listener.address.port ?? 0)/v1/AUTH_%(project_id)s"
+        let store = "\(frontend.publicURL ?? origin(of: proxy.listener))/v1/AUTH_%(project_id)s"
         try identity.bootstrap(
             password: password, node: try MemberFile.openOrCreate(directory).node,
             places: [
@@ -215,28 +222,28 @@ final class CloudAssembly: Sendable {
             auth:
               auth_url: \(url)/v3
               username: admin
-              password: "\(password)"
+              password: \(Quoting.yaml(password))
               project_name: admin
               user_domain_id: default
               project_domain_id: default
             region_name: RegionOne
             identity_api_version: 3
 
-        """ + (authority.map { "    cacert: \($0)\n" } ?? "")
+        """ + (authority.map { "    cacert: \(Quoting.shell($0) == $0 ? $0 : Quoting.yaml($0))\n" } ?? "")
     }
 
     private func variables(_ password: String, _ authority: String?) -> String {
         """
-        export OS_AUTH_URL=\(url)/v3
+        export OS_AUTH_URL=\(Quoting.shell(url + "/v3"))
         export OS_USERNAME=admin
-        export OS_PASSWORD=\(password)
+        export OS_PASSWORD=\(Quoting.shell(password))
         export OS_PROJECT_NAME=admin
         export OS_USER_DOMAIN_ID=default
         export OS_PROJECT_DOMAIN_ID=default
         export OS_REGION_NAME=RegionOne
         export OS_IDENTITY_API_VERSION=3
 
-        """ + (authority.map { "export OS_CACERT=\($0)\n" } ?? "")
+        """ + (authority.map { "export OS_CACERT=\(Quoting.shell($0))\n" } ?? "")
     }
 
     /// Removes what is due, and does it again after a pause.

@@ -27,7 +27,17 @@ final class MapService: Sendable {
         var apiPort: Int
     }
 
+    /// The outcome of the last periodic request to another node.
+    struct Probe: Sendable {
+        /// Seconds that its clock is ahead; `nil` if it did not respond.
+        var clockOffset: Double?
+
+        var isUp: Bool { clockOffset != nil }
+    }
+
     private struct State {
+        /// By node id.
+        var probes: [String: Probe] = [:]
         var map: ClusterMap?
         var peers: [String: Peer] = [:]
         var listeners: [@Sendable () -> Void] = []
@@ -98,6 +108,14 @@ final class MapService: Sendable {
     }
 
     var peers: [String: Peer] { state.withLock { $0.peers } }
+
+    /// The last probe of each other node, by name. A node is missing until it has been probed.
+    var probes: [String: Probe] {
+        state.withLock { state in
+            let pairs = (state.map?.nodes ?? []).compactMap { node in state.probes[node.id].map { (node.name, $0) } }
+            return Dictionary(pairs) { first, _ in first }
+        }
+    }
 
     /// Called after every newer map from now on, on a thread that may block.
     func onChange(_ listener: @escaping @Sendable () -> Void) {
@@ -352,7 +370,7 @@ final class MapService: Sendable {
             let known = file.current
             if standing.version < known.version { tell(peer, known) }
             noteClock(standing, id, began: began)
-        default: break
+        default: state.withLock { $0.probes[id] = Probe() }
         }
     }
 
@@ -382,7 +400,8 @@ final class MapService: Sendable {
         let offset = ClockOffset.seconds(theirs: standing.clock, asked: began, answered: WallClock.system.ticks)
         let isWrong = abs(offset) > Self.tolerableSkew
         let isNews = state.withLock { state in
-            isWrong ? state.wrongClocks.insert(id).inserted : state.wrongClocks.remove(id) != nil
+            state.probes[id] = Probe(clockOffset: offset)
+            return isWrong ? state.wrongClocks.insert(id).inserted : state.wrongClocks.remove(id) != nil
         }
         guard isNews else { return }
         let name = map?.node(id)?.name ?? id

@@ -20,6 +20,7 @@ final class Member: Sendable {
     private let door: MemberDoor
     private let listener: StorageServer
     let certificates: ClientCertificates?
+    let frontend: Frontend
     private let nodes = NodeTable()
     private let running = Mutex<Running?>(nil)
     /// The version of the map that everything works with.
@@ -45,13 +46,16 @@ final class Member: Sendable {
         self.identity = identity
         logger = process.logger
         eventLoop = process.group.next()
+        frontend = try Frontend(places.frontend, process: process)
         let credentials = try identity.wireCredentials()
         map = try MapService(
             path: directory.file("cluster.map"), nodeID: nodeID, group: process.group, credentials: credentials,
             logger: process.logger)
         certificates = try ClientCertificates(
             places.encryption, directory: directory, identity: identity, listen: places.listen,
-            names: { [map] in [places.advertise].compactMap { $0 } + (map.map?.proxySettings.hosts ?? []) },
+            names: { [map] in
+                [places.advertise].compactMap { $0 } + places.frontend.hosts + (map.map?.proxySettings.hosts ?? [])
+            },
             eventLoop: eventLoop, logger: logger)
         let door = MemberDoor(map: map)
         self.door = door
@@ -132,6 +136,14 @@ final class Member: Sendable {
         try metrics.register(storage.handler, on: process.registry)
         try storage.register(on: process.registry)
         try LinkMetrics.register(listener, on: process.registry)
+        if node.role.hasAPI {
+            _ = try ClusterMetrics(
+                map: self.map, storage: storage, rings: rings, interval: replication.interval, process: process)
+        }
+        for folder in directory.unusedDeviceFolders(besides: map.devices(of: node.id).map(\.path)) {
+            logger.warning(
+                "A directory in devices/ is not used; add it with `ringfort device add`", metadata: ["path": "\(folder)"])
+        }
         listener.require(encryption: map.encryptsLinks)
         followed.withLock { $0 = map.version }
         if let last, node.role.hasAPI { wait(for: Retirement(from: last, to: rings.now)) }
@@ -141,8 +153,8 @@ final class Member: Sendable {
         if node.role.hasAPI {
             proxy = try ProxyAssembly(
                 directory: directory, identity: identity, rings: rings.now, nodes: nodes, settings: map.proxySettings,
-                listen: places.listen, port: places.port, certificates: certificates, group: process.group,
-                workers: process.workers, buffers: process.buffers,
+                listen: places.listen, port: places.port, certificates: certificates, frontend: frontend,
+                group: process.group, workers: process.workers, buffers: process.buffers,
                 registry: process.registry,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
                 joins: JoinService(directory: directory, identity: identity, map: self.map, workers: process.workers),

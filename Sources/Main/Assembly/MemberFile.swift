@@ -1,5 +1,6 @@
 import Access
 import Daemon
+import Glibc
 import Ring
 
 /// Which node of the cluster a data directory is, and how it was started last: `DIR/member.json`. What is not said again stays.
@@ -15,9 +16,15 @@ struct MemberFile: Equatable {
     /// The address of a PostgreSQL server with their tables; there may be a password in it. `nil`: they are in files.
     var cloudDatabase: String?
     var encryption: ClientEncryption
+    var frontend = FrontendSettings()
 
     private static let maximumFile = 1 << 16
     private static let version = 1
+
+    /// Reads the file of a directory; `nil` if there is none.
+    static func open(_ directory: ClusterDirectory) throws -> MemberFile? {
+        access(directory.file("member.json"), F_OK) == 0 ? try openOrCreate(directory) : nil
+    }
 
     /// Reads the file of a directory; makes a new id where there is none.
     static func openOrCreate(_ directory: ClusterDirectory) throws -> MemberFile {
@@ -28,11 +35,13 @@ struct MemberFile: Equatable {
             guard let node = json["node"]?.string, node.utf8.count == 32 else {
                 throw CommandError("\(path) is damaged")
             }
-            return MemberFile(
+            var file = MemberFile(
                 node: node, listen: json["listen"]?.string, advertise: json["advertise"]?.string,
                 port: json["port"]?.integer, storagePort: json["storage_port"]?.integer,
                 cloudPort: json["cloud_port"]?.integer, cloudDatabase: json["cloud_database"]?.string,
                 encryption: ClientEncryption(json: json["tls"]))
+            file.frontend = FrontendSettings(json: json)
+            return file
         }
         let file = MemberFile(node: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
         try file.write(to: directory)
@@ -71,6 +80,7 @@ struct MemberFile: Equatable {
         if let cloudPort { members.append(JSONMember("cloud_port", .integer(cloudPort))) }
         if let cloudDatabase { members.append(JSONMember("cloud_database", .string(cloudDatabase))) }
         if let encryption = encryption.json { members.append(JSONMember("tls", encryption)) }
+        members += frontend.members
         try AtomicFile.write(JSONValue.object(members).encoded, to: directory.file("member.json"), mode: 0o600)
     }
 }

@@ -25,6 +25,9 @@ struct MemberRun {
     ///   - isFounding: whether this start has made the cluster.
     ///   - firstKey: the key of the first user, if it was made just now.
     func run(isFounding: Bool, firstKey: [UInt8]?, data: String, json: Bool) throws {
+        for name in CommandEnvironment.unknownVariables {
+            process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
+        }
         try member.serve(places, replication: replication, isFounding: isFounding, process: process)
         try NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
@@ -35,15 +38,15 @@ struct MemberRun {
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
-                encryption: places.encryption)
+                encryption: places.encryption, publicURL: places.frontend.publicURL)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
             cloud = try openCloud(beside: proxy, membership)
             ready.print(json: json)
         } else {
             member.share(nil)
-            ReadyAddress(kind: "storage", address: "\(places.host):\(member.storagePort)").print(json: json)
+            ReadyAddress(kind: "storage", address: Quoting.authority(places.host, member.storagePort)).print(json: json)
         }
-        try process.waitForStop()
+        try process.waitForStop { [frontend = member.frontend] in frontend.reopenAccessLog() }
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
         membership.close()
         cloud?.close()

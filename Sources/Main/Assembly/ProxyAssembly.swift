@@ -17,6 +17,7 @@ final class ProxyAssembly: Sendable {
     let listener: HTTPListener
     let users: UserDirectory
     let buffers: BufferBudget
+    let frontend: Frontend
     private let inUse: RingsInUse
     let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
@@ -27,13 +28,15 @@ final class ProxyAssembly: Sendable {
     init(
         directory: ClusterDirectory, identity: ClusterIdentity, rings: ClusterRings, nodes: any NodeDirectory,
         settings values: ClusterSettings, listen: String, port: Int, certificates: ClientCertificates?,
-        group: MultiThreadedEventLoopGroup,
+        frontend: Frontend, group: MultiThreadedEventLoopGroup,
         workers: WorkerPool, buffers: BufferBudget,
         registry: MetricsRegistry, tieBreak: UInt64, joins: JoinService? = nil,
         storage: StorageAssembly? = nil, logger: Logger
     ) throws {
         self.logger = logger
         self.buffers = buffers
+        self.frontend = frontend
+        try certificates?.register(on: registry)
         let settings: SettingsInForce
         do { settings = try SettingsInForce(values) } catch {
             throw CommandError("the settings of the cluster can't be in force here: \(error)")
@@ -51,12 +54,12 @@ final class ProxyAssembly: Sendable {
         let timestamps = TimestampSource(tieBreak: tieBreak) { clock.ticks }
         let api = SwiftAPI(
             users: users, constraints: Constraints(),
-            metrics: try ProxyMetrics(registry: registry),
+            metrics: try ProxyMetrics(registry: registry, recorder: frontend.recorder),
             logger: logger, timestamps: timestamps, version: Ringfort.version,
             seed: (
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
-            ))
+            ), publicURL: frontend.settings.publicURL)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
         let loops = try group.makeIterator().map { eventLoop in
@@ -81,12 +84,13 @@ final class ProxyAssembly: Sendable {
         let application = SwiftApplication(
             api: api, loops: loops,
             internalHandler: joins.map { joins in { @Sendable head, exchange in joins.accept(head, exchange) } },
-            reports: { [reports = NodeReports(directory: directory, storage: storage)] in reports.json($0)?.encoded }
+            reports: { [reports = NodeReports(directory: directory, storage: storage)] in reports.json($0)?.encoded },
+            mayReadMetrics: { frontend.mayReadMetrics($0) }
         ) { path in
             guard path == "/metrics" else { return nil }
             return ("text/plain; version=0.0.4; charset=utf-8", registry.render())
         }
-        var configuration = HTTPConfiguration()
+        var configuration = frontend.httpConfiguration
         configuration.budget = buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
         do {
@@ -148,6 +152,7 @@ final class ProxyAssembly: Sendable {
     /// Lets running requests end, and writes down which there were: with closing the devices the whole stop takes 30 seconds at most.
     func drain() {
         try? listener.drain(within: .seconds(26)).wait()
+        frontend.recorder.accessLog?.drain()
         guard let loop = loops.first else { return }
         try? loop.eventLoop.flatSubmit { [api] in
             let done = loop.eventLoop.makePromise(of: Void.self)

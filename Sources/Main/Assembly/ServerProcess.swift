@@ -26,7 +26,8 @@ final class ServerProcess {
 
     /// - Parameter directory: only one process at a time may serve from it.
     init(directory: ClusterDirectory, log: StructuredLog, bufferMemory: Int?) throws {
-        HugePages.restartWithThem()
+        try FileOwner.asCaller { HugePages.restartWithThem() }
+        try FileOwner.dropRoot()
         try ClusterDirectory.makeDirectory(directory.path)
         do { lock = try DirectoryLock(directory: directory.path) } catch { throw CommandError("\(error)") }
         self.log = log
@@ -39,16 +40,26 @@ final class ServerProcess {
         Self.tuneAllocator()
         try ProcessUsage.register(on: registry)
         Self.raiseDescriptorLimit()
+        try registry.gauge("process_max_fds", "Maximum number of open file descriptors.") {
+            Double(sysconf(Int32(_SC_OPEN_MAX)))
+        }
+        let program = ProgramReport.own
+        try registry.gauge(
+            "ringfort_build_info", "Always 1; the labels name the running version",
+            labels: [("version", program.version), ("build", program.build)]
+        ) { 1 }
     }
 
     /// Returns when SIGTERM or SIGINT asks to stop.
-    func waitForStop() throws {
+    ///
+    /// - Parameter reload: called for SIGHUP.
+    func waitForStop(reload: @escaping @Sendable () -> Void = {}) throws {
         let stop = StopSignal()
         let waiter = try SignalWaiter { request in
             switch request {
             case .stop: stop.set()
             // Users are noticed when their file changes; rings are read at the start.
-            case .reload: break
+            case .reload: reload()
             case .exit(let code): _exit(code)
             }
         }

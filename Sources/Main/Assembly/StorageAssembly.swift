@@ -114,6 +114,9 @@ final class StorageAssembly: Sendable {
 
     var handler: NodeHandler { services.handler }
 
+    /// The open devices, by id.
+    var logs: [UInt16: DeviceLog] { open.withLock { $0.logs } }
+
     func register(on metrics: MetricsRegistry) throws {
         try registry.register(on: metrics)
         try registerAudit(on: metrics)

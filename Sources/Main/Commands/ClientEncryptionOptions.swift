@@ -36,20 +36,20 @@ struct ClientEncryptionOptions: ParsableArguments {
     @Flag(
         inversion: .prefixedNo,
         help: ArgumentHelp(
-            "Speak TLS with clients, or not.",
+            "Serve clients over HTTPS, or go back to HTTP.",
             discussion: """
-                With --tls alone the certificate is one of the cluster's own authority: clients are to trust DIR/ca.pem, which \
-                credentials.env tells them. It is the same authority on all nodes.
+                --tls alone uses a certificate from the cluster's own certificate authority. Clients must trust DIR/ca.pem; \
+                credentials.env points them to it.
                 """))
     var tls: Bool?
 
     @Option(
         help: ArgumentHelp(
-            "Speak TLS with this certificate: a PEM file, with those of who vouches for it after the first.",
-            discussion: "When the file changes, new connections are shown the new one.", valueName: "file"))
+            "Serve HTTPS with this certificate chain, a PEM file.",
+            discussion: "The file is reloaded when it changes.", valueName: "file"))
     var tlsCert: String?
 
-    @Option(help: ArgumentHelp("The private key to it, a PEM file (that of --tls-cert).", valueName: "file"))
+    @Option(help: ArgumentHelp("The certificate's private key (default: in the --tls-cert file).", valueName: "file"))
     var tlsKey: String?
 
     func validate() throws {
@@ -68,7 +68,7 @@ struct ClientEncryptionOptions: ParsableArguments {
     }
 
     /// The next start may be from another folder. Links stay, since renewed certificates often come as another target.
-    private static func absolute(_ path: String) -> String {
+    static func absolute(_ path: String) -> String {
         guard !path.hasPrefix("/"), let folder = getcwd(nil, 0) else { return path }
         defer { free(folder) }
         return String(cString: folder) + "/" + path

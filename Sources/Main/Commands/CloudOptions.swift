@@ -21,23 +21,38 @@ struct CloudOptions: ParsableArguments {
                 """, valueName: "url"))
     var cloudDatabase: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "The URL at which clients reach the OpenStack services (default: --public-url).",
+            discussion: "Used in the service catalog, openrc and clouds.yaml. Remembered; \"none\" clears it.",
+            valueName: "url"))
+    var cloudPublicUrl: String?
+
     private var choosesSQLite: Bool { cloudDatabase?.lowercased() == "sqlite" }
+
+    /// Whether a URL names a PostgreSQL database. The fragment is reserved for the name of a service's schema.
+    static func isPostgreSQL(_ url: String) -> Bool {
+        ["postgresql://", "postgres://"].contains { url.hasPrefix($0) } && !url.contains("#")
+    }
 
     func validate() throws {
         if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
+        _ = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")
         guard let cloudDatabase, !choosesSQLite else { return }
-        let isURL = ["postgresql://", "postgres://"].contains { cloudDatabase.hasPrefix($0) }
-        guard isURL, !cloudDatabase.contains("#") else {
+        guard Self.isPostgreSQL(cloudDatabase) else {
             throw ValidationError(
                 "--cloud-database is sqlite, or postgresql://user:password@host/name with %23 for a # in it")
         }
     }
 
-    /// Records the port in `file`, and returns the PostgreSQL URL for this start; `nil` means SQLite.
+    /// Records the port and public URL in `file`, and returns the PostgreSQL URL for this start; `nil` means SQLite.
     ///
     /// The URL is recorded only after the services have reached the server.
     func settle(_ file: inout MemberFile) throws -> String? {
         file.cloudPort = cloudPort ?? file.cloudPort
+        if cloudPublicUrl != nil {
+            file.frontend.cloudPublicURL = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")
+        }
         guard file.cloudPort != nil || cloudDatabase == nil else {
             throw CommandError("--cloud-database is for the services that --cloud-port starts: give that too")
         }

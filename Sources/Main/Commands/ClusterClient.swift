@@ -8,8 +8,8 @@ import StorageWire
 
 /// Options of the commands that ask the store that runs on a data directory.
 struct RunningStoreOptions: ParsableArguments {
-    @Option(help: "The data directory of a running node.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @Flag(help: "Answer as JSON.")
     var json = false

@@ -23,8 +23,8 @@ struct RotateKeysCommand: ParsableCommand {
               ringfort identity rotate-keys --data /srv/ringfort
             """)
 
-    @Option(help: "The data directory of the node that the service runs on.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @Flag(help: "Also where tokens end before their time: when a key is known to somebody.")
     var force = false
@@ -54,18 +54,18 @@ struct PasswordsCommand: ParsableCommand {
               ringfort identity passwords --data /srv/ringfort --lock-after 5 --lock-for 900 --expire-after 180 --remember 5
             """)
 
-    @Option(help: "The data directory of the node that the service runs on.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     private static let most = 100_000_000
 
     @Option(help: "Lock a user out after so many wrong passwords in a row; 0: never.")
     var lockAfter: Int?
 
-    @Option(help: "Seconds for which he is locked out.")
+    @Option(help: "How long a lockout lasts, in seconds or as 15m, 1h.", transform: OptionValues.wholeSeconds)
     var lockFor: Int?
 
-    @Option(help: "Days after which a password has to be changed; 0: never.")
+    @Option(help: "When passwords expire, in days or as 90d, 26w; 0 for never.", transform: OptionValues.wholeDays)
     var expireAfter: Int?
 
     @Option(help: "Refuse so many of a user's last passwords when he changes it.")

@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Logging
 import NIOCore
 import NIOPosix
 import Ring
@@ -11,15 +12,17 @@ import StorageWire
 struct JoinCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
-        abstract: "Join a running cluster as a further node, and serve it.",
+        abstract: "Join a running cluster as a new node and start serving.",
         discussion: """
-            URL is any proxy of the cluster. The token comes from `ringfort token create` on a node that is in; it says
-            what the node will be. The node gets the cluster's secrets (encrypted for the holder of the token), is given
-            its part of the partitions, and prints one line that begins with "ready" when it answers. A join that fails
-            can be tried again with the same token and directory. Once joined, the node starts without a token, by
-            this command or by `ringfort up --data DIR`.
+            URL is the client port of any node in the cluster. Create the token there with `ringfort token create`; it \
+            sets the role of the new node. The node receives the cluster's secrets, takes its share of the partitions, \
+            and prints a line that starts with "ready" once it accepts requests. A failed join can be retried with the \
+            same token and directory. After joining, start the node with this command or `ringfort up`; it needs \
+            neither the URL nor a token.
 
-            Other nodes have to reach this one: listen on an address that they can, or name one with --advertise.
+            Other nodes must be able to reach this one: listen on a suitable address, or set --advertise.
+
+            \(CommandEnvironment.help)
 
             Examples:
               ringfort join http://10.0.0.1:8080 --token TOKEN --data /srv/ringfort --listen 10.0.0.2
@@ -28,23 +31,19 @@ struct JoinCommand: ServingCommand {
               ringfort join https://10.0.0.1:8080 --token TOKEN --data /srv/ringfort --listen 10.0.0.2 --tls
             """)
 
-    @Argument(help: "A proxy of the cluster, http://HOST:PORT or https://HOST:PORT.") var url: String
-    @Option(help: "The token; not needed once the node has joined.") var token: String?
-    @Option(help: "The data directory of this node.") var data: String
+    @Argument(help: ArgumentHelp("http://HOST:PORT or https://HOST:PORT of a node (default: RINGFORT_JOIN_URL).", valueName: "url"))
+    var givenURL: String?
+    @Option(help: "The join token; not needed once the node has joined.") var token: String?
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
     @OptionGroup var server: ServerOptions
     @OptionGroup var replication: ReplicationOptions
     @OptionGroup var places: MemberOptions
     @OptionGroup var cloud: CloudOptions
-    @Option(name: .customLong("device"), help: "A folder on a disk; may be given more than once (DIR/devices/d1).")
-    var devices: [String] = []
-    @Option(help: "The region of the node, a number.") var region = 1
-    @Option(help: "The zone of the node, a number; without one it is a zone of its own.") var zone: Int?
-    @Option(help: "The name of the node (that of the machine).") var name: String?
+    @OptionGroup var placement: PlacementOptions
+    @Option(help: "The name of a new node (default: the host name and a random suffix).") var name: String?
 
     func validate() throws {
-        guard region >= 1, zone.map({ $0 >= 1 }) ?? true else {
-            throw ValidationError("--region and --zone are numbers from 1 on")
-        }
         if let name, !MapNode.isName(name) {
             throw ValidationError("--name has 1 to 64 letters, digits, dots, dashes and underscores")
         }
@@ -58,26 +57,33 @@ struct JoinCommand: ServingCommand {
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         var file = try MemberFile.openOrCreate(directory)
-        let places = places.settle(&file, listen: server.givenListen)
         let database = try cloud.settle(&file)
+        let places = try places.settle(&file, listen: server.givenListen)
         let member: Member
         if let identity = try directory.load() {
             member = try Member(
                 directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
+            if let map = member.map.map, let node = map.node(file.node),
+                let difference = placement.difference(from: node, devices: map.devices(of: node.id), in: directory)
+            {
+                process.logger.warning("An option applies only when joining", metadata: ["detail": "\(difference)"])
+            }
         } else {
             let token = try parsedToken()
             // What would keep the node from serving is found out before the others count on it.
-            for device in devices { try ClusterDirectory.expectUsable(device) }
+            let devices = try placement.newDevices(in: directory, usualCount: 1)
             if token.claim.role != NodeRole.storage.tokenCode { try expectFree(places, process) }
             let answer = try askIn(token, node: file.node)
             member = try Member(
                 directory: directory, identity: answer.identity, nodeID: file.node, places: places, process: process)
-            try becomeMember(member, token, answer, places)
+            try becomeMember(member, token, answer, places, devices)
             try AtomicFile.write(answer.users, to: directory.file("users.json"), mode: 0o600)
             if token.claim.role != NodeRole.storage.tokenCode {
                 // Written again with the right port when the node answers.
-                try ReadyLine(listen: places.listen, port: places.port, data: data, encryption: places.encryption)
-                    .writeCredentials(to: directory, firstKey: answer.firstKey)
+                try ReadyLine(
+                    listen: places.listen, port: places.port, data: data, encryption: places.encryption,
+                    publicURL: places.frontend.publicURL
+                ).writeCredentials(to: directory, firstKey: answer.firstKey)
             }
             // Last: from here on the node starts without a token.
             try directory.write(answer.identity)
@@ -117,6 +123,9 @@ struct JoinCommand: ServingCommand {
 
     /// Shows the token to a proxy and gets the secrets of the cluster.
     private func askIn(_ token: JoinToken, node: String) throws -> JoinAnswer {
+        guard let url = try givenURL ?? CommandEnvironment.value(of: CommandEnvironment.joinURLVariable) else {
+            throw CommandError("give the URL of a node in the cluster, or set \(CommandEnvironment.joinURLVariable)")
+        }
         let request = JoinRequest(token: token, node: node, nonce: try RandomBytes.make(JoinToken.nonceLength))
         let post = try SinglePost(url: url, path: JoinRequest.path)
         let (status, body) = try post.send(request.body, limit: JoinAnswer.maximumBody)
@@ -129,7 +138,8 @@ struct JoinCommand: ServingCommand {
 
     /// Has a member propose this node, and takes over the map that has it.
     private func becomeMember(
-        _ member: Member, _ token: JoinToken, _ answer: JoinAnswer, _ places: MemberOptions.Places
+        _ member: Member, _ token: JoinToken, _ answer: JoinAnswer, _ places: MemberOptions.Places,
+        _ devices: [NewDevice]
     ) throws {
         guard let role = NodeRole(tokenCode: token.claim.role) else {
             throw CommandError("the token is for a role that this version does not know")
@@ -137,7 +147,7 @@ struct JoinCommand: ServingCommand {
         let node = MapNode(
             id: member.map.nodeID, name: name ?? MemberOptions.machineName + "-" + member.map.nodeID.prefix(6),
             host: places.host, storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
-            region: region, zone: zone ?? 0)
+            region: placement.region ?? 1, zone: placement.zone ?? 0)
         let used = UsedToken(
             id: String(decoding: ByteText.hex(token.claim.id), as: UTF8.self), expiry: Int(token.claim.expiry),
             node: member.map.nodeID)
@@ -151,7 +161,9 @@ struct JoinCommand: ServingCommand {
                 continue
             }
             let map = try ClusterMap(decoding: Array(present.readableBytesView))
-            let change = MapChange.addNode(node, devices: role.hasDevices ? try newDevices(in: map) : [], token: used)
+            let weight = map.usualWeight(ofNewDevices: devices.count)
+            let weighted = devices.map { NewDevice(name: $0.name, path: $0.path, weight: weight) }
+            let change = MapChange.addNode(node, devices: role.hasDevices ? weighted : [], token: used)
             let reply = try client.ask(
                 .changeMap(ByteBuffer(bytes: change.json.encoded)), host: known.host, port: known.port,
                 timeout: NodeClient.changeTimeout)
@@ -173,12 +185,6 @@ struct JoinCommand: ServingCommand {
         throw CommandError(
             "no member of the cluster can be asked for other nodes: \(problem). This node may be in all the same: run this command again"
         )
-    }
-
-    private func newDevices(in map: ClusterMap) throws -> [NewDevice] {
-        let weight = map.usualWeight(ofNewDevices: max(1, devices.count))
-        guard !devices.isEmpty else { return [NewDevice(name: "d1", path: "devices/d1", weight: weight)] }
-        return try devices.map { try NewDevice(folder: $0, weight: weight) }
     }
 }
 

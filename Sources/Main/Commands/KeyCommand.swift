@@ -9,9 +9,9 @@ struct KeyCommand: ParsableCommand {
         commandName: "key",
         abstract: "Manage the access keys of users for the S3 API.",
         discussion: """
-            Every user can sign with ACCOUNT:USER as access key and his own key as secret. Pairs made here are for programs
-            that should not know that key, or take no colon. A user has up to 8 of them; they may do what the user may, and
-            go with him. Like users they belong to the cluster.
+            Every user can sign S3 requests with ACCOUNT:USER as the access key and their password as the secret key. \
+            Additional key pairs are for applications that should not know the password. A user has up to 8. They carry \
+            the user's permissions, work on every node, and are removed with the user.
 
             Examples:
               ringfort key add --data ./data photos:ann
@@ -22,12 +22,47 @@ struct KeyCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a pair; the secret is shown this once.",
-            discussion: "Example: ringfort key add --data ./data photos:ann >> credentials.env")
+            abstract: "Create a key pair, or import an existing one.",
+            discussion: """
+                A new secret key is shown only once. Import a pair from MinIO, Ceph or another S3 store so that its \
+                applications keep their credentials. Upgrade all nodes before the first import.
+
+                Examples:
+                  ringfort key add photos:ann >> credentials.env
+                  ringfort key add photos:ann --access-key photo-app --secret-key-file ./secret
+                """)
         @OptionGroup var options: UserCommand.Options
         @Argument(help: "ACCOUNT:USER") var name: UserCommand.Name
+        @Option(help: "The access key to import: 3 to 128 letters, digits and . _ - @ +") var accessKey: String?
+        @Option(help: "Its secret key, 8 to 256 characters. Visible in the process list.") var secretKey: String?
+        @Option(help: ArgumentHelp("Read the secret key from a file; - is standard input.", valueName: "file"))
+        var secretKeyFile: String?
+
+        func validate() throws {
+            guard [secretKey, secretKeyFile].count(where: { $0 != nil }) == (accessKey == nil ? 0 : 1) else {
+                throw ValidationError("to import a pair, give --access-key and either --secret-key or --secret-key-file")
+            }
+        }
+
+        private func importPair(_ accessKey: String) throws {
+            let text = try secretKeyFile.map { try CommandEnvironment.contents(ofFile: $0 == "-" ? "/dev/stdin" : $0) }
+            let (id, secret) = (Array(accessKey.utf8), Array((text ?? secretKey ?? "").utf8))
+            let problem = try UserCommand.edit(options) { users throws(UserFile.Failure) -> String? in
+                if let problem = users.importProblem(id: id, secret: secret) { return problem }
+                try users.importAccessKey(
+                    id: id, secret: secret, account: name.account, name: name.user, now: WallClock.system.ticks)
+                return nil
+            }
+            if let problem { throw CommandError(problem) }
+            let members = [
+                JSONMember("user", .string(name.text)), JSONMember("access_key", .string(accessKey)),
+                JSONMember("imported", .bool(true)),
+            ]
+            print(options.json ? JSONValue.object(members).text : "\(accessKey) imported for \(name.text)")
+        }
 
         func run() throws {
+            if let accessKey { return try importPair(accessKey) }
             let pair = try UserCommand.edit(options) { users throws(UserFile.Failure) in
                 try users.addAccessKey(account: name.account, name: name.user, now: WallClock.system.ticks)
             }
@@ -45,7 +80,7 @@ struct KeyCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Take a pair away: what is signed with it is refused from then on.",
+            abstract: "Remove a key pair. Requests signed with it are refused from then on.",
             discussion: "Example: ringfort key remove --data ./data photos:ann RFAKQ5T7YH2MZK4X6B3N")
         @OptionGroup var options: UserCommand.Options
         @Argument(help: "ACCOUNT:USER") var name: UserCommand.Name

@@ -3,18 +3,19 @@ import Glibc
 
 /// Where a member of a cluster listens and is reached. What is not given is as it was at the last start.
 struct MemberOptions: ParsableArguments {
-    @Option(help: "The port for clients (8080); 0 takes any that is free.")
+    @Option(help: "The port for S3 and Swift clients (default: 8080; 0 picks a free port).")
     var port: Int?
 
-    @Option(help: "The port for other nodes (6200); 0 takes that of the last start or any that is free.")
+    @Option(help: "The port for other nodes (default: 6200; 0 reuses the last port or picks a free one).")
     var storagePort: Int?
 
     @Option(
         help: ArgumentHelp(
-            "The address or name under which other nodes reach this one.", discussion: "Without it, that of --listen."))
+            "The address or host name at which other nodes reach this one (default: --listen).", valueName: "host"))
     var advertise: String?
 
     @OptionGroup var encryption: ClientEncryptionOptions
+    @OptionGroup var frontend: FrontendOptions
 
     static let defaultPort = 8080
     static let defaultStoragePort = 6200
@@ -25,7 +26,8 @@ struct MemberOptions: ParsableArguments {
     }
 
     /// What holds for this start, with what was remembered of the last.
-    func settle(_ file: inout MemberFile, listen: String?) -> Places {
+    func settle(_ file: inout MemberFile, listen: String?) throws -> Places {
+        try frontend.apply(to: &file.frontend)
         file.listen = listen ?? file.listen
         file.port = port ?? file.port
         // Others know the port of the last start: any that is free means that one, if it is.
@@ -35,7 +37,7 @@ struct MemberOptions: ParsableArguments {
         return Places(
             listen: file.listen ?? ServerOptions.defaultListen, port: file.port ?? Self.defaultPort,
             storagePort: file.storagePort ?? Self.defaultStoragePort, mayTakeAnyStoragePort: storagePort == 0,
-            advertise: file.advertise, encryption: file.encryption)
+            advertise: file.advertise, encryption: file.encryption, frontend: file.frontend)
     }
 
     /// Addresses and ports of a member.
@@ -47,6 +49,7 @@ struct MemberOptions: ParsableArguments {
         var mayTakeAnyStoragePort: Bool
         var advertise: String?
         var encryption: ClientEncryption
+        var frontend: FrontendSettings
 
         var listensEverywhere: Bool { listen == "0.0.0.0" || listen == "::" }
 

@@ -23,7 +23,8 @@ struct ObjectCommand: ParsableCommand {
                   ringfort object where --data ./data AUTH_admin/demo/README.md
                 """)
 
-        @Option(help: "The data directory of the store.") var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
         @Flag(help: "Answer as JSON.") var json = false
         @Argument(help: "ACCOUNT/CONTAINER/OBJECT, the account with or without its prefix AUTH_.") var name: String
 

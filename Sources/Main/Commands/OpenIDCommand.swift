@@ -20,8 +20,8 @@ struct OpenIDCommand: ParsableCommand {
               ringfort identity openid --data /srv/ringfort --provider corporate --audience cloud
             """)
 
-    @Option(help: "The data directory of the node that the service runs on.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @Option(help: "The identity provider's id.")
     var provider: String
@@ -114,7 +114,7 @@ struct OpenIDCommand: ParsableCommand {
     }
 
     private static func read(_ path: String) throws -> [UInt8] {
-        guard let bytes = try AtomicFile.read(path, limit: largestFile) else {
+        guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: largestFile) }) else {
             throw CommandError("there is no file \(path)")
         }
         return SavedText.utf8(bytes)

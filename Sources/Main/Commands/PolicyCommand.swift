@@ -128,7 +128,11 @@ struct PolicyCommand: ParsableCommand {
     /// The first program that can read a map with more than one policy.
     private static let firstAble = [0, 3]
 
-    enum Consistency: String, ExpressibleByArgument, CaseIterable { case strong, eventual }
+    enum Consistency: String, ExpressibleByArgument, CaseIterable {
+        case strong, eventual
+
+        init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+    }
 
     private static func check(_ names: [String]) throws {
         for name in names where !MapNode.isName(name) {

@@ -10,7 +10,9 @@ import StorageWire
 struct ServerOptions: ParsableArguments {
     @Option(
         name: .customLong("listen"),
-        help: ArgumentHelp("The address to listen on (127.0.0.1).", discussion: "0.0.0.0 lets other machines in."))
+        help: ArgumentHelp(
+            "The IPv4 or IPv6 address to listen on (default: 127.0.0.1).",
+            discussion: "0.0.0.0 or :: listens on all interfaces.", valueName: "address"))
     var givenListen: String?
 
     /// The address to listen on.
@@ -21,16 +23,17 @@ struct ServerOptions: ParsableArguments {
     @Flag(help: "Print the ready line as JSON.")
     var json = false
 
-    @Option(help: "How much is logged to standard error: trace, debug, info, notice, warning, error, critical.")
+    @Option(help: "The lowest level that is logged to standard error.")
     var logLevel: LogLevel = .notice
 
-    @Option(help: "The form of log lines: logfmt or json.")
+    @Option(help: "The format of log lines, including the access log.")
     var logFormat: LogFormat = .logfmt
 
     @Option(
         help: ArgumentHelp(
-            "The memory for buffered requests and responses, in MiB; past it, large ones get 503.",
-            discussion: "The default is a quarter of the memory available to the process.", valueName: "MiB"))
+            "The memory for buffered requests and responses, in MiB or as 2GiB; past it, large ones get 503.",
+            discussion: "The default is a quarter of the memory available to the process.", valueName: "MiB"),
+        transform: OptionValues.wholeMebibytes)
     var bufferMemory: Int?
 
     func validate() throws {
@@ -49,10 +52,14 @@ struct ServerOptions: ParsableArguments {
 enum LogLevel: String, CaseIterable, ExpressibleByArgument {
     case trace, debug, info, notice, warning, error, critical
 
+    init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
     var level: Logger.Level { Logger.Level(rawValue: rawValue) ?? .notice }
 }
 
-extension LogFormat: ExpressibleByArgument {}
+extension LogFormat: ExpressibleByArgument {
+    package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+}
 
 /// A port number, refused at the door when it is none.
 func checkPort(_ port: Int, _ name: String) throws {
@@ -75,20 +82,23 @@ struct EncryptionOptions: ParsableArguments {
 /// What every process with devices takes.
 struct ReplicationOptions: ParsableArguments {
     @Option(
-        help: """
-            Seconds between two comparisons of the devices here with their replicas, and between two looks for objects that \
-            have expired or are in accounts that were deleted.
-            """)
+        help: ArgumentHelp(
+            "How often replicas are compared, and expired objects and deleted accounts are removed (default: 30s).",
+            valueName: "duration"),
+        transform: OptionValues.seconds)
     var replicateEvery = 30.0
 
     @Option(
-        help: """
-            Seconds for which the mark of a deleted object is kept at least; then it goes when every replica has it and every \
-            device of the ring answers.
-            """)
+        help: ArgumentHelp(
+            "The minimum time that the tombstone of a deleted object is kept (default: 1h).",
+            discussion: "After that it is removed once every replica has it and every device is reachable.",
+            valueName: "duration"),
+        transform: OptionValues.seconds)
     var reclaimAfter = 3600.0
 
-    @Option(help: "Seconds for which the data of a deleted account is kept on the devices, for the case of a mistake.")
+    @Option(
+        help: ArgumentHelp("How long the data of a deleted account stays on the disks (default: 0).", valueName: "duration"),
+        transform: { Int64(try OptionValues.wholeSeconds($0)) })
     var delayReaping: Int64 = 0
 
     /// 30 days.

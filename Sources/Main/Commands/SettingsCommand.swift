@@ -61,7 +61,7 @@ struct SettingsCommand: ParsableCommand {
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "As `ringfort settings` shows it.") var name: String
-        @Argument(help: "Its value.") var value: String
+        @Argument(help: "The new value. Sizes and durations take units, such as 10GiB or 5m.") var value: String
 
         func run() throws {
             let name = self.name.lowercased()

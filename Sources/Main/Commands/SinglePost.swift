@@ -39,7 +39,7 @@ struct SinglePost {
         let socket = try connect()
         defer { close(socket) }
         let head =
-            "POST \(path) HTTP/1.1\r\nHost: \(host):\(port)\r\nContent-Type: application/json\r\n"
+            "POST \(path) HTTP/1.1\r\nHost: \(Quoting.authority(host, Int(port) ?? 0))\r\nContent-Type: application/json\r\n"
             + "Content-Length: \(body.count)\r\nConnection: close\r\n\r\n"
         let answer = try ask(socket, Array(head.utf8) + body, limit: limit + Self.maximumHead)
         guard let end = Self.find(Array("\r\n\r\n".utf8), in: answer) else {

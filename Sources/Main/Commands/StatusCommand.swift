@@ -9,17 +9,21 @@ import StorageWire
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show the nodes and devices of a running store: who is there, space, objects, queues.",
+        abstract: "Show the nodes, devices, capacity and health of a running cluster.",
         discussion: """
-            Asks the process that runs on the data directory for the map of the cluster, and then every node. Objects and rows are counted per copy: three copies of an
-            object are three.
+            Objects and rows are counted per replica: an object with three replicas counts three times. Usable capacity \
+            is an estimate of how much clients can store under the default policy before the first disk is full.
 
             Examples:
+              ringfort status --check
               ringfort status --data ./data
               ringfort status --data ./data --json | jq '.devices[].free_bytes'
             """)
 
     @OptionGroup var options: RunningStoreOptions
+
+    @Flag(help: "Exit with 1 if a node is unreachable, a device has failed or is nearly full, replicas are missing, or clocks differ.")
+    var check = false
 
     /// One node and what it says.
     struct NodeView {
@@ -42,14 +46,24 @@ struct StatusCommand: ParsableCommand {
     func run() throws {
         try options.ask { client in
             let map = try client.map()
-            show(map, try views(map, client), process: client.node.process)
+            let nodes = try Self.views(map, client)
+            let directory = ClusterDirectory(options.data)
+            let capacity = Capacity(
+                map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
+            let problems = ClusterHealth(map: map, nodes: nodes, data: options.data).findings.filter(\.isProblem)
+            if options.json {
+                showJSON(map, nodes, capacity, problems, process: client.node.process)
+            } else {
+                show(map, nodes, capacity, problems)
+            }
+            if check, !problems.isEmpty { throw ExitCode.failure }
         }
     }
 
     private static let patience = TimeAmount.seconds(3)
 
     /// Asks all nodes at once.
-    private func views(_ map: ClusterMap, _ client: ClusterClient) throws -> [NodeView] {
+    static func views(_ map: ClusterMap, _ client: ClusterClient) throws -> [NodeView] {
         let asked = map.nodes.map { node in
             let began = WallClock.system.ticks
             let standing = client.client.begin(
@@ -76,15 +90,14 @@ struct StatusCommand: ParsableCommand {
         }
     }
 
-    private func show(_ map: ClusterMap, _ nodes: [NodeView], process: Int) {
-        if options.json { return showJSON(map, nodes, process: process) }
+    private func show(_ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ problems: [Finding]) {
         let links = map.encryptsLinks ? "encrypted" : "in the clear"
         print("Cluster map version \(map.version), links between nodes \(links)\n")
         print("NODE                 ROLE     ADDRESS                STATE      MAP    CLOCK            PROGRAM")
         for view in nodes {
             let node = view.node
             print(
-                node.name.padded(20), node.role.rawValue.padded(8), "\(node.host):\(node.storagePort)".padded(22),
+                node.name.padded(20), node.role.rawValue.padded(8), Quoting.authority(node.host, node.storagePort).padded(22),
                 (view.standing == nil ? "unreachable" : node.state.rawValue).padded(10),
                 (view.standing.map { "\($0.version)" } ?? "-").padded(6),
                 (view.standing == nil ? "-" : "\(view.offset) s").padded(16), view.programText)
@@ -102,6 +115,9 @@ struct StatusCommand: ParsableCommand {
                     "\(device.behindPartitions)".padded(7), "\(device.misplacedObjects)")
             }
         }
+        print("\n" + capacity.text)
+        print(problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
+        for problem in problems { print("  " + problem.message) }
         for warning in warnings(map, nodes) { print("\nWarning: \(warning)") }
     }
 
@@ -128,7 +144,9 @@ struct StatusCommand: ParsableCommand {
             }
     }
 
-    private func showJSON(_ map: ClusterMap, _ nodes: [NodeView], process: Int) {
+    private func showJSON(
+        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ problems: [Finding], process: Int
+    ) {
         let usage = ProcessUsage.sample(directory: "/proc/\(process)")
         let devices = nodes.flatMap { view in
             (view.status?.devices ?? []).map { device -> JSONValue in
@@ -144,6 +162,8 @@ struct StatusCommand: ParsableCommand {
             JSONMember("encryption", .string(map.encryptsLinks ? "on" : "off")),
             JSONMember("nodes", .array(nodes.map(\.json))),
             JSONMember("devices", .array(devices)),
+            JSONMember("capacity", capacity.json), JSONMember("healthy", .bool(problems.isEmpty)),
+            JSONMember("problems", .array(problems.map(\.json))),
             JSONMember("warnings", .array(warnings(map, nodes).map { .string($0) })),
         ])
         print(value.text)

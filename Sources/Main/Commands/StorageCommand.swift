@@ -4,6 +4,7 @@ import Daemon
 import HTTPServer
 import NIOCore
 import NIOPosix
+import Proxy
 import Ring
 import Storage
 import StorageWire
@@ -25,8 +26,8 @@ struct StorageCommand: ServingCommand {
     @Option(help: "The directory with the rings and secrets of the cluster.")
     var cluster: String
 
-    @Option(help: "The directory that holds the devices of this node.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @OptionGroup var server: ServerOptions
     @OptionGroup var replication: ReplicationOptions
@@ -73,7 +74,7 @@ struct StorageCommand: ServingCommand {
             throw CommandError("can't listen on \(server.listen):\(port): \(error)")
         }
         try storage.start()
-        ReadyAddress(kind: "storage", address: "\(server.listen):\(listener.port)").print(json: server.json)
+        ReadyAddress(kind: "storage", address: Quoting.authority(server.listen, listener.port)).print(json: server.json)
 
         try process.waitForStop()
         try? listener.close(within: .seconds(30)).wait()
@@ -96,12 +97,13 @@ struct ProxyCommand: ServingCommand {
               ringfort proxy --data ./cluster --listen 0.0.0.0 --port 8080
             """)
 
-    @Option(help: "The directory with the rings, secrets and users of the cluster.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @OptionGroup var server: ServerOptions
     @OptionGroup var links: EncryptionOptions
     @OptionGroup var clients: ClientEncryptionOptions
+    @OptionGroup var frontend: FrontendOptions
 
     @Option(help: "The port for clients.")
     var port = 8080
@@ -121,7 +123,11 @@ struct ProxyCommand: ServingCommand {
 
     private var settings: ClusterSettings {
         let pairs = setting.map { $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false) }
-        return ClusterSettings(values: Dictionary(pairs.map { (String($0[0]), String($0[1])) }) { $1 }, proxies: 1)
+        let values = pairs.map { pair -> (String, String) in
+            let (name, value) = (pair[0].lowercased(), String(pair[1]))
+            return (name, Setting(rawValue: name)?.normalized(value) ?? value)
+        }
+        return ClusterSettings(values: Dictionary(values) { $1 }, proxies: 1)
     }
 
     func run() throws {
@@ -135,20 +141,24 @@ struct ProxyCommand: ServingCommand {
             except: nil, group: process.group, credentials: try identity.wireCredentials(),
             encryption: links.encryption, logger: process.logger)
         nodes.set(remote.byDevice)
+        var frontendSettings = FrontendSettings()
+        try frontend.apply(to: &frontendSettings)
+        let frontend = try Frontend(frontendSettings, process: process)
         let encryption = clients.chosen ?? .none
         let certificates = try ClientCertificates(
             encryption, directory: directory, identity: identity, listen: server.listen,
-            names: { [settings] in settings.hosts }, eventLoop: process.group.next(), logger: process.logger)
+            names: { [settings] in settings.hosts + frontend.settings.hosts }, eventLoop: process.group.next(),
+            logger: process.logger)
         let proxy = try ProxyAssembly(
             directory: directory, identity: identity, rings: rings, nodes: nodes, settings: settings,
-            listen: server.listen, port: port, certificates: certificates, group: process.group,
+            listen: server.listen, port: port, certificates: certificates, frontend: frontend, group: process.group,
             workers: process.workers, buffers: process.buffers, registry: process.registry,
             tieBreak: try RandomBytes.makeUInt64(),
             logger: process.logger)
-        let address = "\(encryption.scheme)://\(server.listen):\(proxy.listener.address.port ?? port)"
+        let address = "\(encryption.scheme)://\(Quoting.authority(server.listen, proxy.listener.address.port ?? port))"
         ReadyAddress(kind: "proxy", address: address).print(json: server.json)
 
-        try process.waitForStop()
+        try process.waitForStop { frontend.reopenAccessLog() }
         proxy.drain()
         remote.close()
         process.end()

@@ -26,9 +26,11 @@ struct TokenCommand: ParsableCommand {
                   ringfort token create --data ./data --role storage --ttl 600 --json
                 """)
 
-        @Option(help: "The data directory of a node of the cluster.") var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
         @Option(help: "What the node will be: storage (devices), proxy (the API) or all.") var role: NodeRole = .all
-        @Option(help: "For how many seconds the token is good.") var ttl = 3_600
+        @Option(help: "How long the token is valid, in seconds or as 15m, 2h, 7d (default: 1h).", transform: OptionValues.wholeSeconds)
+        var ttl = 3_600
         @Flag(help: "Answer as JSON.") var json = false
 
         private static let longest = 30 * 86_400
@@ -56,6 +58,8 @@ struct TokenCommand: ParsableCommand {
 }
 
 extension NodeRole: ExpressibleByArgument {
+    package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
     /// The role inside a token.
     var tokenCode: UInt8 {
         switch self {

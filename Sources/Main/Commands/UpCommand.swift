@@ -13,51 +13,57 @@ import StorageWire
 struct UpCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "up",
-        abstract: "Start a store: proxy, object, container and account servers in one process.",
+        abstract: "Start a node, creating a new store on the first run.",
         discussion: """
-            Makes what is missing under the data directory (devices, rings, keys, a first user) and starts again on
-            what it finds there. Prints one line that begins with "ready" when it answers, and how to sign in is
-            written to DIR/credentials.env. SIGTERM or Ctrl-C finishes running requests and exits with 0.
+            The first run creates the devices, rings, keys and an admin user in the data directory. Later runs use what \
+            is there, and remember the addresses, ports, TLS, proxy and monitoring options of the last run. The command \
+            prints a line that starts with "ready" once it accepts requests, and writes client credentials to \
+            DIR/credentials.env. SIGTERM or Ctrl-C finishes running requests and exits with 0.
 
-            The store is a cluster of one node. Others join it (`ringfort token create`, `ringfort join`) if it listens
-            on an address that they can reach; --storage-port is where they do. Ports and addresses that are not given
-            are those of the last start.
+            A new store is a cluster of one node. To add nodes, listen on an address that they can reach and see \
+            `ringfort join --help`.
+
+            \(CommandEnvironment.help)
 
             Examples:
               ringfort up --data ./data
-              ringfort up --data /srv/ringfort --listen 10.0.0.1 --port 8080 --devices 8
-              ringfort up --data ./data --tls
+              ringfort up --data /srv/ringfort --listen 10.0.0.1 --device /disks/a --device /disks/b --device /disks/c
+              ringfort up --data ./data --public-url https://s3.example.com --trusted-proxy 127.0.0.1
+              RINGFORT_DATA=./data RINGFORT_ADMIN_PASSWORD_FILE=/run/secrets/admin ringfort up
             """)
 
-    @Option(help: "The directory that holds everything.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @OptionGroup var server: ServerOptions
     @OptionGroup var replication: ReplicationOptions
 
     @OptionGroup var places: MemberOptions
 
-    @Option(help: "How many devices a new store has (4). Each is a folder: mount disks there if you like.")
+    @OptionGroup var placement: PlacementOptions
+
+    @Option(help: "How many device directories a new store creates in DIR/devices (default: 4).")
     var devices: Int?
 
-    @Option(help: "How many copies a new store keeps (3).")
+    @Option(help: "How many replicas of each object a new store keeps (default: 3).")
     var replicas: Int?
 
     @Option(
         help: ArgumentHelp(
-            "A storage policy of a new store; may be given several times, the first one is the default (Policy-0).",
-            discussion: "All keep --replicas copies; `ringfort policy` adds others."))
+            "A storage policy for a new store; repeat for several. The first is the default (default: Policy-0).",
+            discussion: "Each keeps --replicas replicas. `ringfort policy add` creates other kinds."))
     var policy: [String] = []
 
     @Flag(
         help: ArgumentHelp(
-            "Encrypt the links between the nodes of a new store.",
-            discussion: "Of one that is there, `ringfort encryption` changes that."))
+            "Encrypt the traffic between the nodes of a new store.",
+            discussion: "For an existing store, use `ringfort encryption on`."))
     var encrypt = false
 
+    @OptionGroup var firstUser: FirstUserOptions
     @OptionGroup var cloud: CloudOptions
 
-    @Option(help: "The name of the node in a new store (that of the machine).")
+    @Option(help: "The name of a new node (default: the host name).")
     var name: String?
 
     func validate() throws {
@@ -69,12 +75,20 @@ struct UpCommand: ServingCommand {
         }
         guard (1...1_000).contains(devices ?? 4) else { throw ValidationError("--devices is a number from 1 to 1000") }
         guard (1...16).contains(replicas ?? 3) else { throw ValidationError("--replicas is a number from 1 to 16") }
-        // Of a store that is there `checkShape` knows more.
-        guard (devices ?? 4) >= (replicas ?? 3) || access(ClusterDirectory(data).file("cluster.json"), F_OK) == 0 else {
-            throw ValidationError(
-                "each of \(replicas ?? 3) copies needs a device of its own: add --replicas \(devices ?? 4), or --devices \(replicas ?? 3)"
-            )
+        guard devices == nil || placement.paths.isEmpty else {
+            throw ValidationError("--device and --devices exclude each other")
         }
+        // Of a store that is there `checkShape` knows more.
+        guard access(ClusterDirectory(data).file("cluster.json"), F_OK) != 0 else { return }
+        let isFromFolders = devices == nil && placement.paths.isEmpty && !ClusterDirectory(data).deviceFolders.isEmpty
+        if !isFromFolders { try checkDeviceCount(placement.paths.isEmpty ? devices ?? 4 : placement.paths.count) }
+    }
+
+    private func checkDeviceCount(_ count: Int) throws {
+        let replicas = replicas ?? 3
+        guard count < replicas else { return }
+        let more = devices != nil || count == 4 && placement.paths.isEmpty ? "--devices \(replicas)" : "more disks"
+        throw ValidationError("each of \(replicas) copies needs a device of its own: add --replicas \(count), or \(more)")
     }
 
     func run() throws {
@@ -83,15 +97,15 @@ struct UpCommand: ServingCommand {
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
-        let places = places.settle(&file, listen: server.givenListen)
+        let database = try cloud.settle(&file)
+        let places = try places.settle(&file, listen: server.givenListen)
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
         file.storagePort = member.storagePort
-        let database = try cloud.settle(&file)
         let isFounding = member.map.map == nil
         if isFounding { try found(member, places) }
         try checkShape(member)
-        let firstKey = try addFirstUser(member)
+        let firstKey = try addFirstUser(member, logger: process.logger)
         try file.write(to: directory)
         try MemberRun(
             member: member, places: places, process: process, replication: replication.times, cloudPort: file.cloudPort,
@@ -105,31 +119,41 @@ struct UpCommand: ServingCommand {
         let directory = member.directory
         let node = MapNode(
             id: member.map.nodeID, name: name ?? MemberOptions.machineName, host: places.host,
-            storagePort: member.storagePort, apiPort: places.port, role: .all, region: 1, zone: 1)
+            storagePort: member.storagePort, apiPort: places.port, role: .all, region: placement.region ?? 1,
+            zone: placement.zone ?? 1)
+        // Rings that are there already name the devices.
+        let hasRings = access(directory.file("object.builder"), F_OK) == 0
+        guard !hasRings || placement.paths.isEmpty else {
+            throw CommandError("the rings in \(data) already name the devices: start it without --device")
+        }
+        let new = hasRings ? nil : try placement.newDevices(in: directory, count: devices, usualCount: 4)
+        if let new { try checkDeviceCount(new.count) }
+        let names = new?.map(\.name) ?? (1...(devices ?? 4)).map { "d\($0)" }
         let builders = PerRing(
-            account: try builder("account", in: directory), container: try builder("container", in: directory),
-            objects: [try builder("object", in: directory)])
+            account: try builder("account", names, in: directory),
+            container: try builder("container", names, in: directory),
+            objects: [try builder("object", names, in: directory)])
         do {
-            try member.map.found(
-                try ClusterMap.first(
-                    clusterID: member.identity.clusterID, node: node, builders: builders, policies: policy,
-                    encryptsLinks: encrypt, now: Int(WallClock.system.seconds)))
+            var map = try ClusterMap.first(
+                clusterID: member.identity.clusterID, node: node, builders: builders, policies: policy,
+                encryptsLinks: encrypt, now: Int(WallClock.system.seconds))
+            for (index, device) in map.devices.enumerated() {
+                map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
+            }
+            try member.map.found(map)
         } catch { throw CommandError("the rings in \(data) can't become a cluster's: \(error)") }
     }
 
     /// The key of the first user, when it was made just now. A node among others gets the users that it lacks from them.
-    private func addFirstUser(_ member: Member) throws -> [UInt8]? {
+    private func addFirstUser(_ member: Member, logger: Logger) throws -> [UInt8]? {
         let store = member.directory.users(member.identity)
         let users: UserFile
         do { users = try store.load() } catch { throw CommandError("\(store.path): \(error)") }
-        guard users.isEmpty, member.map.map?.nodes.count == 1 else { return nil }
-        let key = try RandomBytes.makeKeyText()
-        try store.edit { users throws(UserFile.Failure) in
-            try users.add(
-                account: Array("admin".utf8), name: Array("admin".utf8), key: key, roles: [.admin],
-                now: WallClock.system.ticks)
+        guard users.isEmpty, member.map.map?.nodes.count == 1 else {
+            firstUser.warnIfUnused(users, logger: logger)
+            return nil
         }
-        return key
+        return try firstUser.add(to: store)
     }
 
     /// What a store was made with stays; asking for something else is a mistake that should be heard.
@@ -145,6 +169,11 @@ struct UpCommand: ServingCommand {
             throw CommandError(
                 "this store has the storage policies \(known): start it without --policy, and see `ringfort policy`")
         }
+        if let node = map.node(member.map.nodeID),
+            let difference = placement.difference(from: node, devices: map.devices(of: node.id), in: member.directory)
+        {
+            throw CommandError(difference)
+        }
         let present = map.devices(of: member.map.nodeID).count
         if let devices, devices != present {
             throw CommandError(
@@ -158,7 +187,7 @@ struct UpCommand: ServingCommand {
     }
 
     /// Devices are zones of their own: copies land on different ones. A builder that is there knows where the data is.
-    private func builder(_ name: String, in directory: ClusterDirectory) throws -> RingBuilder {
+    private func builder(_ name: String, _ devices: [String], in directory: ClusterDirectory) throws -> RingBuilder {
         let builderFile = directory.file("\(name).builder")
         if let bytes = try AtomicFile.read(builderFile, limit: RingFile.Limit.fileBytes) {
             do { return try BuilderFile.decode(bytes) } catch { throw CommandError("\(builderFile): \(error)") }
@@ -168,11 +197,11 @@ struct UpCommand: ServingCommand {
                 "\(builderFile) is missing, but its ring is there: put it back, it is what rings are made from")
         }
         var builder = try RingBuilder(partPower: Self.partPower, replicas: Double(replicas ?? 3), minPartHours: 1)
-        for number in 1...(devices ?? 4) {
+        for (index, device) in devices.enumerated() {
             _ = try builder.add(
                 RingDevice(
-                    zone: number, ip: "127.0.0.1", port: MemberOptions.defaultStoragePort, device: "d\(number)",
-                    weight: 100))
+                    region: placement.region ?? 1, zone: index + 1, ip: "127.0.0.1",
+                    port: MemberOptions.defaultStoragePort, device: device, weight: 100))
         }
         // The same seed for all three: a container's rows are then beside its objects no more often than chance has it.
         _ = try builder.rebalance(now: Int(WallClock.system.seconds), seed: UInt64(name.utf8.count))
@@ -189,10 +218,11 @@ struct ReadyLine {
     let port: Int
     let data: String
     let encryption: ClientEncryption
+    let publicURL: String?
 
     /// The address to use from this machine.
     private var host: String { listen == "0.0.0.0" || listen == "::" ? "127.0.0.1" : listen }
-    private var url: String { "\(encryption.scheme)://\(host):\(port)" }
+    private var url: String { "\(encryption.scheme)://\(Quoting.authority(host, port))" }
 
     /// How to call python-swiftclient: where the first `swift` on the path is the compiler, by its module.
     private var client: String {
@@ -206,29 +236,24 @@ struct ReadyLine {
     static func firstKey(in directory: ClusterDirectory) throws -> [UInt8]? {
         let bytes = try AtomicFile.read(directory.file("credentials.env"), limit: 1 << 16) ?? []
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n")
-            .first { $0.hasPrefix("export ST_KEY=") }.map { Array($0.utf8.dropFirst("export ST_KEY=".utf8.count)) }
+            .first { $0.hasPrefix("export ST_KEY=") }
+            .map { Quoting.unquoted(Array($0.utf8.dropFirst("export ST_KEY=".utf8.count))) }
     }
 
     /// Written anew with each start, since the port may be another; the key of the first user is kept as it was.
     func writeCredentials(to directory: ClusterDirectory, firstKey: [UInt8]?) throws {
         let path = directory.file("credentials.env")
         guard let bytes = try firstKey ?? Self.firstKey(in: directory) else { return }
-        let key = String(decoding: bytes, as: UTF8.self)
-        var text = """
-            export ST_AUTH=\(url)/auth/v1.0
-            export ST_USER=admin:admin
-            export ST_KEY=\(key)
-            export OS_STORAGE_URL=\(url)/v1/AUTH_admin
-            export AWS_ENDPOINT_URL=\(url)
-            export AWS_ACCESS_KEY_ID=admin:admin
-            export AWS_SECRET_ACCESS_KEY=\(key)
-            export AWS_DEFAULT_REGION=us-east-1
-
-            """
+        let (key, url) = (String(decoding: bytes, as: UTF8.self), publicURL ?? url)
+        var variables = [
+            ("ST_AUTH", "\(url)/auth/v1.0"), ("ST_USER", "admin:admin"), ("ST_KEY", key),
+            ("OS_STORAGE_URL", "\(url)/v1/AUTH_admin"), ("AWS_ENDPOINT_URL", url), ("AWS_ACCESS_KEY_ID", "admin:admin"),
+            ("AWS_SECRET_ACCESS_KEY", key), ("AWS_DEFAULT_REGION", "us-east-1"),
+        ]
         if encryption == .own {
-            let authority = ClientCertificates.authorityFile(directory)
-            for name in ["OS_CACERT", "AWS_CA_BUNDLE"] { text += "export \(name)=\(authority)\n" }
+            variables += ["OS_CACERT", "AWS_CA_BUNDLE"].map { ($0, ClientCertificates.authorityFile(directory)) }
         }
+        let text = variables.map { "export \($0)=\(Quoting.shell($1))\n" }.joined()
         try AtomicFile.write(Array(text.utf8), to: path, mode: 0o600)
     }
 
@@ -246,10 +271,10 @@ struct ReadyLine {
                 """
 
                   Swift API  \(url)/v1/AUTH_admin     metrics  \(url)/metrics     health  \(url)/healthcheck
-                  Sign in    . \(data)/credentials.env
+                  Sign in    . \(Quoting.shell(data + "/credentials.env"))
 
                 Try (pip install python-swiftclient):
-                  . \(data)/credentials.env
+                  . \(Quoting.shell(data + "/credentials.env"))
                   \(client) upload demo README.md
                   \(client) list demo
                   \(client) download demo README.md -o -

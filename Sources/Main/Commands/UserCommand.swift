@@ -25,8 +25,8 @@ struct UserCommand: ParsableCommand {
         subcommands: [Add.self, Remove.self, List.self, SetKey.self, UserPolicyCommand.self])
 
     struct Options: ParsableArguments {
-        @Option(help: "The data directory of the store.")
-        var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
 
         @Flag(help: "Answer as JSON.")
         var json = false
@@ -70,7 +70,7 @@ struct UserCommand: ParsableCommand {
         func run() throws {
             var set: UserRoles = []
             for role in roles {
-                guard let known = UserRoles(name: role) else {
+                guard let known = UserRoles(name: role.lowercased()) else {
                     throw ValidationError("there is no role \(role): .admin, .reseller_admin and .service are")
                 }
                 set.formUnion(known)

@@ -39,7 +39,7 @@ struct UserPolicyCommand: ParsableCommand {
         @Argument(help: "The document; - for standard input.") var file: String
 
         func run() throws {
-            let document = try RingFileAccess.read(file == "-" ? "/dev/stdin" : file)
+            let document = try FileOwner.asCaller { try RingFileAccess.read(file == "-" ? "/dev/stdin" : file) }
             do { try UserPolicy.check(document) } catch { throw CommandError("\(file): \(error.message)") }
             try UserCommand.edit(options) { users throws(UserFile.Failure) in
                 try users.setPolicy(

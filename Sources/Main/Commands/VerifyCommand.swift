@@ -18,8 +18,8 @@ struct VerifyCommand: ParsableCommand {
               ringfort verify AUTH_admin/photos/cat.jpg --data ./data --json
             """)
 
-    @Option(help: "The data directory of the store.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @Flag(help: "Answer as JSON.")
     var json = false

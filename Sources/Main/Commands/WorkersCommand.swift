@@ -26,8 +26,8 @@ struct WorkersCommand: ParsableCommand {
 
     /// Where a store is, and the form of the answer.
     struct StoreOptions: ParsableArguments {
-        @Option(help: "The data directory of the store.")
-        var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
 
         @Flag(help: "Answer as JSON.")
         var json = false
@@ -171,7 +171,8 @@ struct WorkersCommand: ParsableCommand {
                   ringfort workers pace auditor 0 --data ./data
                 """)
         @Argument(help: "The name of a worker.") var name: String
-        @Argument(help: "Units per second, 0 for no limit.") var pace: Int64
+        @Argument(help: "Units per second, such as 200 or 32MiB; 0 for no limit.", transform: OptionValues.size)
+        var pace: Int64
         @OptionGroup var options: Options
 
         func validate() throws {

@@ -35,8 +35,8 @@ struct BackupTargetCommand: ParsableCommand {
         @Argument(help: "The name of the target.")
         var name: String
 
-        @Option(help: "The data directory of the node.")
-        var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
 
         @Option(help: ArgumentHelp("The URL of an S3 endpoint.", valueName: "url"))
         var s3: String?
@@ -67,7 +67,7 @@ struct BackupTargetCommand: ParsableCommand {
 
         func run() throws {
             let targets = try BackupTargetCommand.targets(data)
-            guard let bytes = try AtomicFile.read(secretFile, limit: 4096) else {
+            guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(secretFile, limit: 4096) }) else {
                 throw CommandError("\(secretFile) does not exist.")
             }
             let lines = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
@@ -91,8 +91,8 @@ struct BackupTargetCommand: ParsableCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the backup targets, without their secrets.")
 
-        @Option(help: "The data directory of the node.")
-        var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
 
         @Flag(help: "Print the result as JSON.")
         var json = false
@@ -123,8 +123,8 @@ struct BackupTargetCommand: ParsableCommand {
         @Argument(help: "The name of the target.")
         var name: String
 
-        @Option(help: "The data directory of the node.")
-        var data: String
+        @OptionGroup var location: DataOptions
+        var data: String { location.path }
 
         func run() throws {
             try VolumeCommand.reportingFaults { try BackupTargetCommand.targets(data).remove(name) }

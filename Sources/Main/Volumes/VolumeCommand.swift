@@ -45,8 +45,8 @@ struct VolumeExportCommand: ServingCommand {
     @Argument(help: "The id or name of the volume.")
     var volume: String
 
-    @Option(help: "The data directory of the node.")
-    var data: String
+    @OptionGroup var location: DataOptions
+    var data: String { location.path }
 
     @Option(help: "The path of the socket to create. Only its owner can connect.")
     var socket: String
@@ -54,7 +54,10 @@ struct VolumeExportCommand: ServingCommand {
     @Flag(help: "Refuse writes.")
     var readOnly = false
 
-    func run() throws {
+    /// The socket belongs to whoever runs the command. SQLite gives its journals to the database's owner.
+    func run() throws { try FileOwner.asCaller { try serve() } }
+
+    private func serve() throws {
         let directory = ClusterDirectory(data)
         let exports = try VolumeExports(
             database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,

@@ -54,6 +54,8 @@ package final class ServiceApplication: HTTPApplication {
     private let movers: WorkerPool
     private let logger: Logger
     private let tell: @Sendable (Event, _ service: String) -> Void
+    let recorder: RequestRecorder?
+    private let publicURL: String?
     let waiting = WaitingCalls()
     private let transfers = Transfers()
 
@@ -65,12 +67,16 @@ package final class ServiceApplication: HTTPApplication {
     /// - Parameters:
     ///   - isEncrypted: whether clients come by TLS.
     ///   - movers: `Transfers.most` threads, for bodies that are taken or sent piece by piece.
+    ///   - publicURL: the origin in links; `nil`: the one that each client came by.
     ///   - tell: is given what the services have done.
     package init(
         _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
+        recorder: RequestRecorder? = nil, publicURL: String? = nil,
         tell: @escaping @Sendable (Event, _ service: String) -> Void = { _, _ in }
     ) {
         self.tell = tell
+        self.recorder = recorder
+        self.publicURL = publicURL
         self.movers = movers
         self.isEncrypted = isEncrypted
         self.services = Dictionary(uniqueKeysWithValues: services.map { ($0.name, ($0, Router($0.routes))) })
@@ -114,14 +120,18 @@ package final class ServiceApplication: HTTPApplication {
     ///   - pipe: or what it comes through.
     func answer(
         _ head: RequestHead, _ body: [UInt8], pipe: Inbox? = nil, from address: SocketAddress? = nil,
+        trace: RequestTrace? = nil,
         then: @escaping @Sendable (Response) -> Void
     ) {
+        let route = route(of: head)
+        if let name = RequestTarget(head).path.first, services[name] != nil { trace?.note(service: name) }
+        if let route { trace?.note(route) }
         guard waiting.begin() else {
             return then(Response(Fault(503, "The service is busy. Try again later."), nil))
         }
         let workers = RequestTarget(head).path.first.flatMap { services[$0]?.service.workers } ?? workers
         // Where no token is needed passwords are proved, which takes long: few threads do that, and the others go on.
-        workers.submit(inBackground: route(of: head)?.rule.isOpen ?? true) { [self] activity in
+        workers.submit(inBackground: route?.rule.isOpen ?? true) { [self] activity in
             defer { waiting.end() }
             guard case .active = activity else { return then(Response(Fault.ending, nil)) }
             let target = RequestTarget(head)
@@ -129,14 +139,14 @@ package final class ServiceApplication: HTTPApplication {
                 return then(Response(Fault(404, "The resource could not be found."), nil))
             }
             do {
-                let (route, call) = try prepare(head, target, body, pipe, from: address, service, router)
-                guard pipe != nil else { return then(try response(to: call, by: route, of: service)) }
+                let (route, call) = try prepare(head, target, body, pipe, from: address, service, router, trace)
+                guard pipe != nil else { return then(try response(to: call, by: route, of: service, trace)) }
                 let transfer = try transfers.begin(for: call.caller)
                 movers.submit { [self] activity in
                     defer { transfer.end() }
                     do {
                         guard case .active = activity else { throw Fault.ending }
-                        then(try response(to: call, by: route, of: service))
+                        then(try response(to: call, by: route, of: service, trace))
                     } catch {
                         then(refusal(error, head, target, service))
                     }
@@ -167,8 +177,9 @@ package final class ServiceApplication: HTTPApplication {
         }
     }
 
-    private func response(to call: Call, by route: Route, of service: Service) throws -> Response {
+    private func response(to call: Call, by route: Route, of service: Service, _ trace: RequestTrace?) throws -> Response {
         var reply = try route.handler(call)
+        trace?.note(reply)
         if !["GET", "HEAD"].contains(route.method), 200..<300 ~= reply.status {
             for event in service.events(route, call, reply) { tell(event, service.name) }
         }
@@ -214,14 +225,15 @@ package final class ServiceApplication: HTTPApplication {
     }
 
     private func base(_ head: RequestHead, _ target: RequestTarget, _ service: Service) -> String {
-        "\(target.scheme(head) ?? (isEncrypted ? "https" : "http"))://\(target.host(head))/\(service.name)"
+        if let publicURL { return "\(publicURL)/\(service.name)" }
+        return "\(target.scheme(head) ?? (isEncrypted ? "https" : "http"))://\(target.host(head))/\(service.name)"
     }
 
     /// Finds out what is asked for, and whether he may who asks.
     private func prepare(
         _ head: RequestHead, _ target: RequestTarget, _ body: [UInt8], _ pipe: Inbox?, from address: SocketAddress?,
         _ service: Service,
-        _ router: Router
+        _ router: Router, _ trace: RequestTrace?
     ) throws -> (Route, Call) {
         guard !service.countsLastSlash || !target.endsWithSlash || target.path.count < 3 else {
             throw Fault(404, "The resource could not be found.")
@@ -231,6 +243,7 @@ package final class ServiceApplication: HTTPApplication {
             throw Fault.invalid("A query has \(Self.mostParameters) parameters at most.")
         }
         let (caller, isByService) = try route.rule.isOpen ? (nil, false) : identify(head, target, service)
+        trace?.note(caller)
         let json: JSONValue
         do throws(JSONError) { json = body.isEmpty ? .null : try JSONValue(parsing: body) } catch {
             throw Fault.invalid("The body is no JSON: \(error)")
@@ -245,7 +258,10 @@ package final class ServiceApplication: HTTPApplication {
             base: base(head, target, service), version: version)
         call.isByService = isByService
         call.address = address?.ipAddress
-        call.tell = { [tell, name = service.name] in tell($0, name) }
+        call.tell = { [tell, name = service.name] in
+            trace?.note($0)
+            tell($0, name)
+        }
         if let caller { try route.rule.authorize(caller, call) }
         return (route, call)
     }
@@ -283,7 +299,9 @@ package struct RequestTarget {
         let target = String(decoding: head.pathAndQuery, as: UTF8.self)
         let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         endsWithSlash = parts[0].hasSuffix("/")
-        path = parts[0].split(separator: "/").map { Self.decoded($0, plusIsBlank: false) }
+        let segments = parts[0].split(separator: "/").map { Self.decoded($0, plusIsBlank: false) }
+        // Clients that are set up for Keystone expect it at the root of its port: `http://host:5000/v3`.
+        path = segments.isEmpty || segments.first == "v3" ? ["identity"] + segments : segments
         query = (parts.count > 1 ? parts[1] : "").split(separator: "&").map { field in
             let sides = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             return (

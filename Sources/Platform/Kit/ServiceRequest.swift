@@ -1,3 +1,4 @@
+import Daemon
 import HTTPServer
 import JSON
 import NIOCore
@@ -84,6 +85,7 @@ final class ServiceRequest: HTTPRequestHandler {
     private let exchange: HTTPExchange
     private var bytes: [UInt8] = []
     private var isOver = false
+    private let trace: RequestTrace?
     /// The body, where a thread takes it while it comes.
     private let input: Inbox?
     /// Opens when the client has caught up with what it is sent.
@@ -102,6 +104,7 @@ final class ServiceRequest: HTTPRequestHandler {
         self.application = application
         self.head = head
         self.exchange = exchange
+        trace = application.recorder.map { RequestTrace($0) }
         guard application.isStreaming(head) else {
             input = nil
             return
@@ -122,11 +125,11 @@ final class ServiceRequest: HTTPRequestHandler {
         guard bytes.count + chunk.readableBytes <= ServiceApplication.largestBody else {
             isOver = true
             return Self.send(
-                Response(Fault(413, "The body is too large."), nil), output, application, to: exchange, head)
+                Response(Fault(413, "The body is too large."), nil), output, application, to: exchange, head, trace)
         }
         guard exchange.reserveBody(bytes.count + chunk.readableBytes, maximum: ServiceApplication.largestBody) else {
             isOver = true
-            return Self.send(Self.outOfMemory, output, application, to: exchange, head)
+            return Self.send(Self.outOfMemory, output, application, to: exchange, head, trace)
         }
         bytes.append(contentsOf: chunk.readableBytesView)
     }
@@ -145,26 +148,28 @@ final class ServiceRequest: HTTPRequestHandler {
         isOver = true
         input?.end(Self.gone)
         output.end(Self.gone)
+        trace?.disconnected(head, exchange)
     }
 
     private func answer(_ body: [UInt8], pipe: Inbox?) {
         // The body waits for a worker thread even if its client disconnects.
         let lease = exchange.leaseDocument()
-        application.answer(head, body, pipe: pipe, from: exchange.remoteAddress) {
-            [exchange, head, output, application] response in
+        application.answer(head, body, pipe: pipe, from: exchange.remoteAddress, trace: trace) {
+            [exchange, head, output, application, trace] response in
             withExtendedLifetime(lease) {}
-            exchange.eventLoop.execute { Self.send(response, output, application, to: exchange, head) }
+            exchange.eventLoop.execute { Self.send(response, output, application, to: exchange, head, trace) }
         }
     }
 
     private static func send(
         _ response: Response, _ output: Gate, _ application: ServiceApplication, to exchange: HTTPExchange,
-        _ head: RequestHead
+        _ head: RequestHead, _ trace: RequestTrace?
     ) {
         // Only a read is refused this late: a write has already happened.
         if head.method == .get, response.stream == nil, !exchange.reserveResponse(response.body?.count ?? 0) {
-            return send(outOfMemory, output, application, to: exchange, head)
+            return send(outOfMemory, output, application, to: exchange, head, trace)
         }
+        let (status, id) = (response.status.rawValue, response.id)
         var headers = ResponseHeaders()
         for (name, value) in response.headers {
             _ = Array(name.utf8).withUnsafeBytes { name in
@@ -175,12 +180,15 @@ final class ServiceRequest: HTTPRequestHandler {
         headers.append("x-openstack-request-id", response.id)
         if response.body != nil { headers.append("Content-Type", response.type) }
         guard let stream = response.stream else {
-            return exchange.respond(
-                response.status, headers: headers, body: response.body.map { ByteBuffer(bytes: $0) })
+            exchange.respond(response.status, headers: headers, body: response.body.map { ByteBuffer(bytes: $0) })
+            trace?.finish(status: status, requestID: id, head, exchange)
+            return
         }
+        trace?.noteStream(status: status, requestID: id, length: stream.body.length)
         exchange.start(response.status, headers: headers, contentLength: stream.body.length)
         guard head.method != .head else {
             stream.transfer.end()
+            trace?.finish(status: status, requestID: id, head, exchange)
             return exchange.finish()
         }
         application.send(stream) { bytes in
@@ -190,7 +198,10 @@ final class ServiceRequest: HTTPRequestHandler {
                 if exchange.isWritable { output.open() }
             }
         } then: { isWhole in
-            exchange.eventLoop.execute { if isWhole { exchange.finish() } else { exchange.abort() } }
+            exchange.eventLoop.execute {
+                trace?.finish(status: isWhole ? status : 500, requestID: id, head, exchange)
+                if isWhole { exchange.finish() } else { exchange.abort() }
+            }
         }
     }
 }

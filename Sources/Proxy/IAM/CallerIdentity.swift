@@ -36,14 +36,19 @@ extension S3Call {
         let token = token?.isEmpty == true ? nil : token
         let signer: Signer
         do { signer = try api.users.signer(signature.accessKey, token: token, now: api.now()) } catch {
-            throw switch error {
+            let refusal: S3Error = switch error {
             case .unknownKey:
                 S3Error(.invalidAccessKeyId, details: [S3Error.Detail("AWSAccessKeyId", signature.accessKey)])
             case .invalidToken: S3Error(.invalidToken)
             case .expiredToken: S3Error(.expiredToken)
             }
+            authenticationFailure = (refusal.code, nil)
+            throw refusal
         }
-        try signature.verify(secret: signer.secret, keys: api.signingKeys)
+        do { try signature.verify(secret: signer.secret, keys: api.signingKeys) } catch {
+            authenticationFailure = (error.code, signer.identity.user)
+            throw error
+        }
         identity = signer.identity
         signed = CallSignature(signature, secret: signer.secret)
         self.signer = signer

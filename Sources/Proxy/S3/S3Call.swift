@@ -13,6 +13,8 @@ final class S3Call {
     /// `nil`: it is not signed at all.
     var signed: CallSignature?
     var signer: Signer?
+    /// Why the signature was refused, and the user whose access key it named.
+    var authenticationFailure: (code: S3ErrorCode, user: [UInt8]?)?
     /// What is said of him, and of nobody else; `nil`: nothing.
     var policies: CallerPolicies?
 

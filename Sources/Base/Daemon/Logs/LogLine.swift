@@ -42,6 +42,12 @@ struct LogLine {
         }
     }
 
+    /// Appends a number, which is not quoted in JSON.
+    mutating func append(_ key: String, number: UInt64) {
+        startField(key)
+        bytes += String(number).utf8
+    }
+
     mutating func finish() -> [UInt8] {
         if format == .json { bytes.append(UInt8(ascii: "}")) }
         bytes.append(UInt8(ascii: "\n"))

@@ -37,6 +37,12 @@ package struct StructuredLog: Sendable {
     /// For `LoggingSystem.bootstrap` and `Logger(label:factory:)`.
     package func handler(label: String) -> any LogHandler { Handler(log: self, label: label, logLevel: level) }
 
+    /// Opens an access log in this log's format: the file at `path`, or this log itself if `path` is `nil`.
+    package func accessLog(path: String?) throws(FileError) -> AccessLogFile {
+        guard let path else { return AccessLogFile(sharing: writer, format: format, clock: clock) }
+        return try AccessLogFile(path: path, format: format, clock: clock)
+    }
+
     /// Waits for the lines so far; the last thing a process does.
     package func drain(milliseconds: Int = 1000) { writer.drain(milliseconds: milliseconds) }
 

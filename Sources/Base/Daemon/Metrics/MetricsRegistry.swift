@@ -57,6 +57,14 @@ package final class MetricsRegistry: Sendable {
         try add(name, help, .gauge, labels, .reading(read))
     }
 
+    /// Adds gauges that come and go, one per value of `label`. `read` is called for each scrape and limits their number.
+    package func gauges(
+        _ name: String, _ help: String, by label: String, read: @escaping @Sendable () -> [String: Double]
+    ) throws(MetricsError) {
+        guard MetricName.isValidLabel(label) else { throw .invalidLabel(label) }
+        try add(name, help, .gauge, [], .readings(label: label, read))
+    }
+
     /// Adds a histogram; `bounds` are inclusive upper bounds in the unit that is observed.
     package func histogram(
         _ name: String, _ help: String, labels: [(String, String)] = [], bounds: [UInt64] = Histogram.latencyBounds,
@@ -123,6 +131,7 @@ struct MetricSeries: Sendable {
 
 enum MetricSource: Sendable {
     case reading(@Sendable () -> Double)
+    case readings(label: String, @Sendable () -> [String: Double])
     case histogram(Histogram)
 }
 

@@ -11,6 +11,10 @@ struct PrometheusText {
         for series in family.series {
             switch series.source {
             case .reading(let read): line("\(family.name)\(Self.braced(series.labels)) \(Self.number(read()))")
+            case .readings(let label, let read):
+                for (key, value) in read().sorted(by: { $0.key < $1.key }) {
+                    line("\(family.name){\(Self.labels([(label, key)]))} \(Self.number(value))")
+                }
             case .histogram(let histogram): append(histogram, family.name, series.labels)
             }
         }

@@ -310,7 +310,7 @@ class ObjectGet: ObjectRequest {
 
     private func sent(_ whole: Bool, _ status: HTTPStatus) {
         // Without a sound copy the connection is cut, so that nobody takes the piece for the whole.
-        if whole { finished(status: status) } else { exchange.abort() }
+        if whole { finished(status: status) } else { abortResponse() }
         finish()
     }
 }

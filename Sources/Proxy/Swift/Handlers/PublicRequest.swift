@@ -48,7 +48,7 @@ final class PublicRequest: SwiftRequest {
         headers.append("X-Storage-Token", bytes: token.text)
         headers.append("X-Auth-Token-Expires", token.lifetime)
         let path = Array("/v1/".utf8) + PercentEncoding.encoded(token.storageAccount)
-        headers.append("X-Storage-Url", bytes: baseURL + path)
+        headers.append("X-Storage-Url", bytes: (api.publicURL ?? baseURL) + path)
         respond(.ok, headers)
     }
 }

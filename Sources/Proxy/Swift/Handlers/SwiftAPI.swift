@@ -21,14 +21,17 @@ package final class SwiftAPI: Sendable {
     /// Whether each request leaves a line in the log.
     let logsRequests: Bool
     package let timestamps: TimestampSource
+    /// The origin that clients are told to use; `nil`: the one that each of them came by.
+    let publicURL: [UInt8]?
     private let version: String
     private let transactionIDs: Mutex<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
     package init(
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
-        timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64)
+        timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil
     ) {
+        self.publicURL = publicURL.map { Array($0.utf8) }
         self.users = users
         self.constraints = constraints
         self.metrics = metrics

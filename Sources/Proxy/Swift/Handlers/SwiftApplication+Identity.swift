@@ -4,7 +4,7 @@ import NIOCore
 
 /// Tokens and key pairs of OpenStack's identity service, when it runs on another node: that is asked before the request begins.
 extension SwiftAPI {
-    /// Digits of an access key that it makes. The store's own are never like that.
+    /// Digits of an access key that it makes.
     private static let keyLength = 32
 
     /// What has to be asked; `nil` for nearly all requests.
@@ -22,7 +22,8 @@ extension SwiftAPI {
             return .token(pair.text)
         }
         guard let key = Self.accessKey(of: head), !provider.knows(.accessKey(key), now: now) else { return nil }
-        return .accessKey(key)
+        // An imported key may look like one of the identity service, and works without it.
+        return users.users(now: now) { $0.signer(key) == nil } ? .accessKey(key) : nil
     }
 
     /// Those of a service and of the user whom it works for, if both are of the identity service.

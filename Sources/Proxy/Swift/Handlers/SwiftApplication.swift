@@ -15,6 +15,8 @@ package final class SwiftApplication: HTTPApplication {
     private let internalHandler: (@Sendable (RequestHead, HTTPExchange) -> any HTTPRequestHandler)?
 
     private let reports: OperatorRequest.Reports
+    /// Whether a request may read `/metrics`.
+    private let mayReadMetrics: @Sendable (RequestHead) -> Bool
 
     /// Where requests go to `internalHandler`.
     package static let internalPath = Array("/ringfort/".utf8)
@@ -23,6 +25,7 @@ package final class SwiftApplication: HTTPApplication {
         api: SwiftAPI, loops: [(any EventLoop, NIOLoopBound<ProxyLoop>)],
         internalHandler: (@Sendable (RequestHead, HTTPExchange) -> any HTTPRequestHandler)? = nil,
         reports: @escaping @Sendable (_ name: String) -> [UInt8]?,
+        mayReadMetrics: @escaping @Sendable (RequestHead) -> Bool,
         publicPage: @escaping @Sendable (_ path: String) -> (contentType: StaticString, body: [UInt8])?
     ) {
         self.api = api
@@ -30,6 +33,7 @@ package final class SwiftApplication: HTTPApplication {
         self.publicPage = publicPage
         self.internalHandler = internalHandler
         self.reports = reports
+        self.mayReadMetrics = mayReadMetrics
     }
 
     package func accept(_ head: RequestHead, exchange: HTTPExchange) -> any HTTPRequestHandler {
@@ -125,6 +129,14 @@ package final class SwiftApplication: HTTPApplication {
                     api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
                 request.reports = reports
                 request.run()
+                return request
+            }
+            if head.withPathAndQuery({ $0.equals("/metrics") }), !mayReadMetrics(head) {
+                let request = SwiftRequest(
+                    api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
+                var headers = request.headers()
+                headers.append("WWW-Authenticate", "Bearer realm=\"metrics\"")
+                request.respond(HTTPStatus(rawValue: 401), headers)
                 return request
             }
             let page = page(for: head, loop)

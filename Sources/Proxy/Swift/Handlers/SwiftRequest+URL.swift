@@ -3,7 +3,10 @@ import HTTPServer
 /// How clients reach this server.
 extension SwiftRequest {
     /// Whether nobody can read along between the client and whoever ends its connection: this server, or a proxy before it that says so.
-    var isEncrypted: Bool { exchange.isEncrypted || head.value(of: "x-forwarded-proto")?.equals("https") ?? false }
+    var isEncrypted: Bool {
+        exchange.isEncrypted
+            || head.value(of: "x-forwarded-proto")?.equals("https") ?? false && exchange.trustsForwardedScheme
+    }
 
     /// `https://storage.example.com:8080`, as the client knows it.
     var baseURL: [UInt8] { Array((isEncrypted ? "https://" : "http://").utf8) + (head.host ?? Array("localhost".utf8)) }

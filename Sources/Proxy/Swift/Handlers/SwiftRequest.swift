@@ -53,6 +53,7 @@ class SwiftRequest: HTTPRequestHandler {
     var objectSize: UInt64?
     var errorCode: S3ErrorCode?
     private var bodyLength: Int64 = 0
+    private var isNoted = false
 
     required init(
         api: SwiftAPI, loop: ProxyLoop, head: RequestHead, exchange: HTTPExchange, transactionID: [UInt8],
@@ -77,7 +78,8 @@ class SwiftRequest: HTTPRequestHandler {
 
     func disconnected(_ reason: DisconnectReason) {
         isGone = true
-        guard !isAnswered else { return }
+        // A download that is cut off never reaches `finished`.
+        guard !isAnswered else { return note(status: 499) }
         isAnswered = true
         note(status: 499)
     }
@@ -139,6 +141,12 @@ class SwiftRequest: HTTPRequestHandler {
         note(status: status.rawValue)
     }
 
+    /// Cuts off a response that has begun and cannot be completed.
+    func abortResponse() {
+        exchange.abort()
+        note(status: 500)
+    }
+
     func fail(_ error: SwiftError) {
         guard !isAnswered else { return }
         if let s3 { return fail(s3.error(for: error, of: self)) }
@@ -196,8 +204,11 @@ class SwiftRequest: HTTPRequestHandler {
     }
 
     private func note(status: UInt16) {
+        guard !isNoted else { return }
+        isNoted = true
         let elapsed = NIODeadline.now() - began
         api.metrics.answered(head.method, status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
+        record(status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
         guard api.logsRequests else { return }
         api.logger.debug(
             "Request",

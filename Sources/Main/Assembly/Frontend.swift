@@ -1,0 +1,104 @@
+import Access
+import Daemon
+import HTTPServer
+import Logging
+import NIOCore
+import Ring
+
+/// How a node faces its clients, as stored in `member.json`.
+struct FrontendSettings: Equatable {
+    var publicURL: String?
+    var cloudPublicURL: String?
+    var trustedProxies: [String] = []
+    /// An absolute path, or `standardError`.
+    var accessLog: String?
+    /// The token itself is not stored.
+    var metricsTokenDigest: String?
+
+    static let standardError = "stderr"
+
+    init() {}
+
+    init(json: JSONValue) {
+        publicURL = json["public_url"]?.string
+        cloudPublicURL = json["cloud_public_url"]?.string
+        trustedProxies = json["trusted_proxies"]?.array?.compactMap(\.string) ?? []
+        accessLog = json["access_log"]?.string
+        metricsTokenDigest = json["metrics_token_digest"]?.string
+    }
+
+    var members: [JSONMember] {
+        let strings = [
+            ("public_url", publicURL), ("cloud_public_url", cloudPublicURL), ("access_log", accessLog),
+            ("metrics_token_digest", metricsTokenDigest),
+        ]
+        let proxies = JSONMember("trusted_proxies", .array(trustedProxies.map { .string($0) }))
+        return strings.compactMap { name, value in value.map { JSONMember(name, .string($0)) } }
+            + (trustedProxies.isEmpty ? [] : [proxies])
+    }
+
+    /// The public origin of the OpenStack services.
+    var cloudOrigin: String? { cloudPublicURL ?? publicURL }
+
+    /// The hosts of the public URLs, for the node's own certificate.
+    var hosts: [String] {
+        [publicURL, cloudPublicURL].compactMap { url in
+            guard let authority = url?.split(separator: "/").last else { return nil }
+            return String(
+                authority.hasPrefix("[") ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" })
+        }
+    }
+
+    static func digest(of token: [UInt8]) -> String {
+        let code = MessageAuthenticator(key: Array("ringfort metrics token".utf8)).code(token)
+        return String(decoding: ByteText.hex(code), as: UTF8.self)
+    }
+}
+
+/// What the listeners of a node share: trusted proxies, the access log and request metrics.
+struct Frontend: Sendable {
+    let settings: FrontendSettings
+    let recorder: RequestRecorder
+    private let logger: Logger
+
+    init(_ settings: FrontendSettings, process: ServerProcess) throws {
+        self.settings = settings
+        logger = process.logger
+        let accessLog: AccessLogFile?
+        do {
+            accessLog = try settings.accessLog.map {
+                try process.log.accessLog(path: $0 == FrontendSettings.standardError ? nil : $0)
+            }
+        } catch { throw CommandError("cannot open the access log: \(error). Change --access-log, or set it to none") }
+        recorder = try RequestRecorder(registry: process.registry, accessLog: accessLog, logger: process.logger)
+        try process.registry.counter("ringfort_log_dropped_lines_total", "Log lines dropped because of a slow disk") {
+            [log = process.log] in Double(log.dropped + (accessLog?.dropped ?? 0))
+        }
+    }
+
+    /// The configuration of a listener for clients.
+    var httpConfiguration: HTTPConfiguration {
+        var configuration = HTTPConfiguration()
+        let networks = settings.trustedProxies.compactMap { AddressRange($0) }
+        if !networks.isEmpty {
+            configuration.isTrustedProxy = { address in networks.contains { $0.contains(address) } }
+        }
+        return configuration
+    }
+
+    /// Whether a request carries the token for `/metrics`, or none is required.
+    func mayReadMetrics(_ head: RequestHead) -> Bool {
+        guard let expected = settings.metricsTokenDigest else { return true }
+        let words = head.string(.authorization)?.split(separator: " ") ?? []
+        // Comparing digests tells nothing about the token through timing.
+        return words.count == 2 && words[0].lowercased() == "bearer"
+            && FrontendSettings.digest(of: Array(words[1].utf8)) == expected
+    }
+
+    /// Reopens the access log after it has been rotated.
+    func reopenAccessLog() {
+        do { try recorder.accessLog?.reopen() } catch {
+            logger.error("Failed to reopen the access log; keeping the old file", metadata: ["error": "\(error)"])
+        }
+    }
+}

@@ -1,0 +1,136 @@
+import ArgumentParser
+import Daemon
+import Glibc
+import Ring
+
+/// Supplies the options of `up` and `join` from `RINGFORT_*` environment variables.
+///
+/// `--cloud-port` is `RINGFORT_CLOUD_PORT`, or the content of the file that `RINGFORT_CLOUD_PORT_FILE` names. The
+/// options are read from the commands' own definitions, so a new option needs no entry here.
+struct CommandEnvironment {
+    /// The command line, followed by the options that came from the environment.
+    private(set) var arguments: [String]
+    /// The variables that supplied them.
+    private(set) var usedVariables: [String] = []
+
+    private struct Definition {
+        let name: String
+        let isFlag: Bool
+        let isRepeating: Bool
+
+        var variable: String { prefix + name.uppercased().replacing("-", with: "_") }
+    }
+
+    /// A paragraph for `--help`.
+    static let help = """
+        Every option can also come from the environment: --cloud-port is RINGFORT_CLOUD_PORT, and so on. Append _FILE \
+        to the name to read the value from a file. Flags take true or false, and repeated options take a \
+        comma-separated list. The command line overrides the environment. Durations are seconds, or take a unit: \
+        \(Quantities.durationExamples).
+        """
+    static let joinURLVariable = "RINGFORT_JOIN_URL"
+    private static let prefix = "RINGFORT_"
+    private static let maxFileSize = 1 << 16
+    private static var commands: [any ParsableCommand.Type] { [UpCommand.self, JoinCommand.self] }
+
+    /// An option on the command line overrides its variable.
+    init(arguments given: [String]) throws {
+        arguments = given
+        guard let command = Self.commands.first(where: { $0.configuration.commandName == given.first }),
+            !Self.variables.isEmpty, !given.contains("--help"), !given.contains("-h")
+        else { return }
+        let definitions = Self.definitions(of: command)
+        let overridden = Self.overridden(by: given)
+        var added: [String] = []
+        for option in definitions where !overridden.contains(option.name) {
+            guard let value = try Self.value(of: option.variable) else { continue }
+            usedVariables.append(option.variable)
+            if !option.isFlag {
+                let values = option.isRepeating ? value.split(separator: ",").map(\.withoutSpaces) : [value]
+                added += values.map { "--\(option.name)=\($0)" }
+            } else if try Self.isTrue(value, option.variable) {
+                added.append("--\(option.name)")
+            } else if definitions.contains(where: { $0.name == "no-" + option.name }) {
+                added.append("--no-\(option.name)")
+            }
+        }
+        arguments.insert(contentsOf: added, at: given.firstIndex(of: "--") ?? given.endIndex)
+    }
+
+    /// Returns a variable's value, or the content of the file in `NAME_FILE`. An empty variable counts as unset.
+    static func value(of variable: String) throws -> String? {
+        func read(_ name: String) -> String? {
+            getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+        }
+        guard let path = read(variable + "_FILE") else { return read(variable) }
+        guard read(variable) == nil else { throw CommandError("set either \(variable) or \(variable)_FILE, not both") }
+        do { return try contents(ofFile: path) } catch { throw CommandError("\(variable)_FILE: \(error)") }
+    }
+
+    /// Reads a one-line file, such as a secret, without its final line break.
+    static func contents(ofFile path: String) throws -> String {
+        guard var bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: maxFileSize) }) else {
+            throw CommandError("\(path) does not exist")
+        }
+        while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
+        guard !bytes.isEmpty, let text = String(validating: bytes, as: UTF8.self) else {
+            throw CommandError("\(path) is empty or is not UTF-8 text")
+        }
+        return text
+    }
+
+    /// The `RINGFORT_*` variables that name no option, probably because of a typing mistake.
+    static var unknownVariables: [String] {
+        let candidates = variables.filter { !$0.hasPrefix(prefix + "TEST_") }
+        guard !candidates.isEmpty else { return [] }
+        let known = commands.flatMap { definitions(of: $0) }.map(\.variable) + [joinURLVariable]
+        return candidates.filter { name in !known.contains { name == $0 || name == $0 + "_FILE" } }.sorted()
+    }
+
+    /// All variables of this process, as `NAME=VALUE`.
+    static var all: [String] {
+        var entries: [String] = []
+        while let entry = environ[entries.count] { entries.append(String(cString: entry)) }
+        return entries
+    }
+
+    private static var variables: [String] {
+        all.filter { $0.hasPrefix(prefix) }.map { entry in String(entry.prefix { $0 != "=" }) }
+    }
+
+    /// The options that the command line sets, and those that would contradict them.
+    private static func overridden(by arguments: [String]) -> Set<String> {
+        let rivals = [
+            "no-tls": ["tls", "tls-cert", "tls-key"], "tls": ["no-tls"], "tls-cert": ["tls", "no-tls"],
+            "device": ["devices"], "devices": ["device"],
+        ]
+        let names = arguments.filter { $0.hasPrefix("--") }.map { argument in
+            String(argument.dropFirst(2).prefix { $0 != "=" })
+        }
+        return Set(names + names.flatMap { rivals[$0] ?? [] })
+    }
+
+    private static func definitions(of command: any ParsableCommand.Type) -> [Definition] {
+        let description = try? JSONValue(parsing: Array(command._dumpHelp().utf8))
+        return (description?["command"]?["arguments"]?.array ?? []).compactMap { argument in
+            let long = argument["names"]?.array?.first { $0["kind"]?.string == "long" }
+            guard let name = long?["name"]?.string, name != "help", name != "version" else { return nil }
+            return Definition(
+                name: name, isFlag: argument["kind"]?.string == "flag",
+                isRepeating: argument["isRepeating"] == .bool(true))
+        }
+    }
+
+    private static func isTrue(_ value: String, _ variable: String) throws -> Bool {
+        switch value.lowercased() {
+        case "true", "yes", "on", "1": true
+        case "false", "no", "off", "0": false
+        default: throw CommandError("\(variable) must be true or false")
+        }
+    }
+}
+
+extension Substring {
+    /// Without spaces at either end.
+    var withoutSpaces: String { String(drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()) }
+}

@@ -1,0 +1,85 @@
+import ArgumentParser
+import ClusterMap
+import Daemon
+import Ring
+
+/// `ringfort doctor`: what is wrong with a store, and how to fix it.
+struct DoctorCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "doctor",
+        abstract: "Find problems in the cluster and on this machine, and print how to fix them.",
+        discussion: """
+            For the whole cluster, it checks for unreachable nodes, missing, failed and full devices, partitions with \
+            too few replicas, and clock skew. On this machine, it checks file ownership, the open-file limit, the TLS \
+            certificate and unused disks, so run it on each node. It changes nothing.
+
+            The exit code is 1 if there is a problem, and 0 if there are only notes or nothing to report.
+
+            Examples:
+              ringfort doctor --data /srv/ringfort
+              ringfort doctor --json | jq -r '.findings[].check'
+            """)
+
+    @OptionGroup var options: RunningStoreOptions
+
+    func run() throws {
+        let findings = try examine()
+        let problems = findings.filter(\.isProblem)
+        if options.json {
+            let members = [
+                JSONMember("healthy", .bool(problems.isEmpty)), JSONMember("findings", .array(findings.map(\.json))),
+            ]
+            print(JSONValue.object(members).text)
+        } else {
+            for finding in problems + findings.filter({ !$0.isProblem }) {
+                print("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)\n")
+            }
+            print(problems.isEmpty ? "No problems found." : "\(problems.count) problem(s) found.")
+        }
+        if !problems.isEmpty { throw ExitCode.failure }
+    }
+
+    private func examine() throws -> [Finding] {
+        let directory = ClusterDirectory(options.data)
+        _ = try directory.open()
+        let process = DirectoryLock.holder(of: directory.path)
+        let start = "`ringfort up --data \(Quoting.shell(directory.path))`"
+        var findings: [Finding] = []
+        var member: MemberFile?
+        var map: ClusterMap?
+        do {
+            member = try MemberFile.open(directory)
+            map = try directory.storedMap()
+            if process != nil { findings += try examineCluster() }
+        } catch {
+            findings.append(
+                .problem(
+                    "node-unusable", "This node cannot be queried: \(error).",
+                    fix: "Fix the other problems, then read `journalctl -u ringfort`."))
+        }
+        if process == nil {
+            findings.append(
+                .problem(
+                    "not-running", "No node is running on \(directory.path), so the cluster was not checked.",
+                    fix: "Run `systemctl start ringfort`, or \(start)."))
+        }
+        let devices = member.flatMap { map?.devices(of: $0.node) }
+        return findings
+            + MachineHealth(directory: directory, process: process).findings(member: member, devices: devices)
+    }
+
+    private func examineCluster() throws -> [Finding] {
+        try options.ask { client in
+            let map = try client.map()
+            return ClusterHealth(map: map, nodes: try StatusCommand.views(map, client), data: options.data).findings
+        }
+    }
+}
+
+extension ClusterDirectory {
+    /// The newest cluster map in this directory, read without the node's help; `nil` if there is none.
+    func storedMap() throws -> ClusterMap? {
+        let stored = try MapFile(path: file("cluster.map")).current
+        return stored.version > 0 ? try ClusterMap(decoding: stored.value) : nil
+    }
+}

@@ -1,0 +1,123 @@
+import ArgumentParser
+import ClusterMap
+import Glibc
+
+/// The disks and the failure domain of a new node.
+struct PlacementOptions: ParsableArguments {
+    @Option(
+        name: .customLong("device"),
+        help: ArgumentHelp(
+            "The absolute path of a directory on a disk; repeat for each disk.",
+            discussion:
+                "Without it, a new node uses the directories in DIR/devices, and creates some if there are none.",
+            valueName: "path"),
+        completion: .directory)
+    var paths: [String] = []
+
+    @Option(help: "The region of a new node, a number from 1 (default: 1).")
+    var region: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "The zone of a new node, a number from 1 (default: a zone of its own).",
+            discussion: "Replicas are placed in different zones where possible."))
+    var zone: Int?
+
+    private static let maxNumber = 1_000_000_000
+
+    func validate() throws {
+        guard [region, zone].allSatisfy({ (1...Self.maxNumber).contains($0 ?? 1) }) else {
+            throw ValidationError("--region and --zone are numbers from 1 on, up to \(Self.maxNumber)")
+        }
+    }
+
+    /// Returns the devices of a new node, each with weight 1. Throws if a directory is unusable or would be left out.
+    ///
+    /// - Parameters:
+    ///   - count: how many of `d1`, `d2`, ... were asked for.
+    ///   - usualCount: how many of them to create when nothing else is asked for or found.
+    func newDevices(in directory: ClusterDirectory, count: Int? = nil, usualCount: Int) throws -> [NewDevice] {
+        let numbered = (1...(count ?? usualCount)).map { "d\($0)" }
+        let found = directory.deviceFolders
+        let usesFound = count == nil && !found.allSatisfy(numbered.contains)
+        var devices = try paths.map { try NewDevice(folder: $0, weight: 1) }
+        if paths.isEmpty {
+            devices = (usesFound ? found : numbered).map { NewDevice(name: $0, path: "devices/\($0)", weight: 1) }
+        }
+        for device in devices where !MapNode.isName(device.name) {
+            throw CommandError(
+                "rename \(directory.file(device.path)): use letters, digits, dots, dashes and underscores")
+        }
+        if let name = devices.map(\.name).first(where: { name in devices.count { $0.name == name } > 1 }) {
+            throw CommandError("two devices would be named \(name): the last part of each --device path must differ")
+        }
+        if let unused = directory.unusedDeviceFolders(besides: devices.map(\.path)).first {
+            throw CommandError(
+                "\(unused) would not be used. Leave out --device and --devices to use all directories in "
+                    + "\(directory.file("devices")), name it with --device, or remove it")
+        }
+        for path in paths { try ClusterDirectory.expectUsable(path) }
+        return devices
+    }
+
+    /// Describes how the options differ from what an existing node has; `nil` if they do not.
+    func difference(from node: MapNode, devices: [MapDevice], in directory: ClusterDirectory) -> String? {
+        if let region, region != node.region {
+            return "this node is in region \(node.region): start it without --region"
+        }
+        if let zone, zone != node.zone { return "this node is in zone \(node.zone): start it without --zone" }
+        let known = devices.map { directory.resolved($0.path) }
+        return paths.first { !known.contains(directory.resolved($0)) }.map {
+            "\($0) is not a device of this node: start it without --device, then run `ringfort device add \(Quoting.shell($0))`"
+        }
+    }
+}
+
+extension ClusterDirectory {
+    /// The names of the directories in `DIR/devices`, sorted.
+    var deviceFolders: [String] {
+        Self.entries(of: file("devices")).filter { name in
+            !name.hasPrefix(".") && name != "lost+found" && Self.isDirectory(file("devices/\(name)"))
+        }
+    }
+
+    /// The absolute paths of the directories in `DIR/devices` that hold no device and never did.
+    func unusedDeviceFolders(besides devicePaths: [String]) -> [String] {
+        let used = devicePaths.map { resolved($0) + "/" }
+        return deviceFolders.map { resolved("devices/\($0)") }.filter { folder in
+            !used.contains { $0.hasPrefix(folder + "/") } && access(folder + "/device.json", F_OK) != 0
+        }
+    }
+
+    /// A device's path from the cluster map, made absolute and free of symbolic links as far as it exists.
+    func resolved(_ devicePath: String) -> String {
+        let path = devicePath.hasPrefix("/") ? devicePath : file(devicePath)
+        guard let real = realpath(path, nil) else { return path }
+        defer { free(real) }
+        return String(cString: real)
+    }
+
+    static func isDirectory(_ path: String) -> Bool {
+        var facts = stat()
+        return stat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFDIR
+    }
+
+    /// The names in a directory, sorted; none if it cannot be read.
+    static func entries(of path: String) -> [String] { (try? readEntries(of: path)) ?? [] }
+
+    /// The names in a directory, sorted.
+    static func readEntries(of path: String) throws -> [String] {
+        guard let stream = opendir(path) else {
+            throw CommandError("cannot read \(path): \(CommandError.systemText(errno))")
+        }
+        defer { closedir(stream) }
+        var names: [String] = []
+        while let entry = readdir(stream) {
+            let name = withUnsafePointer(to: &entry.pointee.d_name) { name in
+                name.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+            }
+            if name != ".", name != ".." { names.append(name) }
+        }
+        return names.sorted()
+    }
+}
