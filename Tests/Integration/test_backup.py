@@ -181,7 +181,11 @@ class SingleNodeBackupTests(BackupTestCase):
         self.assert_refused("another cluster", self.backup, target, "--force")
         self.assert_refused("already has service data", self.backup, store.data)
         self.assert_refused("no PostgreSQL dump", self.backup, store.data, "--force", "--keep-database")
+        volume = store.data / "cloud/volumes/kept.qcow2"
+        volume.parent.mkdir(exist_ok=True)
+        volume.write_text("not in the backup")
         previous = ringfort_json("backup", "restore", self.backup, "--data", store.data, "--force")["previous_cloud"]
+        self.assertEqual(volume.read_text(), "not in the backup")
         self.assertTrue((self.scratch / previous / "identity.db").exists())
         self.assert_cloud_is_back(store.restart().cloud_port, store.port)
 

@@ -142,7 +142,8 @@ final class Member: Sendable {
         }
         for folder in directory.unusedDeviceFolders(besides: map.devices(of: node.id).map(\.path)) {
             logger.warning(
-                "A directory in devices/ is not used; add it with `ringfort device add`", metadata: ["path": "\(folder)"])
+                "A directory in devices/ is not used; add it with `ringfort device add`",
+                metadata: ["path": "\(folder)"])
         }
         listener.require(encryption: map.encryptsLinks)
         followed.withLock { $0 = map.version }

@@ -61,7 +61,7 @@ struct CreateBackup {
         }
     }
 
-    /// The files in `cloud/*-keys`. Other directories in `cloud` are caches.
+    /// The files in `cloud/*-keys`. Other directories in `cloud` hold volumes and caches.
     private func keyFiles() throws -> [String] {
         try cloudEntries().filter { $0.hasSuffix("-keys") && ClusterDirectory.isDirectory(source.file($0)) }
             .flatMap { folder in try ClusterDirectory.readEntries(of: source.file(folder)).map { "\(folder)/\($0)" } }

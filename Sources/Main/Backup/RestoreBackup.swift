@@ -20,7 +20,7 @@ struct RestoreBackup {
         /// Whether the node itself was recreated.
         var isWholeNode: Bool
         var hasServices: Bool
-        /// Where the previous `cloud` directory was moved.
+        /// Where the previous databases and keys were moved.
         var previousCloud: String?
     }
 
@@ -74,7 +74,7 @@ struct RestoreBackup {
             throw CommandError("\(target.path) belongs to another cluster. Restore into an empty directory")
         }
         let hasServices = ClusterDirectory.isDirectory(backup.file("cloud"))
-        if hasServices, !isForced, !ClusterDirectory.entries(of: target.file("cloud")).isEmpty {
+        if hasServices, !isForced, !replacedEntries.isEmpty {
             throw CommandError(
                 "\(target.file("cloud")) already has service data. Add --force to replace it; it is kept under another name"
             )
@@ -111,21 +111,29 @@ struct RestoreBackup {
         return dump.url
     }
 
+    /// What a restore replaces in the target's `cloud`. Directories of volumes and caches are not in a backup, and stay.
+    private var replacedEntries: [String] {
+        ClusterDirectory.entries(of: target.file("cloud")).filter { name in
+            name.hasSuffix("-keys") || !ClusterDirectory.isDirectory(target.file("cloud/\(name)"))
+        }
+    }
+
     private func replaceCloud(with backup: ClusterDirectory) throws -> String? {
-        let cloud = target.file("cloud")
-        var previous: String?
-        if !ClusterDirectory.entries(of: cloud).isEmpty {
-            let aside = "\(cloud).before-restore-\(WallClock.system.ticks)"
-            try move(cloud, aside)
-            previous = aside
+        let (cloud, replaced) = (target.file("cloud"), replacedEntries)
+        let aside = replaced.isEmpty ? nil : "\(cloud).before-restore-\(WallClock.system.ticks)"
+        if let aside {
+            try ClusterDirectory.makeDirectory(aside)
+            for name in replaced { try move("\(cloud)/\(name)", "\(aside)/\(name)") }
+            try AtomicFile.syncDirectory(aside)
         }
-        for name in ClusterDirectory.entries(of: backup.file("cloud"))
-        where ClusterDirectory.isDirectory(backup.file("cloud/\(name)")) {
-            try AtomicFile.syncDirectory(backup.file("cloud/\(name)"))
+        try ClusterDirectory.makeDirectory(cloud)
+        for name in try ClusterDirectory.readEntries(of: backup.file("cloud")) {
+            let source = backup.file("cloud/\(name)")
+            if ClusterDirectory.isDirectory(source) { try AtomicFile.syncDirectory(source) }
+            try move(source, "\(cloud)/\(name)")
         }
-        try AtomicFile.syncDirectory(backup.file("cloud"))
-        try move(backup.file("cloud"), cloud)
-        return previous
+        try AtomicFile.syncDirectory(cloud)
+        return aside
     }
 
     /// Adds the users that the node lacks. Later changes win, so a user removed since the backup stays removed.

@@ -31,7 +31,9 @@ struct JoinCommand: ServingCommand {
               ringfort join https://10.0.0.1:8080 --token TOKEN --data /srv/ringfort --listen 10.0.0.2 --tls
             """)
 
-    @Argument(help: ArgumentHelp("http://HOST:PORT or https://HOST:PORT of a node (default: RINGFORT_JOIN_URL).", valueName: "url"))
+    @Argument(
+        help: ArgumentHelp(
+            "http://HOST:PORT or https://HOST:PORT of a node (default: RINGFORT_JOIN_URL).", valueName: "url"))
     var givenURL: String?
     @Option(help: "The join token; not needed once the node has joined.") var token: String?
     @OptionGroup var location: DataOptions

@@ -40,7 +40,8 @@ struct KeyCommand: ParsableCommand {
 
         func validate() throws {
             guard [secretKey, secretKeyFile].count(where: { $0 != nil }) == (accessKey == nil ? 0 : 1) else {
-                throw ValidationError("to import a pair, give --access-key and either --secret-key or --secret-key-file")
+                throw ValidationError(
+                    "to import a pair, give --access-key and either --secret-key or --secret-key-file")
             }
         }
 

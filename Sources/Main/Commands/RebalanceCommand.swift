@@ -40,7 +40,9 @@ struct RebalanceCommand: ParsableCommand {
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Flag(help: "Again every second, until all is settled; with --json one line each time.") var watch = false
-        @Option(help: "With --watch: exit with 1 after this long, in seconds or as 15m, 2h.", transform: OptionValues.seconds)
+        @Option(
+            help: "With --watch: exit with 1 after this long, in seconds or as 15m, 2h.",
+            transform: OptionValues.seconds)
         var timeout: Double?
 
         func validate() throws {

@@ -97,7 +97,8 @@ struct ReplicationOptions: ParsableArguments {
     var reclaimAfter = 3600.0
 
     @Option(
-        help: ArgumentHelp("How long the data of a deleted account stays on the disks (default: 0).", valueName: "duration"),
+        help: ArgumentHelp(
+            "How long the data of a deleted account stays on the disks (default: 0).", valueName: "duration"),
         transform: { Int64(try OptionValues.wholeSeconds($0)) })
     var delayReaping: Int64 = 0
 

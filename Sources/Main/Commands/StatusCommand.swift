@@ -22,7 +22,10 @@ struct StatusCommand: ParsableCommand {
 
     @OptionGroup var options: RunningStoreOptions
 
-    @Flag(help: "Exit with 1 if a node is unreachable, a device has failed or is nearly full, replicas are missing, or clocks differ.")
+    @Flag(
+        help:
+            "Exit with 1 if a node is unreachable, a device has failed or is nearly full, replicas are missing, or clocks differ."
+    )
     var check = false
 
     /// One node and what it says.
@@ -97,7 +100,8 @@ struct StatusCommand: ParsableCommand {
         for view in nodes {
             let node = view.node
             print(
-                node.name.padded(20), node.role.rawValue.padded(8), Quoting.authority(node.host, node.storagePort).padded(22),
+                node.name.padded(20), node.role.rawValue.padded(8),
+                Quoting.authority(node.host, node.storagePort).padded(22),
                 (view.standing == nil ? "unreachable" : node.state.rawValue).padded(10),
                 (view.standing.map { "\($0.version)" } ?? "-").padded(6),
                 (view.standing == nil ? "-" : "\(view.offset) s").padded(16), view.programText)
@@ -116,7 +120,8 @@ struct StatusCommand: ParsableCommand {
             }
         }
         print("\n" + capacity.text)
-        print(problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
+        print(
+            problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
         for problem in problems { print("  " + problem.message) }
         for warning in warnings(map, nodes) { print("\nWarning: \(warning)") }
     }

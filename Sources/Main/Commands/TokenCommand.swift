@@ -29,7 +29,9 @@ struct TokenCommand: ParsableCommand {
         @OptionGroup var location: DataOptions
         var data: String { location.path }
         @Option(help: "What the node will be: storage (devices), proxy (the API) or all.") var role: NodeRole = .all
-        @Option(help: "How long the token is valid, in seconds or as 15m, 2h, 7d (default: 1h).", transform: OptionValues.wholeSeconds)
+        @Option(
+            help: "How long the token is valid, in seconds or as 15m, 2h, 7d (default: 1h).",
+            transform: OptionValues.wholeSeconds)
         var ttl = 3_600
         @Flag(help: "Answer as JSON.") var json = false
 

@@ -88,7 +88,8 @@ struct UpCommand: ServingCommand {
         let replicas = replicas ?? 3
         guard count < replicas else { return }
         let more = devices != nil || count == 4 && placement.paths.isEmpty ? "--devices \(replicas)" : "more disks"
-        throw ValidationError("each of \(replicas) copies needs a device of its own: add --replicas \(count), or \(more)")
+        throw ValidationError(
+            "each of \(replicas) copies needs a device of its own: add --replicas \(count), or \(more)")
     }
 
     func run() throws {

@@ -177,7 +177,9 @@ package final class ServiceApplication: HTTPApplication {
         }
     }
 
-    private func response(to call: Call, by route: Route, of service: Service, _ trace: RequestTrace?) throws -> Response {
+    private func response(
+        to call: Call, by route: Route, of service: Service, _ trace: RequestTrace?
+    ) throws -> Response {
         var reply = try route.handler(call)
         trace?.note(reply)
         if !["GET", "HEAD"].contains(route.method), 200..<300 ~= reply.status {

@@ -36,12 +36,13 @@ extension S3Call {
         let token = token?.isEmpty == true ? nil : token
         let signer: Signer
         do { signer = try api.users.signer(signature.accessKey, token: token, now: api.now()) } catch {
-            let refusal: S3Error = switch error {
-            case .unknownKey:
-                S3Error(.invalidAccessKeyId, details: [S3Error.Detail("AWSAccessKeyId", signature.accessKey)])
-            case .invalidToken: S3Error(.invalidToken)
-            case .expiredToken: S3Error(.expiredToken)
-            }
+            let refusal: S3Error =
+                switch error {
+                case .unknownKey:
+                    S3Error(.invalidAccessKeyId, details: [S3Error.Detail("AWSAccessKeyId", signature.accessKey)])
+                case .invalidToken: S3Error(.invalidToken)
+                case .expiredToken: S3Error(.expiredToken)
+                }
             authenticationFailure = (refusal.code, nil)
             throw refusal
         }
