@@ -67,7 +67,8 @@ import Testing
     @Test func anAccountACLDoesNotRepeatAKey() {
         let text = Array(#"{"admin":["a"],"admin":["b"]}"#.utf8)
         let error = #expect(throws: AccountACL.ParseError.self) { try AccountACL(parsing: text) }
-        #expect(String(decoding: error?.text ?? [], as: UTF8.self).contains("Key \"admin\" is repeated"))
+        let message = String(decoding: error?.text ?? [], as: UTF8.self)
+        #expect(message.contains("Key \"admin\" is repeated"))
     }
 
     @Test(arguments: [".r:*,.r:-Thief.Example", ".r:*,.r:-https://thief.example/", ".r:*,.r:-thief.example/*"])
