@@ -54,6 +54,8 @@ package final class ProxyLoop {
         eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(1), action)
     }
 
+    let listings = ListingQueue()
+
     /// The hash of a container's path, which most requests want and few of them first.
     func hash(account: [UInt8], container: [UInt8]) -> PathHash {
         containerHashes.hash(account: account, container: container, by: cluster.hasher)

@@ -23,6 +23,8 @@ package final class TableListing: DeadlineQueue.Entry {
     /// The replica that is asked for the page now, and all that were.
     private var pageSource: Int? = 0
     private var pageSources: Set<Int> = [0]
+    /// Those of them that have not replied.
+    private var awaitedSources: Set<Int> = []
     private var lastFailure = StorageFailure(.unreachable)
     private let acceptsMinority: ((TableState) -> Bool)?
     private var reserve: ((Int) -> Bool)?
@@ -60,6 +62,7 @@ package final class TableListing: DeadlineQueue.Entry {
 
     private func ask(_ index: Int, page: Bool) {
         let device = target.primaries[index]
+        if page { awaitedSources.insert(index) }
         var query = query
         query.table = target.address(device)
         fanOut?.ask(
@@ -77,6 +80,7 @@ package final class TableListing: DeadlineQueue.Entry {
     private func receive(_ reply: StorageReply, from index: Int) {
         loop.listingTimes.note(loop.eventLoop.now - begun)
         if pageSource == index { pageSource = nil }
+        awaitedSources.remove(index)
         switch reply {
         case .listing(let listing):
             guard reserve?(listing.entries.readableBytes) ?? true else { return finish(.unavailable(Self.outOfMemory)) }
@@ -106,7 +110,12 @@ package final class TableListing: DeadlineQueue.Entry {
             if let page, quorum.agrees(with: page.table) { return finish(count: page.count, entries: page.entries) }
             // A page takes longer than the state of a table: the others have mostly spoken before it comes.
             if pageSource != nil { return }
-            guard let holder = quorum.holder(except: pageSources) else { return merge() }
+            guard let holder = quorum.holder(except: pageSources) else {
+                // Replicas that agree and are all slow to build the page would be slower still at a merge.
+                let isOnlySlow = page == nil && !awaitedSources.isEmpty && quorum.holder(except: []) != nil
+                if !isOnlySlow { merge() }
+                return
+            }
             pageSource = holder
             pageSources.insert(holder)
             ask(holder, page: true)

@@ -12,7 +12,9 @@ final class AccountRead: SwiftRequest {
             let query = try ListingQuery(
                 try parameters(), accept: head.value(of: "accept"), kind: .account, constraints: api.constraints)
             if head.method == .head { return readState(target, query) }
-            TableListing.run(loop, target, query.list(target), reserve: exchange.reserveDocument) { [self] outcome in
+            TableListing.runForClient(
+                loop, target, query.list(target), reserve: exchange.reserveDocument
+            ) { [self] outcome in
                 switch outcome {
                 case .unavailable(let failure): fail(failure)
                 case .page(let state, let count, let entries):

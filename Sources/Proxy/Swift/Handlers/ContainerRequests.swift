@@ -20,7 +20,7 @@ extension SwiftRequest {
             let query = try ListingQuery(
                 try parameters(), accept: head.value(of: "accept"), kind: .container, constraints: api.constraints)
             if head.method == .head { return readState(target, query) }
-            TableListing.run(
+            TableListing.runForClient(
                 loop, target, query.list(target), acceptsMinority: loop.cluster.acceptsMinority,
                 reserve: exchange.reserveDocument
             ) { [self] outcome in

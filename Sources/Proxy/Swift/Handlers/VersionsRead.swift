@@ -88,7 +88,7 @@ extension SwiftRequest {
     func read(
         _ table: TableTarget, _ query: ListTable, then: @escaping (TableState, [ListingEntry]) -> Void
     ) {
-        TableListing.run(
+        TableListing.runForClient(
             loop, table, query, acceptsMinority: loop.cluster.acceptsMinority, reserve: exchange.reserveDocument
         ) { [self] outcome in
             switch outcome {
