@@ -140,6 +140,25 @@ final class VolumeServiceTests: Sendable {
         #expect(disks.names + backups.names == [])
     }
 
+    @Test func aVolumeIsNotTransferredBeforeItsCloneHasBeenTaken() throws {
+        let id = JSONValue.string(try interrupted(after: .max, "POST", "volumes", ["volume": ["size": 1]]))
+        fuse.withLock { $0 = 0 }
+        try send("POST", "v3/volumes", ["volume": ["source_volid": id]])
+        let fault = #expect(throws: Fault.self) {
+            try self.send("POST", "v3/volume-transfers", ["transfer": ["volume_id": id]])
+        }
+        #expect(fault?.message.contains("being created") == true)
+    }
+
+    @Test func revertingKeepsTheDiskSoThatOldDataIsNotPinned() throws {
+        let id = try interrupted(after: .max, "POST", "volumes", ["volume": ["size": 1]])
+        let snapshot = try interrupted(after: .max, "POST", "snapshots", ["snapshot": ["volume_id": .string(id)]])
+        let disk = try volume(id).disk
+        try interrupted(after: .max, "POST", "volumes/\(id)/action", ["revert": ["snapshot_id": .string(snapshot)]])
+        #expect(try volume(id).disk == disk)
+        #expect(try volume(id).status == .available)
+    }
+
     @Test func anImageWithABackingFileIsRefusedBeforeItIsOpened() throws {
         imageBytes.withLock {
             $0.replaceSubrange(0..<16, with: [0x51, 0x46, 0x49, 0xFB, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 1, 0])

@@ -231,6 +231,9 @@ class RuleTests(VolumeTestCase):
         socket = self.store.scratch / "refused.sock"
         refusal = ringfort("volume", "export", volume, "--data", self.store.data, "--socket", socket, check=False)
         self.assertIn("already attached", refusal.stderr)
+        with self.api.export(volume, "--attachment", path.removeprefix("attachments/")) as export:
+            self.assertEqual(export.io("write -P 3 0 4k", "flush"), "")
+        self.api.wait("volume", volume, "in-use")
         self.api("DELETE", path)
         self.api.wait("volume", volume)
 

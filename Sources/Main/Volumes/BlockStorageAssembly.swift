@@ -13,15 +13,15 @@ final class BlockStorageAssembly: Sendable {
     let tasks: [PeriodicTask]
     private let blockStorage: BlockStorageService
     private let requests = WorkerPool(named: "volume", threads: 6)
-    private let jobs: Turns
+    private let jobs, copies: Turns
 
     /// `server` is the address of the PostgreSQL server, if the tables are on one.
     init(
         beside proxy: ProxyAssembly, directory: ClusterDirectory, server: String?, images: Service, events: EventPost,
         logger: Logger
     ) throws {
-        let jobs = try Turns(named: "volume job")
-        self.jobs = jobs
+        let (jobs, copies) = (try Turns(named: "volume job"), try Turns(named: "volume copy"))
+        (self.jobs, self.copies) = (jobs, copies)
         let stores = proxy.stores(in: "volumes")
         do {
             let configuration = BlockStorageConfiguration(
@@ -32,12 +32,13 @@ final class BlockStorageAssembly: Sendable {
                 disks: { proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0)) },
                 backups: { proxy.diskStore(container: "volume-backups", policy: UInt8(clamping: $0)) },
                 images: LocalService(images) { events.tell($0, of: "image") }, caller: images.caller,
-                publish: events.publish, work: { jobs.submit(for: $0, $1) })
+                publish: events.publish, work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) })
             blockStorage = try BlockStorageService(configuration, logger: logger)
             try requests.start()
             tasks = try blockStorage.startTasks()
         } catch {
             jobs.close()
+            copies.close()
             throw error
         }
         var service = blockStorage.service
@@ -50,6 +51,7 @@ final class BlockStorageAssembly: Sendable {
         for task in tasks { task.stop() }
         requests.close()
         jobs.close()
+        copies.close()
         blockStorage.close()
     }
 }

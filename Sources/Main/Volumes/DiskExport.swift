@@ -18,6 +18,8 @@ struct DiskExport {
     var socket: String
     /// A read-only export fences nobody and writes nothing.
     var isReadOnly = false
+    /// Asked every second, for a detach that could not fence the disk.
+    var isAttached: () -> Bool
 
     /// How long the last flush may wait for the store.
     private static let shutdownTimeout = TimeAmount.seconds(20)
@@ -87,13 +89,17 @@ struct DiskExport {
         try onReady()
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
-        var nextTrim = NIODeadline.now()
+        var (nextTrim, nextCheck) = (NIODeadline.now(), NIODeadline.now())
         while !stop.wait(seconds: hasMoreWork ? 0 : Self.maintenanceSeconds) {
             if NIODeadline.now() >= nextTrim {
                 kernel_give_back_memory()
                 nextTrim = NIODeadline.now() + Self.trimInterval
             }
             do {
+                if NIODeadline.now() >= nextCheck {
+                    guard isAttached() else { throw DiskError.fenced }
+                    nextCheck = NIODeadline.now() + .seconds(1)
+                }
                 hasMoreWork = try session.maintain()
             } catch DiskError.fenced {
                 throw CommandError("the export was fenced: another process took over, changed or deleted the volume")

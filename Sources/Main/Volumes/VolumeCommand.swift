@@ -54,6 +54,11 @@ struct VolumeExportCommand: ServingCommand {
     @Flag(help: "Refuse writes.")
     var readOnly = false
 
+    @Option(
+        help: ArgumentHelp("Serve an attachment that was made through the API, and leave it in place.", valueName: "id")
+    )
+    var attachment: String?
+
     /// The socket belongs to whoever runs the command. SQLite gives its journals to the database's owner.
     func run() throws { try FileOwner.asCaller { try serve() } }
 
@@ -64,10 +69,15 @@ struct VolumeExportCommand: ServingCommand {
             hostName: MemberOptions.machineName)
         // Before the volume is taken from an earlier export.
         try DiskExport.clearSocketPath(socket)
-        let export = try VolumeCommand.reportingFaults { try exports.attach(volume, readOnly: readOnly) }
+        let export = try VolumeCommand.reportingFaults {
+            try exports.attach(volume, readOnly: readOnly, using: attachment)
+        }
+        let isAttached = { (try? exports.isAttached(export)) ?? true }
+        var hasOpened = false
         func announce() throws {
             // A detach between attaching and opening the disk had nobody to fence.
             guard try exports.isAttached(export) else { throw CommandError("The volume was detached meanwhile.") }
+            hasOpened = true
             printReady()
         }
         let outcome = Result {
@@ -75,16 +85,16 @@ struct VolumeExportCommand: ServingCommand {
             case .store:
                 try DiskExport(
                     data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
-                    socket: socket, isReadOnly: export.isReadOnly
+                    socket: socket, isReadOnly: export.isReadOnly, isAttached: isAttached
                 ).run(onReady: announce)
             case .file:
                 try FileExport(
                     file: export.file(in: CloudAssembly.directory(directory)), socket: socket,
-                    isReadOnly: export.isReadOnly, isAttached: { (try? exports.isAttached(export)) ?? true }
+                    isReadOnly: export.isReadOnly, isAttached: isAttached
                 ).run(onReady: announce)
             }
         }
-        do { try exports.detach(export) } catch {
+        do { try exports.detach(export, hasOpened: hasOpened) } catch {
             try outcome.get()
             throw CommandError("The export has ended, but its attachment could not be removed: \(error)")
         }

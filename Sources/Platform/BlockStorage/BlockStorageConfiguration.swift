@@ -22,7 +22,8 @@ package struct BlockStorageConfiguration: Sendable {
     let caller: @Sendable (_ token: String) throws -> Caller?
     /// Returns true once the broker has taken the notification.
     let publish: @Sendable (JSONValue) -> Bool
-    let work: LongWork
+    /// Threads for jobs that take a moment, and for those that copy data.
+    let work, copying: LongWork
     let clock: WallClock
 
     package init(
@@ -30,9 +31,10 @@ package struct BlockStorageConfiguration: Sendable {
         policies: @escaping @Sendable () -> [BulkPlace], disks: @escaping @Sendable (Int) -> any DiskStore,
         backups: @escaping @Sendable (Int) -> any DiskStore, images: LocalService,
         caller: @escaping @Sendable (String) throws -> Caller?, publish: @escaping @Sendable (JSONValue) -> Bool,
-        work: @escaping LongWork, clock: WallClock = .system
+        work: @escaping LongWork, copying: LongWork? = nil, clock: WallClock = .system
     ) {
         (self.database, self.directory, self.nodeID, self.hostName) = (database, directory, nodeID, hostName)
+        self.copying = copying ?? work
         (self.clusterKey, self.policies, self.disks, self.backups) = (clusterKey, policies, disks, backups)
         (self.images, self.caller, self.publish, self.work, self.clock) = (images, caller, publish, work, clock)
     }

@@ -17,7 +17,10 @@ final class Context: Sendable {
         self.configuration = configuration
         database = try Database(path: configuration.database, migrations: Schema.migrations)
         leases = try Leases(database: database, node: configuration.nodeID, clock: configuration.clock)
-        workflows = Workflows(database: database, work: configuration.work, leases: leases, logger: logger)
+        let work: LongWork = { queue, job in
+            (queue.hasPrefix(Job.copyingPrefix) ? configuration.copying : configuration.work)(queue, job)
+        }
+        workflows = Workflows(database: database, work: work, leases: leases, logger: logger)
         backends = Backends(configuration: configuration)
     }
 

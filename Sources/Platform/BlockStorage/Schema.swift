@@ -37,7 +37,7 @@ enum Schema {
         CREATE TABLE attachment (
             id TEXT PRIMARY KEY, project_id TEXT NOT NULL, volume_id TEXT NOT NULL REFERENCES volume (id),
             instance_id TEXT, host_name TEXT, device TEXT, mode TEXT NOT NULL, status TEXT NOT NULL,
-            is_export INTEGER NOT NULL, attached_at INTEGER, created_at INTEGER NOT NULL);
+            is_export INTEGER NOT NULL, is_served INTEGER NOT NULL, attached_at INTEGER, created_at INTEGER NOT NULL);
         CREATE INDEX attachment_by_volume ON attachment (volume_id);
         CREATE TABLE transfer (
             id TEXT PRIMARY KEY, project_id TEXT NOT NULL, name TEXT,

@@ -103,12 +103,17 @@ struct Attaching: Sendable {
     func detach(
         _ call: Call, volume id: String? = nil, where isChosen: (VolumeAttachment) -> Bool
     ) throws -> [VolumeAttachment] {
-        let (disk, chosen) = try context.read { rows in
+        let (disk, all) = try context.read { rows in
             let volume = try call.find(Volume.self, id, in: rows)
-            return (volume.disk, try volume.attachments(in: rows).filter(isChosen))
+            return (volume.disk, try volume.attachments(in: rows))
         }
-        if let disk, disk.backend.driver == .store, chosen.contains(where: \.isExport) {
-            do { try context.backends.driver(for: disk.backend).fence(disk.id) } catch let error as DiskError {
+        let chosen = all.filter(isChosen)
+        // During a live migration, the export that stays has fenced the other already.
+        let isLastExport = chosen.contains(where: \.isServed) && !all.contains { $0.isServed && !isChosen($0) }
+        if let disk, disk.backend.driver == .store, isLastExport {
+            do { try context.backends.driver(for: disk.backend).fence(disk.id) } catch DiskError.noSpace {
+                // The export cannot write to a full store either, and ends when it sees that its attachment is gone.
+            } catch let error as DiskError {
                 throw Fault(503, "The volume's export could not be stopped. Try again later.", detail: "\(error)")
             }
         }

@@ -24,6 +24,8 @@ struct VolumeAttachment: Owned {
     var status: Status
     /// Whether `ringfort volume export` has made it.
     var isExport = false
+    /// Whether an export has been started for it, which must be fenced when it is removed.
+    var isServed = false
     var attachedAt: Int64?
     let createdAt: Int64
 
@@ -52,7 +54,8 @@ struct VolumeAttachment: Owned {
 }
 
 extension Volume {
-    /// Holds no secret: a host reaches the disk with `ringfort volume export`, which needs a node's data directory.
+    /// Holds no secret: a host reaches the disk with `ringfort volume export --attachment`, which
+    /// needs a node's data directory.
     func connectionInfo(mode: VolumeAttachment.Mode, in rows: SQLConnection) throws -> JSONValue {
         let qos = try VolumeType.of(self, in: rows).qosID.flatMap { try QosSpec.find($0, in: rows) }
         let data: JSONValue = [
@@ -81,7 +84,7 @@ extension Volume {
             id: UUIDText.make(), projectID: projectID, volumeID: id,
             instanceID: try instance.map { try Validation.uuid($0, "instance_uuid") },
             hostName: try Validation.text(host, "host_name"), device: try Validation.text(device, "mountpoint"),
-            mode: mode ?? (isReadonly == true ? .ro : .rw), status: status, isExport: isExport,
+            mode: mode ?? (isReadonly == true ? .ro : .rw), status: status, isExport: isExport, isServed: isExport,
             attachedAt: status == .attached ? change.now : nil, createdAt: change.now)
         try attachment.insert(in: change.rows)
         try attachmentsChanged(event: status == .attached ? "attach.end" : nil, change)

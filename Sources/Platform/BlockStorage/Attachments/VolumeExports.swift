@@ -11,6 +11,8 @@ package struct VolumeExports: Sendable {
         package let disk: Disk
         package let isReadOnly: Bool
         fileprivate let attachmentID: String
+        /// Whether the attachment of an earlier export was removed for this one.
+        fileprivate var hasDisplaced = false
 
         /// Where the `file` driver keeps the disk, given the service's directory.
         package func file(in directory: String) -> String {
@@ -28,7 +30,9 @@ package struct VolumeExports: Sendable {
     }
 
     /// Attaches the volume with this id or name. An earlier export loses its attachment; opening the disk fences it.
-    package func attach(_ reference: String, readOnly: Bool) throws -> Export {
+    ///
+    /// With an `attachment`, that one is served and nothing is added or removed.
+    package func attach(_ reference: String, readOnly: Bool, using attachment: String? = nil) throws -> Export {
         try database.write { rows in
             let found =
                 try Volume.find(reference, in: rows).map { [$0] }
@@ -41,6 +45,7 @@ package struct VolumeExports: Sendable {
             }
             if disk.backend.driver == .file { try volume.requireNoPendingCopy(to: "attach it", in: rows) }
             let isReadOnly = readOnly || volume.isReadonly == true
+            if let attachment { return try serve(attachment, of: volume, isReadOnly: isReadOnly, in: rows) }
             let earlier = try volume.attachments(in: rows).filter(\.isExport)
             // A read-only export fences nobody, so it must not push a writer out.
             guard !isReadOnly || earlier.allSatisfy({ $0.mode == .ro }) else {
@@ -59,8 +64,21 @@ package struct VolumeExports: Sendable {
                 volume.status = status
                 try change.save(volume)
             }
-            return Export(volumeID: volume.id, disk: disk, isReadOnly: isReadOnly, attachmentID: attachment.id)
+            return Export(
+                volumeID: volume.id, disk: disk, isReadOnly: isReadOnly, attachmentID: attachment.id,
+                hasDisplaced: !earlier.isEmpty)
         }
+    }
+
+    private func serve(_ id: String, of volume: Volume, isReadOnly: Bool, in rows: SQLConnection) throws -> Export {
+        guard var attachment = try volume.attachments(in: rows).first(where: { $0.id == id && !$0.isExport }) else {
+            throw Fault.notFound(VolumeAttachment.kind, id)
+        }
+        attachment.isServed = true
+        try attachment.update(in: rows)
+        return Export(
+            volumeID: volume.id, disk: try volume.existingDisk(), isReadOnly: isReadOnly || attachment.mode == .ro,
+            attachmentID: id)
     }
 
     /// False once the attachment has been deleted or taken over.
@@ -68,10 +86,12 @@ package struct VolumeExports: Sendable {
         try database.read { try VolumeAttachment.find(export.attachmentID, in: $0) != nil }
     }
 
-    /// Removes the attachment, unless another export has taken over.
-    package func detach(_ export: Export) throws {
+    /// Removes the export's own attachment. It stays if the export has displaced another without opening the disk,
+    /// because that one has not been fenced.
+    package func detach(_ export: Export, hasOpened: Bool) throws {
+        guard hasOpened || !export.hasDisplaced else { return }
         try database.write { rows in
-            guard let attachment = try VolumeAttachment.find(export.attachmentID, in: rows),
+            guard let attachment = try VolumeAttachment.find(export.attachmentID, in: rows), attachment.isExport,
                 var volume = try Volume.find(export.volumeID, in: rows)
             else { return }
             try attachment.delete(in: rows)

@@ -48,6 +48,8 @@ struct FileDriver: VolumeDriver {
 
     func extend(_ disk: String, to size: Int64) throws { try QemuImage.resize(path(disk), to: size) }
 
+    func revert(_ disk: String, to snapshot: String) -> Bool { false }
+
     /// Nothing to do: QEMU locks the file, so it has one user at a time, and an export ends when its attachment goes.
     func fence(_ disk: String) {}
 

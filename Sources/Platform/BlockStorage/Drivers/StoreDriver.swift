@@ -29,6 +29,12 @@ struct StoreDriver: VolumeDriver {
     func extend(_ disk: String, to size: Int64) throws { try library.extend(disk, to: size) }
     func fence(_ disk: String) throws { try library.fence(disk) }
 
+    /// False for a snapshot of a disk that the volume had before a restore.
+    func revert(_ disk: String, to snapshot: String) throws -> Bool {
+        do { try library.revert(disk, to: snapshot) } catch DiskError.invalid { return false }
+        return true
+    }
+
     func delete(_ id: String, isSnapshot: Bool) throws {
         try isSnapshot ? library.deleteSnapshot(id) : library.deleteDisk(id)
     }

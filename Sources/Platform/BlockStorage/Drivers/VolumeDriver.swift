@@ -40,6 +40,8 @@ protocol VolumeDriver: Sendable {
     func clone(_ snapshot: String, as disk: String, size: Int64, progress: Progress) throws
     func open(_ snapshot: String, progress: Progress) throws -> any BlockSource
     func extend(_ disk: String, to size: Int64) throws
+    /// Gives a disk the contents of a snapshot, atomically. Returns false if that needs a new disk instead.
+    func revert(_ disk: String, to snapshot: String) throws -> Bool
     /// Makes sure that whoever had the disk open can no longer write to it.
     func fence(_ disk: String) throws
     /// Succeeds if there is no such disk or snapshot.

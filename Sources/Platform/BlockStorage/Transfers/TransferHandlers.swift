@@ -75,6 +75,7 @@ struct TransferHandlers: Sendable {
             var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
             try volume.require(.available, to: "transfer it")
             try volume.requireDetached(to: "transfer it", in: change.rows)
+            try volume.requireNoPendingCopy(to: "transfer it", in: change.rows)
             for snapshot in try volume.snapshots(in: change.rows) {
                 guard request.noSnapshots != true else {
                     throw Fault.invalid("Invalid volume: Delete the volume's snapshots to transfer it without them.")

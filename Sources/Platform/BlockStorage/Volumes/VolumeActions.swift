@@ -90,6 +90,7 @@ struct VolumeActions: Sendable {
             guard try volume.snapshots(in: change.rows).isEmpty else {
                 throw Fault.invalid("Invalid volume: A volume with snapshots cannot be migrated.")
             }
+            try Job.requireOneNode(disk.backend, backend)
             var job = Job(.retype, for: volume, call)
             job.read(disk)
             (job.target, job.size) = (Disk(in: backend), volume.size)
@@ -116,7 +117,7 @@ struct VolumeActions: Sendable {
             try volume.requireDetached(to: "revert it", in: change.rows)
             try volume.requireNoPendingCopy(to: "revert it", in: change.rows)
             var job = Job(.revert, for: volume, call)
-            (job.snapshot, job.snapshotID) = (snapshot.disk, snapshot.id)
+            (job.disk, job.snapshot, job.snapshotID) = (try volume.existingDisk(), snapshot.disk, snapshot.id)
             (job.target, job.size) = (Disk(in: snapshot.disk.backend), volume.size)
             volume.begin(job, as: .reverting)
             snapshot.begin(job, as: .restoring)

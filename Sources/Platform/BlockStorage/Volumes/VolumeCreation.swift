@@ -125,6 +125,7 @@ struct VolumeCreation {
         (metadata["image_id"], metadata["image_name"]) = (image.id, image.fields["name"])
         (volume.imageMetadata, volume.bootable) = (metadata, true)
         (job.imageID, job.imageFormat, job.imageChecksum) = (image.id, format, image.checksum)
+        job.hasImageBase = try ImageBase.count(where: "image_id = ?", [.text(image.id)], in: change.rows) > 0
         let bytes = image.virtualSize ?? image.size ?? 0
         return Source(minSize: max(image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum()))
     }

@@ -50,6 +50,8 @@ struct Job: StoredValue {
     /// Whether a restored volume takes the name of the one that was backed up.
     var restoresName = false
     var isForced = false
+    /// Whether the image has been converted before.
+    var hasImageBase = false
 
     init(_ kind: Kind, for resource: some Resource, _ call: Call) {
         (id, self.kind, projectID, requestID, resourceID) = (
@@ -60,6 +62,18 @@ struct Job: StoredValue {
     /// Has the job read a disk through a temporary snapshot, so that the disk can be written meanwhile.
     mutating func read(_ disk: Disk) {
         (self.disk, snapshot, isSnapshotTemporary) = (disk, Disk(in: disk.backend), true)
+    }
+
+    /// Marks the queues of jobs that copy data. They have threads of their own, so snapshots and clones never wait for them.
+    static let copyingPrefix = "copying "
+
+    /// Whose turn the job takes.
+    var queue: String {
+        let backends = Set([disk, snapshot, target].compactMap { $0?.backend })
+        let copies =
+            archive != nil || imageID != nil && !hasImageBase || backends.count > 1
+            || backends.contains { $0.driver == .file }
+        return (copies ? Self.copyingPrefix : "") + projectID
     }
 
     /// A job runs on one node, which must reach both its source and its target.

@@ -8,7 +8,13 @@ extension JobRunner {
     func replaceDisk(_ progress: @escaping Progress) throws -> Commit {
         let (target, size) = (try required(job.target), job.size.gibibytes)
         var details: BackupDetails?
-        if let snapshot = job.snapshot {
+        var isInPlace = false
+        if job.kind == .revert, let disk = job.disk, let snapshot = job.snapshot,
+            try driver(disk).revert(disk.id, to: snapshot.id)
+        {
+            // A clone would keep the old disk's data in the store.
+            isInPlace = true
+        } else if let snapshot = job.snapshot {
             try copy(snapshot, to: target, progress)
         } else if job.backupID != nil {
             details = try restore(to: target, progress)
@@ -19,8 +25,10 @@ extension JobRunner {
         }
         return { change in
             var volume = try subject(Volume.self, in: change.rows)
-            try change.discard(volume.disk)
-            volume.disk = target
+            if !isInPlace {
+                try change.discard(volume.disk)
+                volume.disk = target
+            }
             if let details {
                 (volume.bootable, volume.imageMetadata) = (details.bootable, details.imageMetadata)
                 volume.metadata.merge(details.volumeMetadata) { $1 }

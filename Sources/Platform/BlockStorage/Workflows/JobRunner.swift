@@ -21,7 +21,7 @@ struct JobRunner: Sendable {
 
     var workflow: Workflow {
         let step = Workflow.Step(job.kind.rawValue, act: { try run($0) }, undo: { _ in try undo() })
-        return Workflow(id: job.id, project: job.projectID, input: job.stored, steps: [step]) { problem, attempt in
+        return Workflow(id: job.id, project: job.queue, input: job.stored, steps: [step]) { problem, attempt in
             try attempt.complete { try fail(problem, context.change(in: $0)) }
         }
     }
@@ -31,7 +31,19 @@ struct JobRunner: Sendable {
         ImageClient(context.configuration.images, as: .service("cinder", in: job.projectID), requestID: job.requestID)
     }
 
-    func driver(_ disk: Disk) throws -> any VolumeDriver { try context.backends.driver(for: disk.backend) }
+    /// Leaves a file on another node to that node, unless it has been down for as long as jobs wait.
+    func driver(_ disk: Disk) throws -> any VolumeDriver {
+        do { return try context.backends.driver(for: disk.backend) } catch let wait as Workflow.Wait {
+            let silence = try context.read { rows in
+                let service = try HostService.find("file \(disk.backend.node ?? "")", in: rows)
+                return context.change(in: rows).now - (service?.updatedAt ?? 0)
+            }
+            guard silence < Outages.limit * 1_000_000 else {
+                throw Fault.conflict("The node that has the file is down.")
+            }
+            throw wait
+        }
+    }
 
     /// A part of the job's input that its kind needs.
     func required<Value>(_ value: Value?) throws -> Value {
