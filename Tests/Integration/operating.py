@@ -1,5 +1,6 @@
 """Shared by the tests of options, monitoring, backups and `doctor`."""
 
+import functools
 import json
 import os
 import pathlib
@@ -10,6 +11,7 @@ import tempfile
 import boto3
 from botocore.config import Config
 from ringfort import BINARY, Process, call, free_port
+from test_rebalance import make_builders
 
 NOBODY = 65534
 
@@ -29,13 +31,35 @@ def run(*arguments, stdin=None, **variables):
     return subprocess.run(command, env=environment, input=stdin, capture_output=True, text=True, timeout=60)
 
 
-class Server(Process):
-    """`ringfort up` on free ports."""
+@functools.cache
+def small_builders():
+    with tempfile.TemporaryDirectory() as scratch:
+        make_builders(pathlib.Path(scratch, "data"))
+        return {path.name: path.read_bytes() for path in pathlib.Path(scratch, "data").glob("*.builder")}
 
-    def __init__(self, add_cleanup, scratch, *options, name="data"):
+
+def use_small_rings(data):
+    """Prepares a data directory with rings of four devices that are quick to rebalance."""
+    data.mkdir()
+    for name, content in small_builders().items():
+        (data / name).write_bytes(content)
+
+
+def give_away(data):
+    """Makes a directory and its files the property of a user without privileges."""
+    for path in (data, *data.iterdir()):
+        os.chown(path, NOBODY, NOBODY)
+
+
+class Server(Process):
+    """`ringfort up` on free ports. With `small_rings`, the rings and not the options decide on the devices."""
+
+    def __init__(self, add_cleanup, scratch, *options, name="data", small_rings=True):
         self.data, self.port, self.cloud_port = scratch / name, free_port(), free_port()
         super().__init__(["up", "--data", self.data, "--port", self.port, "--storage-port", 0, *options], scratch, name)
         add_cleanup(self.kill)
+        if small_rings:
+            use_small_rings(self.data)
 
     def with_cloud(self):
         self.arguments += ["--cloud-port", str(self.cloud_port)]

@@ -10,11 +10,10 @@ import tarfile
 import threading
 import unittest
 
-from operating import Server, catalog, cloud_sign_in, run, s3_client, scratch_directory
+from operating import use_small_rings, Server, catalog, cloud_sign_in, run, s3_client, scratch_directory
 from postgresql import PostgreSQL
 from ringfort import BINARY, Client, call, free_port, ringfort, ringfort_json, sign_in
 from test_join import Node, eventually
-from test_rebalance import make_builders
 
 PASSWORD, IMAGE = "the-password", b"image data" * 1000
 
@@ -61,7 +60,7 @@ class ClusterBackupTests(BackupTestCase):
         two, three = Node(self.scratch, "two", one), Node(self.scratch, "three", one)
         for node in (one, two, three):
             self.addCleanup(node.kill)
-        make_builders(one.data)
+        use_small_rings(one.data)
         one.up("--cloud-port", cloud_port, "--admin-password", PASSWORD, *quick)
         for node in (two, three):
             node.join(one.token(), *quick)
@@ -94,10 +93,17 @@ class ClusterBackupTests(BackupTestCase):
 
 class SingleNodeBackupTests(BackupTestCase):
     def start(self, *options):
-        disks = [word for name in "abc" for word in ("--device", self.scratch / name)]
-        store = Server(self.addCleanup, self.scratch, "--admin-password", PASSWORD, *disks, *options)
+        store = Server(self.addCleanup, self.scratch, "--admin-password", PASSWORD, *options)
         self.fill_cloud(store.with_cloud().start().cloud_port)
         return store
+
+    def lose_data_directory(self, store):
+        """Everything but the disks."""
+        store.kill()
+        (store.data / "devices").rename(self.scratch / "disks")
+        shutil.rmtree(store.data)
+        store.data.mkdir()
+        (self.scratch / "disks").rename(store.data / "devices")
 
     def test_a_lost_data_directory_is_recreated(self):
         store = self.start()
@@ -107,8 +113,7 @@ class SingleNodeBackupTests(BackupTestCase):
         command = [BINARY, "backup", "create", "-", "--data", store.data]
         archive = subprocess.run(command, capture_output=True, check=True).stdout
         s3.put_object(Bucket="photos", Key="after the backup", Body=b"cat")
-        store.kill()
-        shutil.rmtree(store.data)
+        self.lose_data_directory(store)
         command = [BINARY, "backup", "restore", "-", "--data", store.data]
         subprocess.run(command, input=archive, capture_output=True, check=True)
         store.restart()
@@ -120,8 +125,7 @@ class SingleNodeBackupTests(BackupTestCase):
         store = self.start("--replicate-every", 1)
         ringfort("backup", "create", self.backup, "--data", store.data)
         store.kill()
-        for name in ("data", "a", "b", "c"):
-            shutil.rmtree(self.scratch / name)
+        shutil.rmtree(store.data)
         ringfort("backup", "restore", self.backup, "--data", store.data)
         store.restart("--replicate-every", 1)
         self.assertEqual(cloud_sign_in(store.cloud_port, "ann's password", user="ann").status, 201)
@@ -195,8 +199,7 @@ class SingleNodeBackupTests(BackupTestCase):
         first, second = server.start().make_database(), server.make_database()
         store = self.start("--cloud-database", server.url(first))
         ringfort("backup", "create", self.backup, "--data", store.data)
-        store.kill()
-        shutil.rmtree(store.data)
+        self.lose_data_directory(store)
         self.assert_refused("--keep-database", self.backup, store.data)
         ringfort("backup", "restore", self.backup, "--data", store.data, "--keep-database")
         self.assert_cloud_is_back(store.restart().cloud_port, store.port)

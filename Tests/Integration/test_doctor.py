@@ -7,7 +7,7 @@ import shlex
 import shutil
 import unittest
 
-from operating import NOBODY, Server, make_certificate, run, scratch_directory
+from operating import give_away, use_small_rings, Server, make_certificate, run, scratch_directory
 from ringfort import ringfort, ringfort_json
 from test_join import Node, eventually
 
@@ -62,6 +62,7 @@ class DoctorTests(unittest.TestCase):
         two = Node(self.scratch, "two", one)
         for node in (one, two):
             self.addCleanup(node.kill)
+        use_small_rings(one.data)
         one.up()
         two.join(one.token(), "--clock-offset-ms", 60_000)
         eventually(lambda: list(self.problems(one)) == ["clock-skew"], "the clock is reported")
@@ -74,8 +75,7 @@ class DoctorTests(unittest.TestCase):
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_files_of_another_owner(self):
         store = Server(self.addCleanup, self.scratch)
-        store.data.mkdir()
-        os.chown(store.data, NOBODY, NOBODY)
+        give_away(store.data)
         store.start()
         self.assertEqual(self.problems(store), {})
         store.stop()
@@ -88,7 +88,7 @@ class DoctorTests(unittest.TestCase):
     def test_a_full_disk(self):
         disk = self.scratch / "small"
         disk.mkdir()
-        store = Server(self.addCleanup, self.scratch, "--replicas", 1, "--device", disk)
+        store = Server(self.addCleanup, self.scratch, "--replicas", 1, "--device", disk, small_rings=False)
         # The mount exists only for the server.
         store.prefix = ["unshare", "-m", "sh", "-ec", f'mount -t tmpfs -o size=200m none {disk}; exec "$@"', "-"]
         store.start()

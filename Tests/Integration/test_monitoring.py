@@ -11,7 +11,16 @@ import time
 import unittest
 
 from botocore.exceptions import ClientError
-from operating import Server, catalog, cloud_sign_in, make_certificate, s3_client, scratch_directory, sourced
+from operating import (
+    use_small_rings,
+    Server,
+    catalog,
+    cloud_sign_in,
+    make_certificate,
+    s3_client,
+    scratch_directory,
+    sourced,
+)
 from ringfort import ROOT, Client, call, ringfort, sign_in
 from test_join import Node, eventually
 
@@ -203,6 +212,7 @@ class AlertTests(unittest.TestCase):
         second = Node(scratch, "two", first)
         for node in (first, second):
             self.addCleanup(node.kill)
+        use_small_rings(first.data)
         first.up()
         client = first.client()
         self.addCleanup(client.close)

@@ -8,7 +8,7 @@ import socket
 import unittest
 
 from botocore.exceptions import ClientError
-from operating import NOBODY, Server, catalog, cloud_sign_in, run, s3_client, scratch_directory, sourced
+from operating import give_away, NOBODY, Server, catalog, cloud_sign_in, run, s3_client, scratch_directory, sourced
 from ringfort import Client, Process, call, free_port, ringfort, ringfort_json, sign_in
 from test_join import eventually
 
@@ -87,20 +87,6 @@ class EnvironmentTests(unittest.TestCase):
         self.assertIn(f". '{self.data}/credentials.env'", self.store.out.read_text())
         self.assertNotIn(SECRET, self.store.tail())
 
-    def test_a_node_joins_from_the_environment_and_uses_its_mounted_disks(self):
-        data, port = self.scratch / "second", free_port()
-        for name in ("sdb", "sdc"):
-            (data / "devices" / name).mkdir(parents=True)
-        (self.scratch / "token").write_text(self.command("token", "create", "--ttl", "5m", "--role", "ALL").stdout)
-        variables = {"JOIN_URL": f"http://127.0.0.1:{self.port}", "TOKEN_FILE": self.scratch / "token"}
-        start_from_environment(
-            self.addClassCleanup, self.scratch, "join", DATA=data, PORT=port, STORAGE_PORT=0, NAME="two", **variables
-        )
-        devices = ringfort_json("status", "--data", data)["devices"]
-        self.assertEqual([d["name"] for d in devices if d["node"] == "two"], ["sdb", "sdc"])
-        self.assertEqual(sourced(data / "credentials.env")["ST_KEY"], PASSWORD)
-        self.assertIn("Buckets", s3_client(port, "minio-root", SECRET).list_buckets())
-
     def test_an_imported_key_pair_signs_requests(self):
         self.assertEqual(self.command("user", "add", "photos:ann", "--role", ".ADMIN").returncode, 0)
         add = ["key", "add", "photos:ann", "--access-key"]
@@ -153,8 +139,26 @@ class StartTests(unittest.TestCase):
             self.assertIn(message, done.stderr)
             self.assertFalse(data.exists(), variables)
 
+    def test_a_node_joins_from_the_environment_and_uses_its_mounted_disks(self):
+        credentials = ["--admin-password", PASSWORD, "--admin-access-key", "minio-root", "--admin-secret-key", SECRET]
+        first = Server(self.addCleanup, self.scratch, *credentials).start()
+        data, port = self.scratch / "second", free_port()
+        for name in ("sdb", "sdc"):
+            (data / "devices" / name).mkdir(parents=True)
+        token = ringfort("token", "create", "--data", first.data, "--ttl", "5m", "--role", "ALL").stdout
+        (self.scratch / "token").write_text(token)
+        variables = {"JOIN_URL": f"http://127.0.0.1:{first.port}", "TOKEN_FILE": self.scratch / "token"}
+        start_from_environment(
+            self.addCleanup, self.scratch, "join", DATA=data, PORT=port, STORAGE_PORT=0, NAME="two", **variables
+        )
+        devices = ringfort_json("status", "--data", data)["devices"]
+        self.assertEqual([d["name"] for d in devices if d["node"] == "two"], ["sdb", "sdc"])
+        self.assertEqual(sourced(data / "credentials.env")["ST_KEY"], PASSWORD)
+        client = s3_client(port, "minio-root", SECRET, "sts")
+        self.assertEqual(client.get_caller_identity()["UserId"], "AUTH_admin")
+
     def test_disks_under_devices_are_used_or_reported(self):
-        store = Server(self.addCleanup, self.scratch)
+        store = Server(self.addCleanup, self.scratch, small_rings=False)
         # The command line overrides the variable.
         store.prefix = ["env", "RINGFORT_PORT=none"]
         for name in ("sdb", "sdc", "sdd", "lost+found"):
@@ -187,8 +191,7 @@ class StartTests(unittest.TestCase):
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_root_leaves_a_service_users_directory_usable(self):
         store = Server(self.addCleanup, self.scratch).with_cloud()
-        store.data.mkdir()
-        os.chown(store.data, NOBODY, NOBODY)
+        give_away(store.data)
         store.start()
         self.assertRegex(pathlib.Path(f"/proc/{store.process.pid}/status").read_text(), rf"Uid:(\s+{NOBODY}){{4}}\n")
         store.stop()
