@@ -4,20 +4,20 @@ import Ring
 
 struct RingCreateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "create", abstract: "Make an empty builder file.",
+        commandName: "create", abstract: "Create an empty builder file.",
         discussion: """
-            The partition power cannot be changed later: take one that gives at least 100 partitions for each device you \
-            will ever have. 2^14 partitions do for 400 devices with 3 replicas.
+            The partition power cannot be changed later. Choose one that gives at least 100 partitions per device at \
+            the cluster's largest size. 2^14 partitions are enough for 400 devices with 3 replicas.
 
             Example:
               ringfort ring create object.builder --part-power 14 --replicas 3 --min-part-hours 1
             """)
 
     @OptionGroup var options: RingBuilderOptions
-    @Option(help: "The ring gets 2 to this power partitions.") var partPower: Int
+    @Option(help: "The partition power: the ring has 2 to this power partitions.") var partPower: Int
     @Option(help: "Replicas of each partition; 3.25 gives a quarter of the partitions a fourth one.")
     var replicas: Double = 3
-    @Option(help: "Hours a partition rests after one of its replicas has moved.") var minPartHours: Int = 1
+    @Option(help: "The minimum number of hours between two moves of a partition.") var minPartHours: Int = 1
 
     func run() throws {
         let builder: RingBuilder
@@ -35,7 +35,7 @@ struct RingAddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add a device.",
         discussion: """
-            Nothing moves before "rebalance". Weights are relative; the size in GB is a good one.
+            No partitions move until you run "rebalance". Weights are relative; the disk size in GB is a good choice.
 
             Example:
               ringfort ring add object.builder --region 1 --zone 2 --ip 10.0.2.7 --port 6200 --device sdb --weight 4000
@@ -43,14 +43,14 @@ struct RingAddCommand: ParsableCommand {
 
     @OptionGroup var options: RingBuilderOptions
     @Option(help: "The outermost failure domain, such as a site.") var region: Int = 1
-    @Option(help: "The failure domain in the region, such as a rack.") var zone: Int
+    @Option(help: "The failure domain within the region, such as a rack.") var zone: Int
     @Option(help: "The address of the node.") var ip: String
     @Option(help: "The port of the storage server.") var port: Int
     @Option(help: "The name of the device on its node.") var device: String
-    @Option(help: "How much it should hold, relative to the others.") var weight: Double
-    @Option(help: "Free text.") var meta: String = ""
-    @Option(help: "The address for replication, if it is another one.") var replicationIp: String?
-    @Option(help: "The port for replication, if it is another one.") var replicationPort: Int?
+    @Option(help: "Its share of the data relative to other devices.") var weight: Double
+    @Option(help: "A free-form note about the device.") var meta: String = ""
+    @Option(help: "The address for replication, if different.") var replicationIp: String?
+    @Option(help: "The port for replication, if different.") var replicationPort: Int?
 
     func validate() throws {
         for port in [port, replicationPort ?? port] where !(1...65535).contains(port) {
@@ -77,7 +77,7 @@ struct RingAddCommand: ParsableCommand {
 
 struct RingSetWeightCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set-weight", abstract: "Give a device more or less to hold.",
+        commandName: "set-weight", abstract: "Change a device's weight.",
         discussion: """
             Weight 0 drains a device as fast as --min-part-hours allows; "remove" empties it at once.
 
@@ -102,17 +102,17 @@ struct RingSetWeightCommand: ParsableCommand {
 
 struct RingSetOverloadCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set-overload", abstract: "Let devices take more than their weight to keep replicas apart.",
+        commandName: "set-overload", abstract: "Set the overload: how far devices may exceed their share to keep replicas apart.",
         discussion: """
-            With 0.1 a device may hold ten per cent more than its share if that keeps replicas of a partition in different \
-            zones or nodes. "ring dispersion" says how much would be needed.
+            With 0.1, a device may hold 10% more than its share if that keeps a partition's replicas in different \
+            zones or nodes. "ring dispersion" shows how much overload is needed.
 
             Example:
               ringfort ring set-overload object.builder 0.1
             """)
 
     @OptionGroup var options: RingBuilderOptions
-    @Argument(help: "The fraction; 0.1 is ten per cent.") var overload: Double
+    @Argument(help: "The overload as a fraction; 0.1 is 10%.") var overload: Double
 
     func run() throws {
         let version = try options.change { builder in
@@ -126,11 +126,11 @@ struct RingSetOverloadCommand: ParsableCommand {
 
 struct RingSetReplicasCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set-replicas", abstract: "Change how many replicas partitions have.",
+        commandName: "set-replicas", abstract: "Change the replica count.",
         discussion: """
-            The next "rebalance" gives partitions the replicas they lack, or takes away those they have too many; what is \
-            taken away stays on its devices until replication removes it. 3.25 gives a quarter of the partitions a fourth one, \
-            so that a change can be made in steps.
+            The next "rebalance" adds or removes replicas to match. Removed replicas stay on their devices until \
+            replication deletes them. 3.25 gives a quarter of the partitions a fourth replica, so you can change the \
+            count gradually.
 
             Example:
               ringfort ring set-replicas object.builder 3.25
@@ -152,17 +152,17 @@ struct RingSetReplicasCommand: ParsableCommand {
 
 struct RingSetMinPartHoursCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set-min-part-hours", abstract: "Change how long partitions rest after they moved.",
+        commandName: "set-min-part-hours", abstract: "Change the minimum time between two moves of a partition.",
         discussion: """
-            Take at least the time a full pass of replication needs: a partition that moves again earlier may be on none of \
-            the devices it is looked for on.
+            Choose at least the duration of a full replication pass. If a partition moves again sooner, its data may \
+            not be on any of the devices that the ring names.
 
             Example:
               ringfort ring set-min-part-hours object.builder 24
             """)
 
     @OptionGroup var options: RingBuilderOptions
-    @Argument(help: "Hours from one move of a partition to the next.") var hours: Int
+    @Argument(help: "The minimum number of hours between two moves of a partition.") var hours: Int
 
     func run() throws {
         let version = try options.change { builder in
@@ -177,10 +177,10 @@ struct RingSetMinPartHoursCommand: ParsableCommand {
 
 struct RingRemoveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Remove a device that is broken or gone.",
+        commandName: "remove", abstract: "Remove a failed or lost device.",
         discussion: """
-            The next "rebalance" moves everything it held at once, whatever moved recently. To empty a device that works, \
-            "set-weight ... 0" is gentler.
+            The next "rebalance" reassigns all of its partitions at once, even those that moved recently. To drain a \
+            working device gradually, use "set-weight ... 0".
 
             Example:
               ringfort ring remove object.builder 3
@@ -202,18 +202,19 @@ struct RingRemoveCommand: ParsableCommand {
 
 struct RingRebalanceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rebalance", abstract: "Move partitions to where they belong and write the ring file.",
+        commandName: "rebalance", abstract: "Reassign partitions to devices and write the ring file.",
         discussion: """
-            At most one replica of a partition moves at a time, so that two of three stay where they are: run it again, \
-            after --min-part-hours and when replication has caught up, until nothing moves. Balance is the worst device's \
-            distance from its share in per cent; dispersion the per cent of replicas that are closer together than they need be.
+            At most one replica of a partition moves at a time, so two of three stay in place. Run it again after \
+            --min-part-hours, once replication has caught up, until nothing moves. Balance is the largest deviation of \
+            a device from its share, in percent. Dispersion is the percentage of replicas that are closer together \
+            than necessary.
 
             Example:
               ringfort ring rebalance object.builder        (writes object.ring.gz)
             """)
 
     @OptionGroup var options: RingBuilderOptions
-    @Option(help: "The same builder and seed give the same ring.") var seed: UInt64 = 0
+    @Option(help: "The random seed. The same builder and seed produce the same ring.") var seed: UInt64 = 0
     @Flag(help: "Move partitions even if they moved recently.") var force = false
 
     func run() throws {

@@ -4,11 +4,11 @@ import ArgumentParser
 struct RingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ring",
-        abstract: "Make rings and look into them.",
+        abstract: "Build and inspect rings.",
         discussion: """
-            A ring says which devices hold what. Its builder file (object.builder) remembers devices, weights and when \
-            partitions moved; "rebalance" writes the ring file that servers read (object.ring.gz) beside it, in the \
-            format of OpenStack Swift.
+            A ring maps partitions to devices. Its builder file (object.builder) records the devices, their weights \
+            and when partitions last moved. "rebalance" writes the ring file that servers read (object.ring.gz) next \
+            to it, in OpenStack Swift's format.
 
             A first ring:
               ringfort ring create object.builder --part-power 14 --replicas 3 --min-part-hours 1

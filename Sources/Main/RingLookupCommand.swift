@@ -3,11 +3,11 @@ import Ring
 
 struct RingLookupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "lookup", abstract: "Show where names live.",
+        commandName: "lookup", abstract: "Show which partition and devices a name maps to.",
         discussion: """
-            A name is account, account/container or account/container/object; a slash before it changes nothing. Prefix and suffix are the \
-            cluster's secrets (swift_hash_path_prefix and _suffix in OpenStack Swift's swift.conf); without the right ones \
-            the answer is wrong. Any ring file will do, OpenStack Swift's too.
+            A name is account, account/container or account/container/object, with an optional leading slash. The \
+            prefix and suffix are cluster secrets (swift_hash_path_prefix and _suffix in OpenStack Swift's \
+            swift.conf); without the right ones, the result is wrong. Ring files from OpenStack Swift work too.
 
             Example:
               ringfort ring lookup object.ring.gz /AUTH_test/photos/cat.jpg --suffix changeme

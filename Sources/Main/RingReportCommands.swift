@@ -6,7 +6,7 @@ struct RingShowCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the settings and the devices of a builder file.",
         discussion: """
-            Balance is by how many per cent a device holds more (or less) than its weight says.
+            Balance is the percentage by which a device holds more (or less) than its share by weight.
 
             Example:
               ringfort ring show object.builder
@@ -76,10 +76,10 @@ private func printColumns(_ rows: [[String]]) {
 
 struct RingDispersionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "dispersion", abstract: "Show how well replicas are kept apart.",
+        commandName: "dispersion", abstract: "Show how well replicas are spread across failure domains.",
         discussion: """
-            For every region, zone, node and device: how many partitions have 0, 1, 2 and so on replicas in it, how many \
-            replicas it should have at most, and how many replicas are above that.
+            For every region, zone, node and device, shows how many partitions have 0, 1, 2 or more replicas there, \
+            the maximum number of replicas that it should have, and how many replicas exceed that.
 
             Example:
               ringfort ring dispersion object.builder
@@ -132,10 +132,10 @@ struct RingDispersionCommand: ParsableCommand {
 
 struct RingValidateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "validate", abstract: "Check a builder file and the ring file beside it.",
+        commandName: "validate", abstract: "Validate a builder file and the ring file next to it.",
         discussion: """
-            Every replica has a device that exists, no device holds a partition twice, and the ring file is the one of this \
-            builder. Exits with an error if not.
+            Checks that every replica is assigned to an existing device, that no device holds a partition twice, and \
+            that the ring file matches the builder. Exits with an error otherwise.
 
             Example:
               ringfort ring validate object.builder

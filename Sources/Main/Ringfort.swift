@@ -12,16 +12,22 @@ struct Ringfort: ParsableCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "ringfort",
-        abstract: "A distributed object store that speaks the OpenStack Swift API.",
+        abstract: "A distributed object store with the S3 and Swift APIs, and OpenStack services built on it.",
         discussion: """
-            Start a store with everything it needs in one process, and use it with any Swift client:
+            Start a complete store in one process, and use it with any S3 or Swift client:
 
               ringfort up --data ./data
               . ./data/credentials.env
               swift upload photos ~/Pictures
+              aws s3 ls s3://photos
 
-            Every command explains itself with --help and answers scripts with --json. For completion in your shell:
-            ringfort --generate-completion-script bash > /etc/bash_completion.d/ringfort
+            Add --cloud-port 5000 to also run the OpenStack identity (Keystone), image (Glance) and block storage \
+            (Cinder) services.
+
+            Use --help with any command for details, and --json for output that scripts can parse. To install shell \
+            completion:
+
+              ringfort --generate-completion-script bash > /etc/bash_completion.d/ringfort
             """,
         version: ProgramReport.own.text,
         subcommands: [

@@ -11,7 +11,7 @@ struct RunningStoreOptions: ParsableArguments {
     @OptionGroup var location: DataOptions
     var data: String { location.path }
 
-    @Flag(help: "Answer as JSON.")
+    @Flag(help: "Print the result as JSON.")
     var json = false
 
     /// Asks the node; its connections are closed at the end.

@@ -7,9 +7,9 @@ import StorageWire
 struct DeviceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "device",
-        abstract: "List, add, drain, remove, replace and weigh the devices of the cluster.",
+        abstract: "List, add, drain, remove, replace and reweight the cluster's devices.",
         discussion: """
-            A device is named NODE/NAME, NAME if no other node has one of that name, or by its number.
+            Identify a device by NODE/NAME, by NAME if that is unique in the cluster, or by its id.
 
             Examples:
               ringfort device list --data ./data
@@ -64,8 +64,8 @@ struct DeviceCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the devices, as the map of the cluster has them.",
-            discussion: "Example: ringfort device list --data ./data --json (`ringfort status` also asks each node)")
+            abstract: "List the devices in the cluster map.",
+            discussion: "Example: ringfort device list --data ./data --json (`ringfort status` also queries each node)")
         @OptionGroup var options: RunningStoreOptions
 
         func run() throws {
@@ -107,14 +107,14 @@ struct DeviceCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add a device to the node that runs on --data.",
             discussion: """
-                PATH is a folder on the node's disk; its last part names the device.
+                PATH is a directory on the node's disk. Its last component becomes the device name.
 
                 Example: ringfort device add --data ./data /disks/c --weight 100
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "An absolute path.") var path: String
         @Option(
-            help: "How much it holds compared with others; as much as the usual device of the cluster if you don't say."
+            help: "Its share of the data relative to other devices (default: the weight of a typical device in the cluster)."
         )
         var weight: Double?
 
@@ -133,10 +133,10 @@ struct DeviceCommand: ParsableCommand {
 
     struct Drain: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move what a device holds to others.",
+            abstract: "Move a device's data to other devices.",
             discussion: "Example: ringfort device drain --data ./data store-2/d1")
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "NODE/NAME, NAME or number.") var device: String
+        @Argument(help: "NODE/NAME, NAME or device id.") var device: String
 
         func run() throws {
             let result = try options.ask {
@@ -148,16 +148,16 @@ struct DeviceCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Take a device out of the cluster.",
+            abstract: "Remove a device from the cluster.",
             discussion: """
-                Refused while it has partitions or data, unless --force: then what it held is made again from the other
-                replicas, all at once. That is for a device that is lost.
+                Fails while the device still has partitions or data. Use --force for a lost device: all of its data is \
+                then rebuilt from the other replicas at once.
 
                 Example: ringfort device remove --data ./data store-2/d1
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "NODE/NAME, NAME or number.") var device: String
-        @Flag(help: "Also when it still has data.") var force = false
+        @Argument(help: "NODE/NAME, NAME or device id.") var device: String
+        @Flag(help: "Remove the device even if it still has data.") var force = false
 
         func run() throws {
             let result = try options.ask { client in
@@ -172,18 +172,18 @@ struct DeviceCommand: ParsableCommand {
 
     struct Replace: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Put an empty disk in the place of a device.",
+            abstract: "Replace a device with an empty disk.",
             discussion: """
-                The device keeps its number and its partitions; what it held is made again from the other replicas. So
-                one that still works is not given up while other devices are away or being filled, unless --force.
+                The device keeps its id and its partitions, and its data is rebuilt from the other replicas. Without \
+                --force, a working device is not replaced while other devices are unreachable or backfilling.
 
                 Example: ringfort device replace --data ./data store-2/d1 --with /disks/new
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "NODE/NAME, NAME or number.") var device: String
-        @Option(name: .customLong("with"), help: "The folder of the new disk on the device's node, an absolute path.")
+        @Argument(help: "NODE/NAME, NAME or device id.") var device: String
+        @Option(name: .customLong("with"), help: "The absolute path of the new disk's directory on the device's node.")
         var path: String
-        @Flag(help: "Also when it may have the last copy of something.") var force = false
+        @Flag(help: "Replace the device even if it may hold the last replica of some data.") var force = false
 
         func run() throws {
             guard path.hasPrefix("/") else { throw CommandError("\(path) is not an absolute path") }
@@ -206,11 +206,11 @@ struct DeviceCommand: ParsableCommand {
 
     struct SetWeight: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set-weight", abstract: "Give a device more or less to hold; also ends draining.",
+            commandName: "set-weight", abstract: "Change a device's weight. This also cancels draining.",
             discussion: "Example: ringfort device set-weight --data ./data store-2/d1 50")
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "NODE/NAME, NAME or number.") var device: String
-        @Argument(help: "How much it holds compared with others.") var weight: Double
+        @Argument(help: "NODE/NAME, NAME or device id.") var device: String
+        @Argument(help: "Its share of the data relative to other devices.") var weight: Double
 
         func run() throws {
             let weight = try DeviceCommand.checked(weight)

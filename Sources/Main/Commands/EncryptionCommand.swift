@@ -10,11 +10,11 @@ import StorageWire
 struct EncryptionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "encryption",
-        abstract: "Encrypt the links between the nodes, or show whether they are.",
+        abstract: "Turn encryption between nodes on or off, or show its status.",
         discussion: """
-            Nodes always show each other that they hold the cluster's key. Encrypted (TLS 1.3 with a key derived from that
-            one; there are no certificates), nobody in between can read or change what they say. It is a setting of the
-            whole cluster and can be changed while it runs: no request fails.
+            Nodes always authenticate each other with the cluster key. With encryption (TLS 1.3 with a key derived \
+            from the cluster key, without certificates), nobody on the network can read or modify their traffic. The \
+            setting applies to the whole cluster and can be changed while it runs, without failing any request.
 
             Examples:
               ringfort encryption status --data ./data
@@ -24,11 +24,11 @@ struct EncryptionCommand: ParsableCommand {
 
     struct On: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Encrypt the links between the nodes, and turn away peers that don't.",
+            abstract: "Encrypt the traffic between nodes, and reject unencrypted connections.",
             discussion: """
-                Each node goes over when it hears of the change, within seconds: its new calls travel encrypted, and it lets
-                nobody in that does not encrypt. A link in the clear that is there ends with the calls on it; it takes new ones
-                for half a minute, from nodes that have not heard yet. A node that is away hears of it when it is back.
+                Each node switches within seconds: it encrypts new requests and rejects new unencrypted connections. \
+                An existing unencrypted connection accepts requests for another 30 seconds, from nodes that have not \
+                switched yet, and closes when its requests finish. An unreachable node switches when it returns.
 
                 Example: ringfort encryption on --data ./data
                 """)
@@ -39,7 +39,7 @@ struct EncryptionCommand: ParsableCommand {
 
     struct Off: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Let the nodes talk in the clear.",
+            abstract: "Turn off encryption between nodes.",
             discussion: "Example: ringfort encryption off --data ./data")
         @OptionGroup var options: RunningStoreOptions
 
@@ -48,9 +48,9 @@ struct EncryptionCommand: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show whether links are encrypted, and try at each node whether it takes one that is not.",
+            abstract: "Show whether encryption is on, and test whether each node accepts an unencrypted connection.",
             discussion: """
-                A node that turns it away writes so to its log.
+                A node that rejects the test connection logs the rejection.
 
                 Examples:
                   ringfort encryption status --data ./data

@@ -6,18 +6,18 @@ import Ring
 /// `ringfort identity`: what operators do with the identity service.
 struct IdentityCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "identity", abstract: "Look after OpenStack's identity service.",
+        commandName: "identity", abstract: "Administer the OpenStack identity service (Keystone).",
         subcommands: [RotateKeysCommand.self, PasswordsCommand.self, OpenIDCommand.self])
 }
 
 /// `ringfort identity rotate-keys`
 struct RotateKeysCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rotate-keys", abstract: "Seal new tokens with another key.",
+        commandName: "rotate-keys", abstract: "Rotate the keys that encrypt tokens.",
         discussion: """
-            The key that was made for it at the last rotation takes over, and the next one is made. A running server notices within a
-            second. Tokens that are out stay good: they last an hour, and a key opens them until two rotations later. It is refused
-            when a token would end before its time.
+            The key staged by the last rotation becomes the primary key, and a new key is staged. A running server \
+            picks up the change within a second. Existing tokens stay valid: they last an hour, and a key can decrypt \
+            them until two rotations later. The command refuses a rotation that would invalidate unexpired tokens.
 
             Example:
               ringfort identity rotate-keys --data /srv/ringfort
@@ -26,7 +26,7 @@ struct RotateKeysCommand: ParsableCommand {
     @OptionGroup var location: DataOptions
     var data: String { location.path }
 
-    @Flag(help: "Also where tokens end before their time: when a key is known to somebody.")
+    @Flag(help: "Rotate even if that invalidates unexpired tokens, for example after a key has leaked.")
     var force = false
 
     @Flag(help: "Print the result as JSON.")
@@ -45,10 +45,10 @@ struct RotateKeysCommand: ParsableCommand {
 /// `ringfort identity passwords`
 struct PasswordsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "passwords", abstract: "Say what passwords have to be like, and what wrong ones lead to.",
+        commandName: "passwords", abstract: "Show or change the password and lockout policy.",
         discussion: """
-            Without options it prints what holds. A running server goes by it at once. What is said of one user comes first: see the
-            options of `openstack user set`, such as --ignore-password-expiry.
+            Without options, prints the current policy. A running server applies changes immediately. Per-user options \
+            take precedence: see `openstack user set`, for example --ignore-password-expiry.
 
             Example:
               ringfort identity passwords --data /srv/ringfort --lock-after 5 --lock-for 900 --expire-after 180 --remember 5
@@ -59,7 +59,7 @@ struct PasswordsCommand: ParsableCommand {
 
     private static let most = 100_000_000
 
-    @Option(help: "Lock a user out after so many wrong passwords in a row; 0: never.")
+    @Option(help: "Lock a user out after this many consecutive wrong passwords; 0 for never.")
     var lockAfter: Int?
 
     @Option(help: "How long a lockout lasts, in seconds or as 15m, 1h.", transform: OptionValues.wholeSeconds)
@@ -68,13 +68,13 @@ struct PasswordsCommand: ParsableCommand {
     @Option(help: "When passwords expire, in days or as 90d, 26w; 0 for never.", transform: OptionValues.wholeDays)
     var expireAfter: Int?
 
-    @Option(help: "Refuse so many of a user's last passwords when he changes it.")
+    @Option(help: "How many of a user's previous passwords cannot be reused.")
     var remember: Int?
 
-    @Option(help: "A regular expression that new passwords match as a whole; empty: any will do.")
+    @Option(help: "A regular expression that new passwords must match in full; empty allows any password.")
     var match: String?
 
-    @Flag(inversion: .prefixedNo, help: "Have a password changed first that somebody else has set.")
+    @Flag(inversion: .prefixedNo, help: "Require users to change a password that someone else set before they can sign in.")
     var changeFirst: Bool?
 
     @Flag(help: "Print the result as JSON.")

@@ -8,8 +8,8 @@ struct NodeCommand: ParsableCommand {
         commandName: "node",
         abstract: "List, drain and remove the nodes of the cluster.",
         discussion: """
-            Changes are made by the node that runs on --data; a majority of the nodes has to agree, which they do within
-            seconds when they can be reached. `ringfort join` adds a node.
+            The node that runs on --data makes the change. A majority of the nodes must agree, which takes seconds if \
+            they are reachable. To add a node, use `ringfort join`.
 
             Examples:
               ringfort node list --data ./data
@@ -20,8 +20,8 @@ struct NodeCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the nodes, as the map of the cluster has them.",
-            discussion: "Example: ringfort node list --data ./data --json (`ringfort status` also asks each node)")
+            abstract: "List the nodes in the cluster map.",
+            discussion: "Example: ringfort node list --data ./data --json (`ringfort status` also queries each node)")
         @OptionGroup var options: RunningStoreOptions
 
         func run() throws {
@@ -45,10 +45,10 @@ struct NodeCommand: ParsableCommand {
 
     struct Drain: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move what a node's devices hold to others.",
+            abstract: "Move a node's data to other nodes.",
             discussion: """
-                The node serves what it still has. Of each partition one replica moves at a time, and the next when that has
-                arrived; `ringfort rebalance status --watch` ends when all have.
+                The node keeps serving the data that it still has. Only one replica of each partition moves at a time. \
+                `ringfort rebalance status --watch` exits when all of them have moved.
 
                 Example: ringfort node drain --data ./data store-3
                 """)
@@ -62,16 +62,16 @@ struct NodeCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Take a node out of the cluster.",
+            abstract: "Remove a node from the cluster.",
             discussion: """
-                Refused while its devices have partitions or data, unless --force: then what it held is made again from the
-                other replicas, all at once. That is for a node that is lost.
+                Fails while the node's devices still have partitions or data. Use --force for a lost node: all of its \
+                data is then rebuilt from the other replicas at once.
 
                 Example: ringfort node remove --data ./data store-3 --force
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The name of the node.") var name: String
-        @Flag(help: "Also when it still has data.") var force = false
+        @Flag(help: "Remove the node even if it still has data.") var force = false
 
         func run() throws {
             let result = try options.ask { client in
@@ -89,14 +89,14 @@ struct NodeCommand: ParsableCommand {
 
     struct Forget: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Take out nodes that are lost for good when the others are no majority.",
+            abstract: "Remove permanently lost nodes when the remaining nodes are not a majority.",
             discussion: """
-                Of two nodes one is no majority, so that nothing can be changed without the other. If that never comes back,
-                this decides alone. Name every node that is lost. Whatever only those had is lost with them; the rest is made
-                again from the replicas that are left.
+                Cluster changes need a majority, so a two-node cluster cannot be changed while one node is down. If \
+                that node will never return, this command removes it without a majority. Name every lost node. Data \
+                that only those nodes had is lost; the rest is rebuilt from the remaining replicas.
 
-                Be sure that the nodes are off and stay off: one that is only cut off and still serves clients would lose
-                what it takes from them. Should it meet the others again, it is no member any more.
+                Make sure that the nodes are off and stay off. A node that is only cut off from the others and still \
+                serves clients would lose the writes that it accepts. If it reconnects, it is no longer a member.
 
                 Example: ringfort node forget --data ./data store-2
                 """)
@@ -111,19 +111,19 @@ struct NodeCommand: ParsableCommand {
 
     struct Rebalance: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Move what earlier changes could not move yet.",
+            abstract: "Move the partitions that earlier changes could not move yet.",
             discussion: """
-                Of each partition one replica moves at a time, and then the partition rests for min_part_hours, since its
-                data has to follow; the cluster notices by itself when it has (`ringfort rebalance status`). With --settled
-                you say that all data is where it belongs, so that every partition may move again; said too early, names
-                can be missing until it is.
+                Only one replica of a partition moves at a time. The partition then cannot move for min_part_hours, so \
+                that its data can be replicated; the cluster detects when that has finished (`ringfort rebalance \
+                status`). --settled declares that all data is in place, so that every partition can move again. If you \
+                use it too early, objects can appear to be missing until replication catches up.
 
                 Examples:
                   ringfort node rebalance --data ./data
                   ringfort node rebalance --data ./data --settled
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Flag(help: "The data of all earlier changes has moved.") var settled = false
+        @Flag(help: "Declare that the data of all earlier changes has finished moving.") var settled = false
 
         func run() throws {
             try options.ask { try $0.change(.rebalance(settled: settled)) }

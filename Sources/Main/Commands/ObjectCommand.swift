@@ -8,16 +8,16 @@ import StorageWire
 /// `ringfort object`: single objects as an operator looks at them.
 struct ObjectCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "object", abstract: "Look at single objects.",
+        commandName: "object", abstract: "Inspect individual objects.",
         discussion: "Example: ringfort object where --data ./data AUTH_admin/demo/README.md",
         subcommands: [Where.self])
 
     struct Where: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show where an object belongs and what each place holds of it.",
+            abstract: "Show where an object's replicas belong and what each device has.",
             discussion: """
-                Prints the partition, the devices of its copies, the devices that stand in for them, and the version that
-                each has. With a store running, the devices are asked; without one, only the places are shown.
+                Prints the partition, its primary and handoff devices, and the version of the object on each. If the \
+                store is not running, only the locations are shown.
 
                 Example:
                   ringfort object where --data ./data AUTH_admin/demo/README.md
@@ -25,8 +25,8 @@ struct ObjectCommand: ParsableCommand {
 
         @OptionGroup var location: DataOptions
         var data: String { location.path }
-        @Flag(help: "Answer as JSON.") var json = false
-        @Argument(help: "ACCOUNT/CONTAINER/OBJECT, the account with or without its prefix AUTH_.") var name: String
+        @Flag(help: "Print the result as JSON.") var json = false
+        @Argument(help: "ACCOUNT/CONTAINER/OBJECT. The account's AUTH_ prefix is optional.") var name: String
 
         func run() throws {
             guard let path = StorePath(name), let container = path.container, let object = path.object else {

@@ -8,10 +8,10 @@ import Ring
 /// `ringfort identity openid`
 struct OpenIDCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "openid", abstract: "Say how the tokens of an identity provider are looked at (OpenID Connect).",
+        commandName: "openid", abstract: "Configure how an OpenID Connect identity provider's tokens are validated.",
         discussion: """
-            The provider's remote id is the issuer: the server asks it for its addresses and keys. Without options it prints what holds.
-            A running server goes by it at once.
+            The provider's remote id is the issuer URL, from which the server discovers its endpoints and keys. \
+            Without options, prints the current settings. A running server applies changes immediately.
 
             Example:
               openstack identity provider create --remote-id https://login.example.org corporate
@@ -29,30 +29,30 @@ struct OpenIDCommand: ParsableCommand {
     @Option(name: .customLong("protocol"), help: "The protocol's id.")
     var way = "openid"
 
-    @Option(help: "Whom tokens have to be for (`aud`). Others are refused.")
+    @Option(help: "The audience (`aud`) that tokens must have. Other tokens are rejected.")
     var audience: String?
 
     @Option(
         help:
-            "What the provider knows this cloud as. Needed for tokens that only the provider can read; empty: nothing.")
+            "This cloud's client id at the provider. Needed to introspect opaque tokens; empty clears it.")
     var clientID: String?
 
-    @Option(help: "A file with the secret that belongs to it.")
+    @Option(help: "A file with the client secret.")
     var clientSecretFile: String?
 
     @Option(
         help:
-            "A file with the provider's public keys (JSON Web Key Set), instead of those that it publishes; empty: none."
+            "A file with the provider's public keys (JSON Web Key Set), to use instead of the published ones; empty clears it."
     )
     var keys: String?
 
     @Option(
         help:
-            "Where users sign in with a browser, such as https://dashboard/auth/websso/; repeat it for several. Empty: nowhere."
+            "A trusted dashboard URL for browser sign-in, such as https://dashboard/auth/websso/; repeat for several. Empty clears the list."
     )
     var dashboard: [String] = []
 
-    @Flag(help: "Forget all of it: nobody can sign in that way any more.")
+    @Flag(help: "Remove these settings, which disables sign-in through this provider and protocol.")
     var forget = false
 
     @Flag(help: "Print the result as JSON.")

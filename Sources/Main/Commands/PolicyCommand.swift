@@ -6,10 +6,10 @@ import Ring
 struct PolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
-        abstract: "List, add and change storage policies: how many copies of its objects a container keeps.",
+        abstract: "List, add and change storage policies, which set how many replicas a container's objects have.",
         discussion: """
-            A container gets its policy when it is made, by X-Storage-Policy or the default, and keeps it for good. So a
-            policy is never removed; --deprecated closes it for new containers.
+            A container gets its policy at creation, from X-Storage-Policy or the default, and keeps it permanently. A \
+            policy therefore cannot be removed; --deprecated stops new containers from using it.
 
             Examples:
               ringfort policy list --data ./data
@@ -49,25 +49,25 @@ struct PolicyCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Add a storage policy, over all devices.",
+            abstract: "Add a storage policy that uses all devices.",
             discussion: """
-                All nodes have to answer, and to run ringfort 0.3 or newer.
+                All nodes must be reachable and run ringfort 0.3 or newer.
 
                 Example: ringfort policy add --data ./data precious --replicas 4 --alias gold
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "1 to 64 letters, digits, dots, dashes and underscores; clients may write it in any case.")
+        @Argument(help: "1 to 64 letters, digits, dots, dashes and underscores; case-insensitive for clients.")
         var name: String
-        @Option(help: "Another name for it; may be given several times.") var alias: [String] = []
-        @Option(help: "How many copies it keeps (as many as the first policy).") var replicas: Int?
-        @Flag(help: "Containers whose makers name no policy get this one.") var `default` = false
+        @Option(help: "An alias for the policy; repeat for several.") var alias: [String] = []
+        @Option(help: "The number of replicas (default: the same as the first policy).") var replicas: Int?
+        @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
         @Option(
             help: ArgumentHelp(
                 "strong (always used by the first policy), or eventual.",
                 discussion: """
-                    Strong: every read and listing shows the last write that succeeded; without a majority of the copies the
-                    answer is 503. Eventual: as OpenStack Swift does it. What can be reached answers, other devices stand in for
-                    those that can't, and a read may miss a write for a while.
+                    Strong: every read and listing reflects the last successful write; without a majority of the \
+                    replicas, the response is 503. Eventual: as in OpenStack Swift. Any reachable replica responds, \
+                    handoff devices stand in for unreachable ones, and a read may miss a recent write.
                     """))
         var consistency = Consistency.strong
 
@@ -88,7 +88,7 @@ struct PolicyCommand: ParsableCommand {
 
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Change the names of a storage policy, make it the default, or close it for new containers.",
+            abstract: "Rename a storage policy, change its aliases, make it the default, or deprecate it.",
             discussion: """
                 Examples:
                   ringfort policy set --data ./data precious --default
@@ -96,11 +96,11 @@ struct PolicyCommand: ParsableCommand {
                   ringfort policy set --data ./data old --deprecated
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "One of its names.") var name: String
+        @Argument(help: "The policy's name or one of its aliases.") var name: String
         @Option(help: "Its new name.") var rename: String?
-        @Option(help: "Another name for it; may be given several times. Those that it had go.") var alias: [String] = []
-        @Flag(help: "Containers whose makers name no policy get this one.") var `default` = false
-        @Flag(inversion: .prefixedNo, help: "New containers can't have it.") var deprecated: Bool?
+        @Option(help: "An alias for the policy; repeat for several. Replaces the existing aliases.") var alias: [String] = []
+        @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
+        @Flag(inversion: .prefixedNo, help: "Stop new containers from using this policy.") var deprecated: Bool?
 
         func validate() throws {
             try PolicyCommand.check(alias + (rename.map { [$0] } ?? []))

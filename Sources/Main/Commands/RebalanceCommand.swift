@@ -9,11 +9,12 @@ import StorageWire
 struct RebalanceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rebalance",
-        abstract: "Show what moves between the devices, hold it, or slow it down.",
+        abstract: "Show, pause or throttle data movement between devices.",
         discussion: """
-            After a node or a device came, is drained or is removed, the replicators bring the data to where the new rings
-            say. One replica of a partition moves at a time; when all data has followed, the cluster notices by itself and
-            moves what had to rest, until nothing is left. Nothing is called settled while a node does not answer.
+            After a node or device is added, drained or removed, the replicators move data to where the new rings \
+            place it. Only one replica of a partition moves at a time. When that data has arrived, the cluster \
+            automatically starts the moves that had to wait, until none are left. The cluster is never reported as \
+            settled while a node is unreachable.
 
             Examples:
               ringfort rebalance status --data ./data --watch
@@ -25,21 +26,23 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show what is left to move for each device, and how long that takes.",
+            abstract: "Show how much data each device still has to move, and the estimated time.",
             discussion: """
-                PARTITIONS are replicas that belong on the device, BEHIND those of them that it has not got wholly, OBJECTS
-                (tombstones too) and TABLES (containers and accounts) those on it that belong elsewhere and are not known to
-                be there. SIZE is read from the index, and is an estimate where many objects are over 256 KiB. RATE is that
-                of the device's node. Objects and tables are counted per copy.
+                PARTITIONS is the number of partition replicas assigned to the device, and BEHIND is how many of them \
+                are still backfilling. OBJECTS (including tombstones) and TABLES (container and account listings) \
+                count items on the device that belong elsewhere and are not yet confirmed to be there; both are \
+                counted per replica. SIZE comes from the index, and is an estimate if many objects are larger than 256 \
+                KiB. RATE is the rate of the device's node.
 
-                With --watch the figures come every second until all is settled; the exit code is 0 then.
+                With --watch, the figures are printed every second until the cluster has settled, and the exit code is \
+                then 0.
 
                 Examples:
                   ringfort rebalance status --data ./data
                   ringfort rebalance status --data ./data --watch --timeout 3600 --json
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Flag(help: "Again every second, until all is settled; with --json one line each time.") var watch = false
+        @Flag(help: "Repeat every second until the cluster has settled; with --json, one line per update.") var watch = false
         @Option(
             help: "With --watch: exit with 1 after this long, in seconds or as 15m, 2h.",
             transform: OptionValues.seconds)
@@ -96,9 +99,10 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Pause: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Hold the replicators of all nodes until they are resumed, also over restarts.",
+            abstract: "Pause the replicators on all nodes until they are resumed, even across restarts.",
             discussion: """
-                Nothing is repaired or moved meanwhile, and nothing counts as settled. Writes and reads go on.
+                While they are paused, nothing is repaired or moved, and the cluster does not settle. Reads and writes \
+                continue.
 
                 Example: ringfort rebalance pause --data ./data
                 """)
@@ -109,7 +113,7 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Resume: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Let the replicators of all nodes go on.",
+            abstract: "Resume the replicators on all nodes.",
             discussion: "Example: ringfort rebalance resume --data ./data")
         @OptionGroup var options: WorkersCommand.StoreOptions
 
@@ -118,14 +122,14 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Pace: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Set how fast the replicators of each node may be.",
+            abstract: "Limit the replication rate of each node.",
             discussion: """
-                UNITS are objects (and, of the other replicator, tables) per second and node; 0 is no limit.
+                UNITS is objects per second per node (tables, for the replicator of listings); 0 means no limit.
 
                 Example: ringfort rebalance pace 200 --data ./data
                 """)
         @OptionGroup var options: WorkersCommand.StoreOptions
-        @Argument(help: "Objects per second and node, 0 for no limit.") var units: Int64
+        @Argument(help: "Objects per second per node; 0 for no limit.") var units: Int64
 
         func validate() throws {
             guard units >= 0 else { throw ValidationError("a pace is a number of units per second, or 0 for no limit") }

@@ -70,9 +70,10 @@ func checkPort(_ port: Int, _ name: String) throws {
 struct EncryptionOptions: ParsableArguments {
     @Flag(
         help: ArgumentHelp(
-            "Encrypt the links to and from other nodes, and turn away peers that don't.",
+            "Encrypt the traffic to and from other nodes, and reject unencrypted connections.",
             discussion: """
-                Without it, links are encrypted with nodes that want it. So processes can be restarted with it one by one.
+                Without it, traffic is still encrypted with nodes that require it, so you can turn it on one process \
+                at a time.
                 """))
     var encrypt = false
 

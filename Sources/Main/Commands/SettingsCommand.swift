@@ -7,10 +7,10 @@ import Ring
 struct SettingsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "settings",
-        abstract: "Show and change what the proxies of the cluster go by: read-only accounts, rate limits and more.",
+        abstract: "Show and change cluster settings: read-only accounts, rate limits and more.",
         discussion: """
-            Settings belong to the cluster: any node takes a change, and all that can be reached go by it when the command
-            returns. No process has to be started again. What is refused changes nothing.
+            Settings apply to the whole cluster. Change them on any node; all reachable nodes have applied the change \
+            when the command returns. No restart is needed. A rejected change has no effect.
 
             Examples:
               ringfort settings --data ./data
@@ -21,7 +21,7 @@ struct SettingsCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show all settings: what is in force, and what each is for.",
+            abstract: "List all settings with their current values and descriptions.",
             discussion: "Example: ringfort settings list --data ./data --json")
         @OptionGroup var options: RunningStoreOptions
 
@@ -55,12 +55,13 @@ struct SettingsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Change a setting.",
             discussion: """
-                For the first setting of a cluster all nodes have to answer, and to run ringfort 0.5 or newer.
+                The first time a setting is changed in a cluster, all nodes must be reachable and run ringfort 0.5 or \
+                newer.
 
                 Example: ringfort settings set --data ./data read-only.accounts photos,videos
                 """)
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "As `ringfort settings` shows it.") var name: String
+        @Argument(help: "The name of the setting, as listed by `ringfort settings`.") var name: String
         @Argument(help: "The new value. Sizes and durations take units, such as 10GiB or 5m.") var value: String
 
         func run() throws {
@@ -77,10 +78,10 @@ struct SettingsCommand: ParsableCommand {
 
     struct Unset: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Let a setting have its default again.",
+            abstract: "Reset a setting to its default.",
             discussion: "Example: ringfort settings unset --data ./data read-only")
         @OptionGroup var options: RunningStoreOptions
-        @Argument(help: "As `ringfort settings` shows it.") var name: String
+        @Argument(help: "The name of the setting, as listed by `ringfort settings`.") var name: String
 
         func run() throws {
             let name = self.name.lowercased()

@@ -15,9 +15,8 @@ struct StorageCommand: ServingCommand {
         commandName: "storage",
         abstract: "Serve the devices of this node to proxies and other nodes.",
         discussion: """
-            The rings say which devices are here: those with the address and port that this process listens on. The
-            cluster directory (rings, cluster.json) is the same on all nodes. Peers prove that they hold the key of the
-            cluster before they are answered.
+            The process serves the devices that the rings list at its address and port. The cluster directory (rings, \
+            cluster.json) must be the same on all nodes. Peers must authenticate with the cluster key.
 
             Example (three of these and a proxy on one machine, rings made with `ringfort ring`):
               ringfort storage --cluster ./cluster --data ./node1 --port 6201
@@ -88,7 +87,7 @@ struct StorageCommand: ServingCommand {
 struct ProxyCommand: ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: "proxy",
-        abstract: "Serve the Swift API on devices that `ringfort storage` processes have.",
+        abstract: "Serve the S3 and Swift APIs in front of separate `ringfort storage` processes.",
         discussion: """
             Rings and secrets are read from the data directory; nodes are reached at the addresses in the rings. Any
             number of proxies may run, on any machine.
@@ -110,7 +109,7 @@ struct ProxyCommand: ServingCommand {
 
     @Option(
         help: ArgumentHelp(
-            "What `ringfort settings set` sets in other clusters; may be given several times.", valueName: "name=value")
+            "A setting, as `ringfort settings set` takes it in other clusters; repeat for several.", valueName: "name=value")
     )
     var setting: [String] = []
 

@@ -7,7 +7,7 @@ import Ring
 /// `ringfort token`: what lets a new node into the cluster.
 struct TokenCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Make tokens that let new nodes into the cluster.",
+        commandName: "token", abstract: "Create join tokens for new nodes.",
         discussion: """
             Example:
               ringfort token create --data ./data --ttl 600
@@ -16,10 +16,10 @@ struct TokenCommand: ParsableCommand {
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a token that lets one node in, once.",
+            abstract: "Create a single-use token that lets one node join.",
             discussion: """
-                Whoever holds the token until it expires can join the cluster and gets its secrets: hand it over as you
-                would a password. Nothing is stored until it is used. The store may be running or not.
+                Until the token expires, anyone who has it can join the cluster and obtain its secrets, so treat it \
+                like a password. Nothing is stored until it is used. The store does not need to be running.
 
                 Examples:
                   ringfort token create --data ./data
@@ -28,12 +28,12 @@ struct TokenCommand: ParsableCommand {
 
         @OptionGroup var location: DataOptions
         var data: String { location.path }
-        @Option(help: "What the node will be: storage (devices), proxy (the API) or all.") var role: NodeRole = .all
+        @Option(help: "The role of the new node: storage (devices), proxy (the API) or all.") var role: NodeRole = .all
         @Option(
             help: "How long the token is valid, in seconds or as 15m, 2h, 7d (default: 1h).",
             transform: OptionValues.wholeSeconds)
         var ttl = 3_600
-        @Flag(help: "Answer as JSON.") var json = false
+        @Flag(help: "Print the result as JSON.") var json = false
 
         private static let longest = 30 * 86_400
 

@@ -8,13 +8,13 @@ import Ring
 struct UserCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "user",
-        abstract: "Manage the users that sign in with v1 authentication.",
+        abstract: "Manage the users of the S3 API and of Swift v1 authentication.",
         discussion: """
-            A user is written ACCOUNT:USER and has the storage account AUTH_ACCOUNT. Users belong to the cluster: the
-            commands work on any node of it. A change is in force on that node within a moment, for which the command
-            waits, and within two seconds on all that can be reached. A node that is away, or this one if its store is not running, takes part
-            in it when it is back. Of two changes to one user the later one counts. A changed key or a removed user ends
-            the tokens that were given out.
+            A user is written ACCOUNT:USER and uses the storage account AUTH_ACCOUNT. Users are shared by the whole \
+            cluster, so these commands work on any node. The command waits until the change is active on that node; \
+            other reachable nodes apply it within two seconds. A node that is unreachable or stopped, including this \
+            one, catches up when it returns. If two changes to a user conflict, the later one wins. Changing a key or \
+            removing a user revokes the user's tokens.
 
             Examples:
               ringfort user add --data ./data photos:ann --role .admin
@@ -28,7 +28,7 @@ struct UserCommand: ParsableCommand {
         @OptionGroup var location: DataOptions
         var data: String { location.path }
 
-        @Flag(help: "Answer as JSON.")
+        @Flag(help: "Print the result as JSON.")
         var json = false
 
         func store() throws -> UserStore {
@@ -56,16 +56,16 @@ struct UserCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add a user.",
             discussion: """
-                Without --key a random one is made and printed. Roles: .admin owns the account; .reseller_admin may act on
-                every account; .service is the second party of composite requests. Without a role a user may do what
-                ACLs allow.
+                Without --key, a random key is generated and printed. Roles: .admin owns the account; .reseller_admin \
+                can act on every account; .service is for the service token of composite requests. A user without a \
+                role can do only what ACLs allow.
 
                 Example: ringfort user add --data ./data photos:ann --role .admin
                 """)
         @OptionGroup var options: Options
         @Argument(help: "ACCOUNT:USER") var name: Name
         @Option(help: "The user's key (password).") var key: String?
-        @Option(name: .customLong("role"), help: "A role; may be given more than once.") var roles: [String] = []
+        @Option(name: .customLong("role"), help: "A role; repeat for several.") var roles: [String] = []
 
         func run() throws {
             var set: UserRoles = []
@@ -91,7 +91,7 @@ struct UserCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Remove a user.",
             discussion: """
-                The user's tokens end; what is stored in the account stays.
+                The user's tokens are revoked. The data in the account is kept.
 
                 Example: ringfort user remove --data ./data photos:ann
                 """)
@@ -108,9 +108,9 @@ struct UserCommand: ParsableCommand {
 
     struct SetKey: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set-key", abstract: "Give a user another key.",
+            commandName: "set-key", abstract: "Change a user's key (password).",
             discussion: """
-                Tokens that were given out before end. Without --key a random one is made and printed.
+                The user's existing tokens are revoked. Without --key, a random key is generated and printed.
 
                 Example: ringfort user set-key --data ./data photos:ann
                 """)

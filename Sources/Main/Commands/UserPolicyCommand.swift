@@ -8,11 +8,11 @@ import S3Protocol
 struct UserPolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
-        abstract: "Manage what users may do through the S3 API.",
+        abstract: "Manage the IAM policies that control what users can do through the S3 API.",
         discussion: """
-            A user without a role may do what the lists and policies of buckets let him do. A policy of his own, written as
-            for AWS, opens more of his account to him, or forbids him something, whatever else allows it. All of a user have
-            2,048 bytes together. AWS's client does the same: `aws iam put-user-policy`.
+            A user without a role can do what bucket ACLs and bucket policies allow. A user policy, in AWS IAM syntax, \
+            grants more access within the user's account, or denies an action regardless of what else allows it. A \
+            user's policies can total 2,048 bytes. You can also set them with the AWS CLI: `aws iam put-user-policy`.
 
             Examples:
               ringfort user policy set --data ./data photos:ann read-cats policy.json
@@ -24,7 +24,7 @@ struct UserPolicyCommand: ParsableCommand {
 
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Give a user a policy, or another one of this name.",
+            abstract: "Add a policy to a user, or replace the one with the same name.",
             discussion: """
                 policy.json:
                   {"Version": "2012-10-17",
@@ -35,8 +35,8 @@ struct UserPolicyCommand: ParsableCommand {
                 """)
         @OptionGroup var options: UserCommand.Options
         @Argument(help: "ACCOUNT:USER") var user: UserCommand.Name
-        @Argument(help: "What it is called.") var name: String
-        @Argument(help: "The document; - for standard input.") var file: String
+        @Argument(help: "The name of the policy.") var name: String
+        @Argument(help: "The file with the policy document; - is standard input.") var file: String
 
         func run() throws {
             let document = try FileOwner.asCaller { try RingFileAccess.read(file == "-" ? "/dev/stdin" : file) }
@@ -52,11 +52,11 @@ struct UserPolicyCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Take a policy away from a user.",
+            abstract: "Remove a policy from a user.",
             discussion: "Example: ringfort user policy remove --data ./data photos:ann read-cats")
         @OptionGroup var options: UserCommand.Options
         @Argument(help: "ACCOUNT:USER") var user: UserCommand.Name
-        @Argument(help: "What it is called.") var name: String
+        @Argument(help: "The name of the policy.") var name: String
 
         func run() throws {
             try UserCommand.edit(options) { users throws(UserFile.Failure) in
@@ -73,7 +73,7 @@ struct UserPolicyCommand: ParsableCommand {
             discussion: "Example: ringfort user policy show --data ./data photos:ann read-cats")
         @OptionGroup var options: UserCommand.Options
         @Argument(help: "ACCOUNT:USER") var user: UserCommand.Name
-        @Argument(help: "What it is called.") var name: String
+        @Argument(help: "The name of the policy.") var name: String
 
         func run() throws {
             let policies = try UserPolicyCommand.policies(of: user, options)

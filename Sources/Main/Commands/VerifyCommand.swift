@@ -6,11 +6,12 @@ import StorageWire
 struct VerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Read and check every copy of an object, or of all objects below a container or an account.",
+        abstract: "Verify every replica of an object, or of all objects in a container or account.",
         discussion: """
-            Each device reads its copy wholly from its disk, past all memory, and checks it; nothing but the verdict
-            travels. A copy is ok, missing, older (than the newest one), damaged or unreachable. Damaged ones are put into
-            quarantine. Copies that are not ok are printed, with --json all of them. The exit status is 1 when one is not ok.
+            Each device reads its whole replica from disk, bypassing caches, and checks it; only the result crosses \
+            the network. A replica is ok, missing, older (than the newest one), damaged or unreachable. Damaged \
+            replicas are quarantined. The command prints the replicas that are not ok, or all of them with --json. The \
+            exit code is 1 if any replica is not ok.
 
             Examples:
               ringfort verify AUTH_admin --data ./data
@@ -21,11 +22,11 @@ struct VerifyCommand: ParsableCommand {
     @OptionGroup var location: DataOptions
     var data: String { location.path }
 
-    @Flag(help: "Answer as JSON.")
+    @Flag(help: "Print the result as JSON.")
     var json = false
 
     @Argument(
-        help: "ACCOUNT, ACCOUNT/CONTAINER or ACCOUNT/CONTAINER/OBJECT, the account with or without its prefix AUTH_.")
+        help: "ACCOUNT, ACCOUNT/CONTAINER or ACCOUNT/CONTAINER/OBJECT. The account's AUTH_ prefix is optional.")
     var name: String
 
     func run() throws {

@@ -9,11 +9,11 @@ import StorageWire
 struct WorkersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "workers",
-        abstract: "Show, hold and slow down the background workers of a running store.",
+        abstract: "Show, pause and throttle the background workers of a running store.",
         discussion: """
-            Each worker has a state (idle between two passes, running, paused), a progress, a rate over the last seconds,
-            and a pace: the units per second that it may do at most, 0 for no limit. What you change is kept over restarts.
-            A change also begins the next pass of a worker that is idle.
+            Each worker has a state (idle between passes, running or paused), its progress, its rate over the last few \
+            seconds, and a pace: its rate limit in units per second, or 0 for no limit. Changes persist across \
+            restarts. A change also starts the next pass of an idle worker.
 
             Examples:
               ringfort workers --data ./data
@@ -29,7 +29,7 @@ struct WorkersCommand: ParsableCommand {
         @OptionGroup var location: DataOptions
         var data: String { location.path }
 
-        @Flag(help: "Answer as JSON.")
+        @Flag(help: "Print the result as JSON.")
         var json = false
 
         /// Asks the process that runs on the directory, one question after the other.
@@ -81,10 +81,10 @@ struct WorkersCommand: ParsableCommand {
     struct Options: ParsableArguments {
         @OptionGroup var store: StoreOptions
 
-        @Flag(help: "Of all nodes of the cluster.")
+        @Flag(help: "Apply to all nodes in the cluster.")
         var all = false
 
-        @Option(help: "Of this node of the cluster; may be given more than once.")
+        @Option(help: "Apply to the named node; repeat for several.")
         var node: [String] = []
 
         func validate() throws {
@@ -138,9 +138,9 @@ struct WorkersCommand: ParsableCommand {
 
     struct PauseWorkers: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "pause", abstract: "Hold workers until they are resumed, also over restarts.",
+            commandName: "pause", abstract: "Pause workers until they are resumed, even across restarts.",
             discussion: """
-                A worker stops where it is within a second and goes on from there.
+                A worker pauses within a second, and later resumes where it stopped.
 
                 Example: ringfort workers pause auditor --data ./data
                 """)
@@ -152,7 +152,7 @@ struct WorkersCommand: ParsableCommand {
 
     struct ResumeWorkers: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "resume", abstract: "Let workers go on; one that is idle begins its next pass.",
+            commandName: "resume", abstract: "Resume workers. An idle worker starts its next pass.",
             discussion: "Example: ringfort workers resume auditor --data ./data")
         @Argument(help: "The names of workers.") var names: [String]
         @OptionGroup var options: Options
@@ -162,9 +162,10 @@ struct WorkersCommand: ParsableCommand {
 
     struct Pace: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Set how fast a worker may be.",
+            abstract: "Set a worker's rate limit.",
             discussion: """
-                The unit is the worker's: bytes for the auditor. 0 is no limit. A worker that is idle begins its next pass.
+                The unit depends on the worker: bytes for the auditor. 0 means no limit. An idle worker starts its \
+                next pass.
 
                 Examples:
                   ringfort workers pace auditor 33554432 --data ./data
