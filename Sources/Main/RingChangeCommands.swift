@@ -171,7 +171,7 @@ struct RingSetMinPartHoursCommand: ParsableCommand {
         }
         options.report(
             [("min_part_hours", .integer(hours)), ("version", .integer(version))],
-            text: "Partitions rest for \(hours) hours after a move")
+            text: "Partitions cannot move again for \(hours) hours after a move")
     }
 }
 
@@ -196,7 +196,7 @@ struct RingRemoveCommand: ParsableCommand {
         }
         options.report(
             [("id", .integer(id)), ("version", .integer(version))],
-            text: "Device \(id) goes with the next rebalance")
+            text: "Device \(id) will be removed by the next rebalance")
     }
 }
 

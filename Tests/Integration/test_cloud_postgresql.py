@@ -202,7 +202,7 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         self.server.start()
         eventually(lambda: self.ask_store(token) == 200, "the token is good")
         self.assertIsInstance(self.store.token(), str)
-        self.assertIn("have begun", self.store.tail(100))
+        self.assertIn("have started", self.store.tail(100))
 
     def test_no_password_is_told(self):
         self.store.stop()

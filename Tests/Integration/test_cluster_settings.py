@@ -35,7 +35,7 @@ class ClusterSettingsTests(JoinTestCase):
         # A node that was away goes by what was set meanwhile, before it lets anybody in.
         self.nodes[2].kill()
         done = ringfort("settings", "set", "--data", self.nodes[0].data, "read-only", "yes")
-        self.assertIn("not heard of it yet: three", done.stdout)
+        self.assertIn("not received the change yet: three", done.stdout)
         self.nodes[2].again("up")
         late = self.nodes[2].client()
         self.addCleanup(late.close)
@@ -47,7 +47,7 @@ class ClusterSettingsTests(JoinTestCase):
         self.grow("two")
         self.nodes[1].kill()
         refused = ringfort("settings", "set", "--data", self.nodes[0].data, "read-only", "yes", check=False)
-        self.assertIn("two does not say what it runs", refused.stderr)
+        self.assertIn("two does not report its version", refused.stderr)
 
 
 class ProxyTests(unittest.TestCase):

@@ -39,12 +39,12 @@ class LoneNodeTests(DiskTestCase):
 
     def test_folders_of_devices_are_not_taken_again(self):
         used = self.nodes[0].data / "devices/d1"
-        self.assertIn("belongs to a device", self.refusal("device", "add", used / "log"))
-        self.assertIn("belongs to a device", self.refusal("device", "replace", "d2", "--with", used, "--force"))
+        self.assertIn("current or former device", self.refusal("device", "add", used / "log"))
+        self.assertIn("current or former device", self.refusal("device", "replace", "d2", "--with", used, "--force"))
         late, token = self.node("late"), self.nodes[0].token()
-        with self.assertRaisesRegex(AssertionError, "belongs to a device"):
+        with self.assertRaisesRegex(AssertionError, "current or former device"):
             late.join(token, "--device", used)
-        with self.assertRaisesRegex(AssertionError, "has begun to join"):
+        with self.assertRaisesRegex(AssertionError, "has started to join"):
             late.up()
         late.join(token)
 

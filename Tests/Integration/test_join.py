@@ -273,7 +273,7 @@ class RoleTests(JoinTestCase):
         disk.rename(away)
         disk.write_text("no folder")
         storage.again("up")
-        self.assertIn("the node goes on without it", storage.log.read_text())
+        self.assertIn("continuing without it", storage.log.read_text())
         self.assertNotIn("stopped", self.workers(storage).values())
         status = self.nodes[0].status()
         self.assertEqual(len(status["devices"]), 5)
@@ -289,7 +289,7 @@ class RoleTests(JoinTestCase):
         with socket.create_server(("127.0.0.1", 0)) as taken:
             token = self.nodes[0].token()
             for options in (("--port", taken.getsockname()[1]), ("--device", "/proc/disk")):
-                with self.assertRaisesRegex(AssertionError, "can't listen on|can't make the directory"):
+                with self.assertRaisesRegex(AssertionError, "can't listen on|cannot create the directory"):
                     self.node("late").join(token, *options)
                 self.assertEqual([node["name"] for node in self.nodes[0].status()["nodes"]], ["one"])
         # The token is still good.
@@ -397,7 +397,7 @@ class TokenTests(JoinTestCase):
         with tempfile.TemporaryDirectory() as other:
             ringfort("user", "add", "--data", other, "a:a")
             foreign = ringfort_json("token", "create", "--data", other)["token"]
-        self.assertIn("not one of this cluster", self.refusal(node, foreign))
+        self.assertIn("not issued by this cluster", self.refusal(node, foreign))
 
         # A join that fails burns nothing: the same token and directory, with what was wrong set right.
         token = self.nodes[0].token()

@@ -174,7 +174,7 @@ class CertificateTests(JoinTestCase):
         with socket.create_connection(("127.0.0.1", first.port), 10) as plain:
             with old.wrap_socket(plain, server_hostname="old.example.com") as kept:
                 (self.scratch / "server.pem").write_text("nonsense")
-                eventually(lambda: "can't be shown to clients" in first.log.read_text(), "it is told", RENEWAL_SECONDS)
+                eventually(lambda: "keeping the old one" in first.log.read_text(), "it is told", RENEWAL_SECONDS)
                 shown(first.port, old, "old.example.com")
                 self.make("new.example.com")
                 new = trusting(self.scratch / "new.example.com.pem")

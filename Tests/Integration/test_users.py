@@ -240,14 +240,14 @@ class HostileTests(UserTestCase):
         file = self.two.data / "users.json"
         whole = file.read_bytes()
         file.write_bytes(whole[:-20])
-        eventually(lambda: "users file can't be read" in self.two.log.read_text(), "the damage is reported")
+        eventually(lambda: "read the users file" in self.two.log.read_text(), "the damage is reported")
         self.user(self.one, "add", "a:c", "--key", "k")
         self.everywhere("a:c", "k", [self.one, self.three])
         self.assertTrue(self.signs_in(self.two, "a:b", "k"))
         self.assertFalse(self.signs_in(self.two, "a:c", "k"))
         time.sleep(3)
         # Once, and not with every look.
-        self.assertLess(self.two.log.read_text().count("users file can't be read"), 4)
+        self.assertLess(self.two.log.read_text().count("read the users file"), 4)
         file.write_bytes(whole)
         self.everywhere("a:c", "k")
         self.all_list("a:b", "a:c")

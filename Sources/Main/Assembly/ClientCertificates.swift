@@ -99,13 +99,13 @@ final class ClientCertificates: Sendable {
                 let basis = try Self.basis(source, shown.basis)
                 guard basis != shown.basis else { return }
                 shown = try Self.make(source, basis)
-                logger.notice("Clients are shown a new certificate")
+                logger.notice("Loaded a new TLS certificate")
             } catch {
                 let problem = "\(error)"
                 guard problem != shown.problem else { return }
                 shown.problem = problem
                 logger.error(
-                    "The new certificate can't be shown to clients; that of before is",
+                    "Failed to load the new TLS certificate; keeping the old one",
                     metadata: ["error": "\(problem)"])
             }
         }
@@ -141,7 +141,7 @@ final class ClientCertificates: Sendable {
             do throws(CertificateError) {
                 return try Shown(identity, basis: basis)
             } catch {
-                throw CommandError("clients can't be shown \(certificate) with the key in \(key): \(error)")
+                throw CommandError("cannot load the TLS certificate \(certificate) with the key in \(key): \(error)")
             }
         case (.authority, .files), (.files, .hosts): preconditionFailure("a basis of another source")
         }

@@ -88,7 +88,7 @@ final class CloudAssembly: Sendable {
                     directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
                     report: { image, reason in
                         logger.error(
-                            "An image can't be cached", metadata: ["image": "\(image)", "reason": "\(reason)"])
+                            "Failed to cache an image", metadata: ["image": "\(image)", "reason": "\(reason)"])
                     }),
                 protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
                 tell: { events.tell($0, of: "image") },
@@ -141,7 +141,7 @@ final class CloudAssembly: Sendable {
             let protections = try PropertyProtections(String(decoding: SavedText.utf8(text), as: UTF8.self))
             for problem in protections.problems {
                 logger.warning(
-                    "A property protection is unclear", metadata: ["file": "\(path)", "problem": "\(problem)"])
+                    "A property protection rule may not work as intended", metadata: ["file": "\(path)", "problem": "\(problem)"])
             }
             return protections
         } catch {
@@ -264,7 +264,7 @@ final class CloudAssembly: Sendable {
         } catch {
             if wasWell {
                 logger.error(
-                    "Work on images in the background has failed, and is tried again",
+                    "A background image task failed; it will be retried",
                     metadata: ["reason": "\(error)"])
             }
             return false

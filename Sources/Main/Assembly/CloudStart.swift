@@ -29,7 +29,7 @@ final class CloudStart: Sendable {
         guard let problem = try attempt() else { return }
         guard waits else { throw CommandError(problem) }
         logger.error(
-            "The services of OpenStack begin when their database can be reached; the store works without them",
+            "The OpenStack services will start when their database is reachable; the object store works without them",
             metadata: ["reason": "\(problem)"])
         // Nobody waits for its end: a server that hangs would hold up the stop.
         _ = try ServiceThread(named: "cloud start") { [self] in tryAgain(after: problem) }
@@ -58,16 +58,16 @@ final class CloudStart: Sendable {
             bell.wait(after: seen, nanoseconds: Self.pause)
             do {
                 guard let problem = try attempt() else {
-                    return logger.notice("The services of OpenStack have begun: their database can be reached")
+                    return logger.notice("The OpenStack services have started; their database is reachable")
                 }
                 if problem != last {
                     logger.error(
-                        "The services of OpenStack still wait for their database", metadata: ["reason": "\(problem)"])
+                        "The OpenStack services are still waiting for their database", metadata: ["reason": "\(problem)"])
                 }
                 last = problem
             } catch {
                 return logger.critical(
-                    "The services of OpenStack can't begin: start the node again when that is mended",
+                    "Failed to start the OpenStack services; fix the error and restart the node",
                     metadata: ["reason": "\(error)"])
             }
         }

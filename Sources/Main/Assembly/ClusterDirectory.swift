@@ -72,12 +72,12 @@ struct ClusterDirectory {
         if let identity = try load() { return identity }
         // Another identity would make everything that is there unreadable.
         guard Glibc.access(file("users.json"), F_OK) != 0 else {
-            throw CommandError("\(file("cluster.json")) is missing, but users.json is there: put the file back")
+            throw CommandError("\(file("cluster.json")) is missing, but users.json exists: restore the file")
         }
         // The others may count on this node already.
         guard Glibc.access(file("member.json"), F_OK) != 0 else {
             throw CommandError(
-                "\(path) has begun to join a cluster: run `ringfort join` again, or empty it for a store of its own")
+                "\(path) has started to join a cluster: run `ringfort join` again, or empty it to create a new store")
         }
         let identity = ClusterIdentity(
             clusterID: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self),
@@ -122,7 +122,7 @@ struct ClusterDirectory {
     func ring(_ name: String) throws -> Ring {
         let path = file("\(name).ring.gz")
         guard let bytes = try AtomicFile.read(path, limit: RingFile.Limit.fileBytes) else {
-            throw CommandError("there is no ring \(path): `ringfort ring create` and `rebalance` make one")
+            throw CommandError("there is no ring \(path): create one with `ringfort ring create` and `ringfort ring rebalance`")
         }
         do { return try RingFile.decode(bytes) } catch { throw CommandError("\(path): \(error)") }
     }
@@ -134,14 +134,14 @@ struct ClusterDirectory {
         for part in folder.split(separator: "/") {
             above += "/" + part
             guard Glibc.access(above + "/device.json", F_OK) != 0 else {
-                throw CommandError("\(above) belongs to a device, or did: name another folder, or empty this one")
+                throw CommandError("\(above) belongs to a current or former device: choose another directory, or empty this one")
             }
         }
         try makeDirectory(folder)
         let probe = "\(folder)/.ringfort-probe"
         let descriptor = Glibc.open(probe, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
-            throw CommandError("nothing can be written to \(folder): \(String(cString: strerror(errno)))")
+            throw CommandError("cannot write to \(folder): \(String(cString: strerror(errno)))")
         }
         close(descriptor)
         unlink(probe)
@@ -152,7 +152,7 @@ struct ClusterDirectory {
         for part in path.split(separator: "/", omittingEmptySubsequences: true) {
             made += (made.isEmpty && !path.hasPrefix("/") ? "" : "/") + part
             if mkdir(made, 0o700) != 0, errno != EEXIST {
-                throw CommandError("can't make the directory \(made): \(String(cString: strerror(errno)))")
+                throw CommandError("cannot create the directory \(made): \(String(cString: strerror(errno)))")
             }
         }
     }

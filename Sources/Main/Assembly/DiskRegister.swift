@@ -22,7 +22,7 @@ struct DiskRegister: Equatable, Sendable {
     init(_ directory: ClusterDirectory) throws {
         path = directory.file("disks.json")
         guard let bytes = try AtomicFile.read(path, limit: Self.maximumFile) else { return }
-        let damaged = CommandError("\(path) is damaged; without it the node takes the disks that it finds")
+        let damaged = CommandError("\(path) is damaged; if you remove it, the node accepts whichever disks it finds")
         guard let json = try? JSONValue(parsing: bytes) else { throw damaged }
         try json.requireVersion(Self.version, of: path)
         guard let disks = json["disks"]?.array else { throw damaged }
@@ -46,8 +46,8 @@ struct DiskRegister: Equatable, Sendable {
         let known = entries[device.id] ?? Entry()
         if let found, found < known.generation {
             throw CommandError(
-                "another disk, or the empty mount point, has been in its place, and deleted objects could come back from "
-                    + "this one. Empty it, and it is filled by the others; or remove \(file) if they lack what it has")
+                "another disk, or the empty mount point, has been in its place, so deleted objects could reappear from "
+                    + "this disk. Empty it so that it is backfilled, or remove \(file) if the other devices lack its data")
         }
         if known.wasAway || knows(device.id) && found != known.generation { try log.fallBehind() }
         let generation = found ?? known.generation + 1

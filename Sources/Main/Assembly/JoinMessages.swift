@@ -91,7 +91,7 @@ struct JoinAnswer {
             let text = try? token.open(sealed, nonces: request.nonce + nonce),
             let secret = try? JSONValue(parsing: text),
             let identity = secret["identity"].flatMap({ ClusterIdentity(json: $0) }), let users = secret.bytes("users")
-        else { throw CommandError("the answer does not come from the cluster that made the token") }
+        else { throw CommandError("the response does not come from the cluster that issued the token") }
         self.identity = identity
         self.users = users
         firstKey = secret.bytes("first_key").flatMap { $0.isEmpty ? nil : $0 }

@@ -44,20 +44,20 @@ final class JoinService: Sendable {
 
     private func decide(_ body: [UInt8], from address: String, _ exchange: HTTPExchange) {
         guard let request = JoinRequest(body: body) else {
-            return Self.answer(exchange, 400, "this is not a join request of a version that is known here")
+            return Self.answer(exchange, 400, "this is not a join request in a supported version")
         }
         let token = JoinToken(request.claim, clusterKey: identity.accessKey)
         guard request.isProven(by: token) else {
             failures.withLock { $0.note(address, now: MonotonicClock.system.nanoseconds) }
-            return Self.answer(exchange, 403, "the token is not one of this cluster")
+            return Self.answer(exchange, 403, "the token was not issued by this cluster")
         }
         guard request.claim.expiry > UInt64(WallClock.system.seconds) else {
-            return Self.answer(exchange, 403, "the token has expired: make another with `ringfort token create`")
+            return Self.answer(exchange, 403, "the token has expired: create another with `ringfort token create`")
         }
         guard let map = map.map else { return Self.answer(exchange, 503, "this node has no cluster map yet") }
         let id = String(decoding: ByteText.hex(request.claim.id), as: UTF8.self)
         if let used = map.usedTokens.first(where: { $0.id == id }), used.node != request.node {
-            return Self.answer(exchange, 403, "the token has been used: make another with `ringfort token create`")
+            return Self.answer(exchange, 403, "the token has been used: create another with `ringfort token create`")
         }
         // The file of the users is on a disk.
         workers.submit { [self] state in
@@ -86,7 +86,7 @@ final class JoinService: Sendable {
             var headers = ResponseHeaders(capacity: 64)
             headers.append("Content-Type", "application/json")
             exchange.respond(.ok, headers: headers, body: ByteBuffer(bytes: body))
-        case .failure(let error): answer(exchange, 500, "the answer can't be made: \(error)")
+        case .failure(let error): answer(exchange, 500, "cannot build the response: \(error)")
         }
     }
 

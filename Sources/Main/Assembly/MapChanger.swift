@@ -49,7 +49,7 @@ struct MapChanger {
             let value = changed.map.encoded()
             guard value.count <= DecidedMap.maximumValue else {
                 throw MapRefusal(
-                    "the map would have \(value.count) bytes and may have \(DecidedMap.maximumValue): its rings have too "
+                    "the cluster map would be \(value.count) bytes, but the maximum is \(DecidedMap.maximumValue): its rings have too "
                         + "many partitions")
             }
             let attempt = try MapAttempt(service: service, base: map, value: value, above: above)
@@ -102,9 +102,9 @@ struct MapChanger {
     private func noMajority(_ map: ClusterMap, _ missing: [String]) -> MapRefusal {
         let names = missing.compactMap { map.node($0) }.map { "\($0.name) (\($0.host):\($0.storagePort))" }
         return MapRefusal(
-            "no majority of the \(map.nodes.count) nodes can be reached, so nothing may be changed; not answering: "
+            "no majority of the \(map.nodes.count) nodes is reachable, so the cluster cannot be changed; unreachable: "
                 + names.joined(separator: ", ")
-                + ". If so many are lost for good, `ringfort node forget` takes them out")
+                + ". If they are permanently lost, remove them with `ringfort node forget`")
     }
 
     // MARK: Without a majority
@@ -117,11 +117,11 @@ struct MapChanger {
         try map.checkLoss(of: names, answering: answering)
         // Two that decide at once could make two maps of one version.
         if let first = map.nodes.first(where: { answering.contains($0.id) }), first.id != service.nodeID {
-            throw MapRefusal("only one node may decide this: run it on \(first.name)")
+            throw MapRefusal("only one node can make this change: run it on \(first.name)")
         }
         let changed = try map.applying(.forgetNodes(names: names), id: id, now: Int(WallClock.system.seconds))
         guard try service.learn(changed.map.version, changed.map.encoded()) else {
-            throw MapRefusal("another change of the cluster was made meanwhile: look at `ringfort status`")
+            throw MapRefusal("the cluster was changed concurrently: check `ringfort status`")
         }
         service.tellEverybody()
         return changed.result
@@ -185,7 +185,7 @@ struct MapChanger {
             if case .failed(let failure) = answer {
                 reason = "\(failure.reason) \(failure.detail)"
             } else {
-                reason = "another node answers there"
+                reason = "a different node responds at that address"
             }
             throw MapRefusal(
                 "\(node.host):\(node.storagePort) can't be reached from node "

@@ -161,7 +161,7 @@ final class MapService: Sendable {
                 }
                 guard isNews else { return }
                 logger.warning(
-                    "Other nodes can't be told the new address of this one yet", metadata: ["reason": "\(error)"])
+                    "Cannot announce this node's new address to the other nodes yet", metadata: ["reason": "\(error)"])
             }
         }
     }
@@ -202,7 +202,7 @@ final class MapService: Sendable {
             let bytes = Array(change.readableBytesView)
             blocking(changes, call) { service in
                 guard let json = try? JSONValue(parsing: bytes), let change = MapChange(json: json) else {
-                    throw MapRefusal("this version does not know the change")
+                    throw MapRefusal("this version does not support the change")
                 }
                 let result = try MapChanger(service).change(change)
                 return .mapChanged(ByteBuffer(bytes: result.json.encoded))
@@ -239,7 +239,7 @@ final class MapService: Sendable {
         let eventLoop = call.eventLoop
         guard waiting.add(1, ordering: .relaxed).newValue <= Self.maximumWaiting else {
             waiting.subtract(1, ordering: .relaxed)
-            return call.reply(.failed(StorageFailure(.busy, "too many messages about the cluster map are waiting")))
+            return call.reply(.failed(StorageFailure(.busy, "too many cluster map messages are queued")))
         }
         pool.submit { [self] state in
             defer { waiting.subtract(1, ordering: .relaxed) }
@@ -250,7 +250,7 @@ final class MapService: Sendable {
             } catch let refusal as MapRefusal {
                 reply = .failed(StorageFailure(.refused, refusal.description))
             } catch let failure as StorageFailure { reply = .failed(failure) } catch {
-                logger.error("The cluster map can't be kept", metadata: ["error": "\(error)"])
+                logger.error("Failed to save the cluster map", metadata: ["error": "\(error)"])
                 reply = .failed(StorageFailure(.io, "\(error)"))
             }
             eventLoop.execute { call.reply(reply) }
@@ -282,7 +282,7 @@ final class MapService: Sendable {
         guard version > file.current.version else { return false }
         let map = try ClusterMap(decoding: value)
         guard map.version == version, map.clusterID == String(decoding: credentials.clusterId, as: UTF8.self) else {
-            throw ClusterMapError("version or cluster of a map are not what was said")
+            throw ClusterMapError("the map's version or cluster id differs from the announced one")
         }
         guard try file.update({ $0.learn(version: version, value) }) else { return false }
         taken.withLock { taken in
@@ -379,7 +379,7 @@ final class MapService: Sendable {
             guard case .active = state else { return }
             do { _ = try learn(version, value) } catch {
                 logger.error(
-                    "A newer cluster map can't be taken over",
+                    "Failed to apply a newer cluster map",
                     metadata: ["version": "\(version)", "error": "\(error)"])
             }
         }
@@ -407,10 +407,10 @@ final class MapService: Sendable {
         let name = map?.node(id)?.name ?? id
         if isWrong {
             logger.warning(
-                "The clocks of two nodes differ: set them right, for the newest time wins a write",
+                "Clock skew between nodes; synchronize the clocks, because the write with the newest timestamp wins",
                 metadata: ["node": "\(name)", "offset_seconds": "\(offset)"])
         } else {
-            logger.notice("The clock of a node is right again", metadata: ["node": "\(name)"])
+            logger.notice("A node's clock is in sync again", metadata: ["node": "\(name)"])
         }
     }
 

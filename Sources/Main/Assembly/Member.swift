@@ -197,14 +197,14 @@ final class Member: Sendable {
             try running.metrics.register(running.storage.handler, on: registry)
             try running.storage.registerAudit(on: registry)
         } catch {
-            logger.error("A device can't be served", metadata: ["error": "\(error)"])
+            logger.error("Failed to open a device", metadata: ["error": "\(error)"])
         }
         nodes.set(self.map.nodes(local: local))
         let retirement = Retirement(from: running.rings.now, to: rings)
         do { try running.storage.use(rings) } catch {
             // Its partitions would count as complete: better that it answers for none of them.
             logger.critical(
-                "The devices can't note what the new rings give them; the node stops", metadata: ["error": "\(error)"])
+                "Failed to record the new ring assignments on the devices; stopping the node", metadata: ["error": "\(error)"])
             kill(getpid(), SIGTERM)
             return
         }
@@ -214,7 +214,7 @@ final class Member: Sendable {
             proxy.use(rings, nodes: nodes, settings: map.proxySettings)
         }
         do { try writeRings(map) } catch {
-            logger.error("The ring files can't be written", metadata: ["error": "\(error)"])
+            logger.error("Failed to write the ring files", metadata: ["error": "\(error)"])
         }
     }
 
@@ -226,7 +226,7 @@ final class Member: Sendable {
     /// knows nothing of what was written since. Where no majority of nodes answers, nothing can have changed.
     private func hearNewestMap() {
         do { try MapChanger(map).hearNewest(ofMajority: true) } catch {
-            logger.error("The cluster map of the other nodes can't be taken over", metadata: ["error": "\(error)"])
+            logger.error("Failed to apply the cluster map from the other nodes", metadata: ["error": "\(error)"])
         }
         // Those that start at the same time were not there yet.
         map.redial()
@@ -253,7 +253,7 @@ final class Member: Sendable {
             let file: RingBuilder
             do { file = try BuilderFile.decode(bytes) } catch {
                 logger.warning(
-                    "A builder file is damaged; it is written again from the map",
+                    "A builder file is damaged; rewriting it from the cluster map",
                     metadata: ["file": "\(path)", "error": "\(error)"])
                 continue
             }
@@ -342,7 +342,7 @@ final class MemberDoor: StorageHandler {
             let reply: StorageReply =
                 answer.map { .identity(ByteBuffer(bytes: $0)) }
                 ?? .failed(
-                    StorageFailure(.refused, "the question was not sealed by this cluster, or nobody can say now"))
+                    StorageFailure(.refused, "the request was not signed by this cluster, or cannot be verified right now"))
             call.eventLoop.execute { call.reply(reply) }
         }
     }

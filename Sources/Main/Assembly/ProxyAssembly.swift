@@ -39,7 +39,7 @@ final class ProxyAssembly: Sendable {
         try certificates?.register(on: registry)
         let settings: SettingsInForce
         do { settings = try SettingsInForce(values) } catch {
-            throw CommandError("the settings of the cluster can't be in force here: \(error)")
+            throw CommandError("cannot apply the cluster settings on this node: \(error)")
         }
         self.settings = Mutex(settings)
         for problem in Setting.problems(in: values.values) {
@@ -108,7 +108,7 @@ final class ProxyAssembly: Sendable {
         let settings = settings.withLock { known in
             do throws(SettingError) { try known.change(to: values) } catch {
                 logger.error(
-                    "The settings of the cluster can't be in force here; those of before stay",
+                    "Failed to apply the cluster settings; keeping the previous ones",
                     metadata: ["error": "\(error)"])
             }
             return known.settings

@@ -91,7 +91,7 @@ final class ServiceObjects: BulkStore {
                 onChunk: { [self] chunk in if inbox.push(chunk) { transfer?.pause() } },
                 onEnd: { isWhole in
                     inbox.end(
-                        isWhole ? nil : Fault(500, "The object broke off.", detail: "no replica has all of an object"))
+                        isWhole ? nil : Fault(500, "The object broke off.", detail: "no replica has the complete object"))
                 })
             transfer?.resume()
         }

@@ -40,7 +40,7 @@ final class ServicePages: WebPages {
         let start = ContinuousClock.now
         let stream = try reportingImportFailure(of: url, since: start) { try client.open(request) }
         guard stream.head.status == 200 else {
-            throw Self.importFailure("\(url.authority) answers with status \(stream.head.status)")
+            throw Self.importFailure("\(url.authority) responded with status \(stream.head.status)")
         }
         return try take { [self] in
             try reportingImportFailure(of: url, since: start) { try stream.next().map { ByteBuffer(bytes: $0) } }
@@ -76,8 +76,8 @@ final class ServicePages: WebPages {
     func ask(_ question: WebQuestion) throws -> [UInt8] {
         func failure(_ reason: String, status: UInt16 = 503) -> Fault {
             Fault(
-                status, "Another server can't be asked now. Try again later.",
-                detail: "\(question.address) can't be asked: \(reason)")
+                status, "A remote server is unavailable. Try again later.",
+                detail: "the request to \(question.address) failed: \(reason)")
         }
         let form = question.body
         var headers = [(name: "Accept", value: "application/json")] + question.headers
@@ -92,7 +92,7 @@ final class ServicePages: WebPages {
         } catch {
             throw client.isClosed ? Fault.ending : failure("\(error)")
         }
-        guard response.status == 200 else { throw failure("it answers with status \(response.status)", status: 502) }
+        guard response.status == 200 else { throw failure("it responded with status \(response.status)", status: 502) }
         return response.body
     }
 

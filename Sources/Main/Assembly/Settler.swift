@@ -103,7 +103,7 @@ final class Settler: Sendable {
             switch result {
             case .success(let result):
                 self.map.logger.notice(
-                    "The data has followed the rings; partitions that rested may move again",
+                    "Replication has caught up with the rings; waiting partitions can move again",
                     metadata: [
                         "version": "\(result.version)", "moved": "\(result.moved.reduce(0, +))",
                         "still_on_draining": "\(result.unmoved.reduce(0, +))",
@@ -111,7 +111,7 @@ final class Settler: Sendable {
             case .failure(let error):
                 // Another change came first, or no majority answers: the next check sees what is.
                 self.map.logger.info(
-                    "The data has settled; the map can't be changed now", metadata: ["reason": "\(error)"])
+                    "The data has settled, but the cluster map cannot be updated right now", metadata: ["reason": "\(error)"])
             }
             end(isComplete: true, map)
         }

@@ -77,7 +77,7 @@ final class StorageAssembly: Sendable {
         let devices = devices.filter { opened.logs[$0.id] != nil }
         for failure in opened.failures.values {
             logger.error(
-                "A device can't be served; the node goes on without it, and tries it again at its next start",
+                "Failed to open a device; continuing without it until the node restarts",
                 metadata: ["error": "\(failure)"])
         }
         let logs = opened.logs
@@ -100,7 +100,7 @@ final class StorageAssembly: Sendable {
             case .workers: own.list(call)
             case .setWorker(let message): own.set(message, call)
             default:
-                call.reply(.failed(StorageFailure(.refused, "the rings of this node are files: it has no map")))
+                call.reply(.failed(StorageFailure(.refused, "this node uses ring files and has no cluster map")))
             }
         }
         auditor = Auditor(
@@ -170,7 +170,7 @@ final class StorageAssembly: Sendable {
                 }
                 open.add([device], opened)
                 use(open)
-                logger.notice("A device is served", metadata: ["device": "\(device.name)", "id": "\(device.id)"])
+                logger.notice("Serving a device", metadata: ["device": "\(device.name)", "id": "\(device.id)"])
             }
             if let failure { throw failure }
         }
@@ -195,7 +195,7 @@ final class StorageAssembly: Sendable {
     private static func warnOfEmpty(_ devices: [Device], _ disks: DiskRegister, _ logger: Logger) {
         for device in devices where device.isEmpty && disks.knows(device.id) {
             logger.warning(
-                "A device is empty and starts anew; is its disk mounted?",
+                "A device is empty and is being initialized; is its disk mounted?",
                 metadata: ["device": "\(device.name)", "directory": "\(device.directory)"])
         }
     }
@@ -207,7 +207,7 @@ final class StorageAssembly: Sendable {
     func use(_ settings: ClusterSettings) {
         do throws(SettingError) { services.use(try SettingsInForce(settings).settings) } catch {
             logger.error(
-                "The workers can't go by the settings of the cluster; those of before stay",
+                "Failed to apply the cluster settings to the workers; keeping the previous ones",
                 metadata: ["error": "\(error)"])
         }
     }

@@ -163,11 +163,11 @@ final class UserService: Sendable {
         guard isNews, let problem else { return }
         if node == map.nodeID {
             logger.error(
-                "The users file can't be read; the users of before stay",
+                "Failed to read the users file; keeping the previous users",
                 metadata: ["file": "\(store.path)", "error": "\(problem)"])
         } else {
             logger.error(
-                "The users of another node can't be taken over",
+                "Failed to merge the users from another node",
                 metadata: ["node": "\(map.map?.node(node)?.name ?? node)", "error": "\(problem)"])
         }
     }
@@ -232,12 +232,12 @@ final class UserService: Sendable {
     func handle(_ query: UserQuery, call: ServerCall) {
         let node = String(decoding: query.node, as: UTF8.self)
         guard map.peers[node] != nil else {
-            return call.reply(.failed(StorageFailure(.refused, "users are told to nodes of the cluster only")))
+            return call.reply(.failed(StorageFailure(.refused, "users are shared only with nodes of the cluster")))
         }
         let eventLoop = call.eventLoop
         guard waiting.add(1, ordering: .relaxed).newValue <= Self.maximumWaiting else {
             waiting.subtract(1, ordering: .relaxed)
-            return call.reply(.failed(StorageFailure(.busy, "too many questions about users are waiting")))
+            return call.reply(.failed(StorageFailure(.busy, "too many user requests are queued")))
         }
         disk.submit { [self] activity in
             defer { waiting.subtract(1, ordering: .relaxed) }

@@ -21,7 +21,7 @@ struct WorkerSettingsFile {
         do { json = try JSONValue(parsing: bytes) } catch { throw CommandError("\(path): \(error)") }
         try json.requireVersion(Self.version, of: path)
         guard let list = json["workers"]?.array else {
-            throw CommandError("\(path) is no file of worker settings; without it they have their defaults")
+            throw CommandError("\(path) is not a valid worker settings file; remove it to use the defaults")
         }
         var settings: [String: KeptWorkerSettings] = [:]
         for worker in list {
@@ -29,7 +29,7 @@ struct WorkerSettingsFile {
             guard let name = worker["name"]?.string, pace ?? 0 >= 0, pace != nil || worker["pace"] == nil,
                 case .bool(let isPaused)? = worker["paused"]
             else {
-                throw CommandError("\(path) has an entry that is no worker; without the file they have their defaults")
+                throw CommandError("\(path) has an invalid worker entry; remove the file to use the defaults")
             }
             settings[name] = KeptWorkerSettings(isPaused: isPaused, pace: pace.map { Int64($0) })
         }

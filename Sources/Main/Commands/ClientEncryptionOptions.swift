@@ -53,7 +53,7 @@ struct ClientEncryptionOptions: ParsableArguments {
     var tlsKey: String?
 
     func validate() throws {
-        guard tlsKey == nil || tlsCert != nil else { throw ValidationError("--tls-key is for --tls-cert") }
+        guard tlsKey == nil || tlsCert != nil else { throw ValidationError("--tls-key requires --tls-cert") }
         guard tls != false || tlsCert == nil else {
             throw ValidationError("--no-tls and --tls-cert exclude each other")
         }

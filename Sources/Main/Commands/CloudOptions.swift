@@ -54,7 +54,7 @@ struct CloudOptions: ParsableArguments {
             file.frontend.cloudPublicURL = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")
         }
         guard file.cloudPort != nil || cloudDatabase == nil else {
-            throw CommandError("--cloud-database is for the services that --cloud-port starts: give that too")
+            throw CommandError("--cloud-database requires --cloud-port")
         }
         return choosesSQLite ? nil : cloudDatabase ?? file.cloudDatabase
     }

@@ -47,7 +47,7 @@ struct RunningStoreOptions: ParsableArguments {
         if json { return print(result.json.text) }
         print("\(done) (map version \(result.version)).")
         guard !unaware.isEmpty else { return }
-        print("These nodes have not heard of it yet: \(unaware.joined(separator: ", ")).")
+        print("These nodes have not received the change yet: \(unaware.joined(separator: ", ")).")
     }
 }
 
@@ -64,8 +64,8 @@ struct ClusterClient {
                 throw CommandError("the node's map can't be read: \(error)")
             }
         case .failed(let failure):
-            throw CommandError("the store does not answer: \(failure.reason) \(failure.detail)")
-        default: throw CommandError("the store gave an answer that makes no sense")
+            throw CommandError("the store does not respond: \(failure.reason) \(failure.detail)")
+        default: throw CommandError("the store sent an invalid response")
         }
     }
 
@@ -93,12 +93,12 @@ struct ClusterClient {
         switch reply {
         case .mapChanged(let bytes):
             guard let json = try? JSONValue(parsing: bytes.readableBytesView), let result = ChangeResult(json: json)
-            else { throw CommandError("the store gave an answer that makes no sense") }
+            else { throw CommandError("the store sent an invalid response") }
             return result
         case .failed(let failure) where failure.reason == .refused: throw CommandError(failure.detail)
         case .failed(let failure):
-            throw CommandError("the store could not do it: \(failure.reason) \(failure.detail)")
-        default: throw CommandError("the store gave an answer that makes no sense")
+            throw CommandError("the operation failed: \(failure.reason) \(failure.detail)")
+        default: throw CommandError("the store sent an invalid response")
         }
     }
 
@@ -116,11 +116,11 @@ struct ClusterClient {
                 let version = program.version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }
                 if version.lexicographicallyPrecedes(first) { old.append(name) }
             case .failed(let failure) where failure.reason == .unsupported: old.append(name)
-            default: throw CommandError("\(name) does not say what it runs: start it first, or remove it")
+            default: throw CommandError("\(name) does not report its version: start it first, or remove it")
             }
         }
         guard old.isEmpty else {
-            throw CommandError("these nodes know no \(subject): \(old.joined(separator: ", ")). Upgrade them first")
+            throw CommandError("these nodes do not support \(subject): \(old.joined(separator: ", ")). Upgrade them first")
         }
     }
 
@@ -156,17 +156,17 @@ extension ChangeResult {
     func print(_ done: String, json: Bool) {
         if json { return Swift.print(self.json.text) }
         let moves = zip(RingNames.first(moved.count), moved).map { "\($0) \($1)" }.joined(separator: ", ")
-        Swift.print("\(done) (map version \(version)). Replicas of partitions that move: \(moves).")
+        Swift.print("\(done) (map version \(version)). Partition replicas to move: \(moves).")
         let (left, waiting) = (unmoved.reduce(0, +), resting.reduce(0, +))
         if left > 0 {
-            Swift.print("\(left) are still on draining devices: of each partition one replica moves at a time.")
+            Swift.print("\(left) are still on draining devices: only one replica of each partition moves at a time.")
         }
         if waiting > 0 {
             Swift.print(
-                "\(waiting) partitions stayed: an earlier change has moved them, and their data may be under way.")
+                "\(waiting) partitions must wait: an earlier change moved them, and their data may still be in transit.")
         }
         if left + waiting > 0 {
-            Swift.print("They follow by themselves: `ringfort rebalance status --watch` shows how far it is.")
+            Swift.print("They will move automatically: `ringfort rebalance status --watch` shows the progress.")
         }
     }
 }

@@ -31,7 +31,7 @@ struct DeviceCommand: ParsableCommand {
             throw CommandError("there is no device \(name): `ringfort device list` shows them")
         }
         guard found.count == 1 else {
-            throw CommandError("\(found.count) devices are called \(name): write NODE/NAME or the number of the device")
+            throw CommandError("\(found.count) devices are named \(name): use NODE/NAME or the device id")
         }
         return device
     }
@@ -43,7 +43,7 @@ struct DeviceCommand: ParsableCommand {
             let name = "\(device.node.name)/\(device.device.name)"
             guard let status = device.status else {
                 throw CommandError(
-                    "node \(device.node.name) does not say what device \(device.device.name) has: use --force if it is lost"
+                    "node \(device.node.name) does not report the contents of device \(device.device.name): use --force if it is lost"
                 )
             }
             guard device.partitions == 0 else {

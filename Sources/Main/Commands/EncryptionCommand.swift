@@ -128,7 +128,7 @@ struct EncryptionCommand: ParsableCommand {
         print("Links between the nodes are \(links) from now on (map version \(map.version)).")
         if !unaware.isEmpty {
             print(
-                "Not heard by \(unaware.joined(separator: ", ")) yet: nodes that are away hear of it when they are back."
+                "Not yet applied on \(unaware.joined(separator: ", ")): unreachable nodes apply the change when they return."
             )
         }
     }

@@ -38,7 +38,7 @@ struct RotateKeysCommand: ParsableCommand {
             throw CommandError("\(error)")
         }
         let done = JSONValue.object([JSONMember("rotated", .bool(true)), JSONMember("directory", .string(directory))])
-        print(json ? done.text : "New tokens are sealed with another key from now on.")
+        print(json ? done.text : "New tokens are now encrypted with a new key.")
     }
 }
 
@@ -83,13 +83,13 @@ struct PasswordsCommand: ParsableCommand {
     func validate() throws {
         for number in [lockAfter, lockFor, expireAfter, remember]
         where number.map({ !(0...Self.most).contains($0) }) ?? false {
-            throw ValidationError("Numbers are from 0 to \(Self.most).")
+            throw ValidationError("Numbers must be from 0 to \(Self.most).")
         }
         guard remember ?? 0 <= PasswordRules.mostRemembered else {
             throw ValidationError("--remember is \(PasswordRules.mostRemembered) at most.")
         }
         do { try PasswordRules.check(pattern: match ?? "") } catch {
-            throw ValidationError("--match is no regular expression: \(error)")
+            throw ValidationError("--match is not a valid regular expression: \(error)")
         }
     }
 
@@ -121,15 +121,15 @@ struct PasswordsCommand: ParsableCommand {
         [
             rules.mostFailures > 0
                 ? "After \(rules.mostFailures) wrong passwords in a row a user is locked out for \(rules.lockSeconds) s."
-                : "Wrong passwords lock nobody out.",
-            rules.days > 0 ? "A password is good for \(rules.days) days." : "Passwords don't expire.",
+                : "Account lockout is off.",
+            rules.days > 0 ? "Passwords expire after \(rules.days) days." : "Passwords don't expire.",
             rules.remembered > 0
-                ? "A user can't have one of his last \(rules.remembered) passwords again."
+                ? "Users cannot reuse their last \(rules.remembered) passwords."
                 : "Old passwords can be used again.",
-            rules.pattern.isEmpty ? "Any text will do." : "New passwords match \(rules.pattern).",
+            rules.pattern.isEmpty ? "New passwords need not match a pattern." : "New passwords match \(rules.pattern).",
             rules.mustBeOwn
-                ? "A password that somebody else has set has to be changed first."
-                : "Passwords that somebody else has set are good.",
+                ? "Users must change a password that someone else set before they can sign in."
+                : "Users need not change a password that someone else set.",
         ].joined(separator: "\n")
     }
 }

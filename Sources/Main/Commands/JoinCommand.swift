@@ -50,7 +50,7 @@ struct JoinCommand: ServingCommand {
             throw ValidationError("--name has 1 to 64 letters, digits, dots, dashes and underscores")
         }
         if places.advertise == nil, let listen = server.givenListen, listen == "0.0.0.0" || listen == "::" {
-            throw ValidationError("--listen \(listen) does not say where others reach this node: add --advertise HOST")
+            throw ValidationError("--listen \(listen) is not an address that other nodes can use: add --advertise HOST")
         }
     }
 
@@ -118,7 +118,7 @@ struct JoinCommand: ServingCommand {
             throw CommandError("the token is damaged: copy all of what `ringfort token create` printed")
         }
         guard parsed.claim.expiry > UInt64(WallClock.system.seconds) else {
-            throw CommandError("the token has expired: make another with `ringfort token create`")
+            throw CommandError("the token has expired: create another with `ringfort token create`")
         }
         return parsed
     }
@@ -133,7 +133,7 @@ struct JoinCommand: ServingCommand {
         let (status, body) = try post.send(request.body, limit: JoinAnswer.maximumBody)
         guard status == 200 else {
             let reason = String(decoding: body.prefix(500), as: UTF8.self).split(separator: "\n").first ?? ""
-            throw CommandError("\(url) does not let this node in (\(status)): \(reason)")
+            throw CommandError("\(url) rejected the join request (\(status)): \(reason)")
         }
         return try JoinAnswer(body: body, request: request, token: token)
     }
@@ -159,7 +159,7 @@ struct JoinCommand: ServingCommand {
             defer { client.close() }
             guard case .map(_, let present) = try client.ask(.readMap(newerThan: 0), host: known.host, port: known.port)
             else {
-                problem = "\(known.host):\(known.port) does not answer"
+                problem = "\(known.host):\(known.port) does not respond"
                 continue
             }
             let map = try ClusterMap(decoding: Array(present.readableBytesView))
@@ -174,18 +174,18 @@ struct JoinCommand: ServingCommand {
                 guard
                     case .map(let standing, let value) = try client.ask(
                         .readMap(newerThan: 0), host: known.host, port: known.port)
-                else { throw CommandError("\(known.host):\(known.port) has let this node in and then went away") }
+                else { throw CommandError("\(known.host):\(known.port) accepted this node and then became unreachable") }
                 _ = try member.map.learn(standing.version, Array(value.readableBytesView))
                 return
             case .failed(let failure) where failure.reason == .refused:
-                throw CommandError("the cluster does not take this node: \(failure.detail)")
+                throw CommandError("the cluster rejected this node: \(failure.detail)")
             case .failed(let failure):
                 problem = "\(known.host):\(known.port): \(failure.reason) \(failure.detail)"
-            default: problem = "\(known.host):\(known.port) gave an answer that makes no sense"
+            default: problem = "\(known.host):\(known.port) sent an invalid response"
             }
         }
         throw CommandError(
-            "no member of the cluster can be asked for other nodes: \(problem). This node may be in all the same: run this command again"
+            "cannot reach any cluster member on its storage port: \(problem). This node may have joined anyway: run this command again"
         )
     }
 }

@@ -105,7 +105,7 @@ struct NodeCommand: ParsableCommand {
 
         func run() throws {
             try options.ask { try $0.change(.forgetNodes(names: names)) }
-                .print("Out of the cluster: \(names.joined(separator: ", "))", json: options.json)
+                .print("Removed from the cluster: \(names.joined(separator: ", "))", json: options.json)
         }
     }
 

@@ -81,7 +81,7 @@ struct OpenIDCommand: ParsableCommand {
         let hasOthers = !dashboard.isEmpty || [clientID, clientSecretFile, keys].contains { $0 != nil }
         if client == nil, let audience { client = OpenIDClient(audience: audience) }
         guard var changed = client else {
-            guard !hasOthers else { throw CommandError("say with --audience whom the provider's tokens are for") }
+            guard !hasOthers else { throw CommandError("set --audience to the audience of the provider's tokens") }
             return
         }
         changed.audience = audience ?? changed.audience
@@ -98,7 +98,7 @@ struct OpenIDCommand: ParsableCommand {
             let text = keys.isEmpty ? [] : try Self.read(keys)
             do { changed.keys = keys.isEmpty ? JSONValue?.none : try JSONValue(parsing: text) } catch {
                 let position = SavedText.position(of: error.offset, in: text)
-                throw CommandError("\(keys) is no JSON: \(position): \(error.reason)")
+                throw CommandError("\(keys) is not valid JSON: \(position): \(error.reason)")
             }
         }
         if !dashboard.isEmpty {
@@ -107,7 +107,7 @@ struct OpenIDCommand: ParsableCommand {
                 ["http://", "https://"].contains { address.hasPrefix($0) } && !address.contains { $0.isWhitespace }
             }
             guard isAddress else {
-                throw CommandError("--dashboard is an address such as https://dashboard/auth/websso/")
+                throw CommandError("--dashboard must be a URL such as https://dashboard/auth/websso/")
             }
         }
         client = changed
@@ -134,15 +134,15 @@ struct OpenIDCommand: ParsableCommand {
 
     private func text(_ client: OpenIDClient?) -> String {
         guard let client else {
-            return "Nobody can sign in by \(way) of \(provider): say with --audience whom its tokens are for."
+            return "Sign-in through protocol \(way) of \(provider) is not configured: set --audience."
         }
-        let keys = client.keys == nil ? "the keys that it publishes" : "the keys of the file"
+        let keys = client.keys == nil ? "the provider's published keys" : "the keys from the --keys file"
         let question =
             client.id != nil && client.secret != nil
-            ? "Tokens that only it can read are shown to it, as \(client.id ?? "")."
-            : "Tokens that only it can read are refused: that takes --client-id and --client-secret-file."
+            ? "Opaque tokens are introspected as client \(client.id ?? "")."
+            : "Opaque tokens are rejected: introspection requires --client-id and --client-secret-file."
         let places = client.dashboards.joined(separator: ", ")
-        let browsers = places.isEmpty ? "Nobody signs in with a browser." : "Users sign in with a browser at \(places)."
-        return "Tokens of \(provider) are good for \(client.audience), signed with \(keys).\n\(question)\n\(browsers)"
+        let browsers = places.isEmpty ? "Browser sign-in is off." : "Users sign in with a browser at \(places)."
+        return "Tokens from \(provider) must have the audience \(client.audience) and be signed with \(keys).\n\(question)\n\(browsers)"
     }
 }

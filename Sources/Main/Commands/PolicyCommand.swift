@@ -136,7 +136,7 @@ struct PolicyCommand: ParsableCommand {
 
     private static func check(_ names: [String]) throws {
         for name in names where !MapNode.isName(name) {
-            throw ValidationError("\(name) is no name: use 1 to 64 letters, digits, dots, dashes and underscores")
+            throw ValidationError("\(name) is not a valid name: use 1 to 64 letters, digits, dots, dashes and underscores")
         }
     }
 }

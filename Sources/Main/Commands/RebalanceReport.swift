@@ -58,7 +58,7 @@ struct RebalanceReport {
 
     /// One line that says it all.
     var summary: String {
-        if settling.isDone { return "settled: all data is where the rings of map version \(version) say" }
+        if settling.isDone { return "settled: all data is in place for the rings of map version \(version)" }
         let left =
             "\(sum(\.behindPartitions)) partitions behind, \(sum(\.misplacedObjects)) objects "
             + "(\(StatusCommand.size(sum(\.misplacedBytes)))) and \(sum(\.misplacedTables)) tables to move"
@@ -66,13 +66,13 @@ struct RebalanceReport {
         if !paused.isEmpty {
             state = "paused on \(paused.joined(separator: ", "))"
         } else if settling.isSettled {
-            state = "settled for these rings, what rested moves next"
+            state = "settled for these rings, waiting partitions move next"
         } else if devices.allSatisfy({ $0.left == 0 && $0.settling.status?.behindPartitions == 0 }) {
-            state = "the replicators have a last look"
+            state = "the replicators are running a final check"
         } else if isResting, secondsLeft == nil {
-            state = "the replicators rest until their next pass"
+            state = "the replicators are idle until their next pass"
         } else {
-            state = "\(rate)/s, " + (secondsLeft.map { "about \(WorkerReport.duration($0)) left" } ?? "time not known")
+            state = "\(rate)/s, " + (secondsLeft.map { "about \(WorkerReport.duration($0)) left" } ?? "remaining time unknown")
         }
         return "map version \(version): \(left); \(state)"
     }

@@ -13,7 +13,7 @@ struct SinglePost {
 
     /// - Parameter url: `http://HOST[:PORT]` or with `https`, where any certificate will do. Also with a path, which does not matter.
     init(url: String, path: String) throws {
-        let problem = CommandError("\(url) is not a URL of a proxy: http://HOST:PORT or https://HOST:PORT is")
+        let problem = CommandError("\(url) is not a valid node URL: use http://HOST:PORT or https://HOST:PORT")
         isEncrypted = url.hasPrefix("https://")
         let usualPort = isEncrypted ? "443" : "80"
         guard isEncrypted || url.hasPrefix("http://") else { throw problem }
@@ -57,7 +57,7 @@ struct SinglePost {
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var found: UnsafeMutablePointer<addrinfo>?
         let code = getaddrinfo(host, port, &hints, &found)
-        guard code == 0 else { throw CommandError("\(host) is not known: \(String(cString: gai_strerror(code)))") }
+        guard code == 0 else { throw CommandError("cannot resolve \(host): \(String(cString: gai_strerror(code)))") }
         defer { freeaddrinfo(found) }
         var problem = "no address"
         var next = found
@@ -116,7 +116,7 @@ struct SinglePost {
         var bytes: [UInt8] = []
         while case let more = try next(), !more.isEmpty {
             bytes += more
-            guard bytes.count <= limit else { throw CommandError("the answer of \(host):\(port) is too long") }
+            guard bytes.count <= limit else { throw CommandError("the response from \(host):\(port) is too long") }
         }
         return bytes
     }

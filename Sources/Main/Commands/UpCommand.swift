@@ -142,7 +142,7 @@ struct UpCommand: ServingCommand {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }
             try member.map.found(map)
-        } catch { throw CommandError("the rings in \(data) can't become a cluster's: \(error)") }
+        } catch { throw CommandError("cannot convert the rings in \(data) to a cluster map: \(error)") }
     }
 
     /// The key of the first user, when it was made just now. A node among others gets the users that it lacks from them.
@@ -195,7 +195,7 @@ struct UpCommand: ServingCommand {
         }
         guard access(directory.file("\(name).ring.gz"), F_OK) != 0 else {
             throw CommandError(
-                "\(builderFile) is missing, but its ring is there: put it back, it is what rings are made from")
+                "\(builderFile) is missing, but its ring exists: restore it, because rings are built from it")
         }
         var builder = try RingBuilder(partPower: Self.partPower, replicas: Double(replicas ?? 3), minPartHours: 1)
         for (index, device) in devices.enumerated() {

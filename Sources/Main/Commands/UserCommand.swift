@@ -71,7 +71,7 @@ struct UserCommand: ParsableCommand {
             var set: UserRoles = []
             for role in roles {
                 guard let known = UserRoles(name: role.lowercased()) else {
-                    throw ValidationError("there is no role \(role): .admin, .reseller_admin and .service are")
+                    throw ValidationError("there is no role \(role): use .admin, .reseller_admin or .service")
                 }
                 set.formUnion(known)
             }

@@ -73,7 +73,7 @@ struct WorkersCommand: ParsableCommand {
             }
             WorkersCommand.show(found, json: json)
             guard failures.isEmpty else {
-                throw CommandError("not done on \(failures.joined(separator: "; "))")
+                throw CommandError("failed on \(failures.joined(separator: "; "))")
             }
         }
     }
@@ -88,7 +88,7 @@ struct WorkersCommand: ParsableCommand {
         var node: [String] = []
 
         func validate() throws {
-            guard !all || node.isEmpty else { throw ValidationError("--all and --node don't go together") }
+            guard !all || node.isEmpty else { throw ValidationError("--all and --node cannot be used together") }
         }
 
         func ask(_ requests: [StorageRequest]) throws {
@@ -101,7 +101,7 @@ struct WorkersCommand: ParsableCommand {
         case .workers(let workers): return workers
         case .failed(let failure):
             throw CommandError(failure.detail.isEmpty ? "\(failure.reason)" : failure.detail)
-        default: throw CommandError("the store gave an answer that makes no sense")
+        default: throw CommandError("the store sent an invalid response")
         }
     }
 

@@ -78,7 +78,7 @@ final class ReplicaQuestions {
                 if rings.objects.indices.contains(policy) { return rings.objects[policy] }
                 usleep(Self.busyMicroseconds)
             }
-            throw CommandError("there is no ring for storage policy \(policy): does the node run?")
+            throw CommandError("there is no ring for storage policy \(policy): is the node running?")
         }
     }
 
