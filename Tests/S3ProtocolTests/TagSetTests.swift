@@ -22,6 +22,7 @@ import Testing
     @Test func documents() throws {
         let text = "<Tagging><TagSet><Tag><Key>a</Key><Value>1</Value></Tag></TagSet></Tagging>"
         #expect(try TagSet(try XMLElement.parse(Array(text.utf8)), most: 50).query == Array("a=1".utf8))
-        #expect(throws: S3Error(.malformedXML)) { try TagSet(nil, most: 50) }
+        let missing = S3Error(.malformedXML, "The request has no body; expected <Tagging>")
+        #expect(throws: missing) { try TagSet(nil, most: 50) }
     }
 }
