@@ -94,7 +94,7 @@ package struct DiskLibrary: Sendable {
         try reclaim(pointer.disk) { $0.isDeleted = true }
     }
 
-    /// Deletes a snapshot, if it exists. Its space is freed when its last clone is gone.
+    /// Deletes a snapshot, if it exists. What its clones use stays until they overwrite it or are deleted.
     package func deleteSnapshot(_ snapshot: String) throws {
         guard let pointer = try catalog.pointer(.snapshots, snapshot) else { return }
         try catalog.deletePointer(.snapshots, snapshot)

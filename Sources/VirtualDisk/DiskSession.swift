@@ -79,8 +79,10 @@ package final class DiskSession {
     private func compact(_ policy: MaintenancePolicy) throws -> Bool {
         guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
         let key = record.key
-        var pieces = policy.piecesToRewrite(disk.update { $0.map }) {
-            $0.disk == key && !pinned.contains($0.position)
+        var pieces = policy.piecesToRewrite(disk.update { $0.map }) { batch in
+            // A little data must not keep a whole batch of a deleted ancestor alive.
+            guard batch.id.disk == key else { return 4 * batch.liveBytes < batch.size }
+            return !pinned.contains(batch.id.position)
         }[...]
         let hasWork = !pieces.isEmpty
         while let first = pieces.popFirst() {

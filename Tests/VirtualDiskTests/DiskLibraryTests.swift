@@ -45,6 +45,41 @@ import Testing
         #expect(base.names == [])
     }
 
+    @Test(arguments: [0, 100])
+    func aChainOfOverwrittenClonesDoesNotKeepItsAncestors(inherited: Int) throws {
+        let size = 131_072
+        var expected = ByteBuffer.pattern(0, count: size)
+        try write(expected, at: 0)
+        var disk = "disk"
+        for generation in 1...6 {
+            let clone = "clone-\(generation)"
+            try library.snapshot(disk, as: "snapshot")
+            try library.clone("snapshot", as: clone, size: 1 << 30)
+            try library.deleteSnapshot("snapshot")
+            try library.deleteDisk(disk)
+            disk = clone
+            let bytes = ByteBuffer.pattern(generation, count: size - inherited)
+            try write(bytes, at: Int64(inherited), to: disk)
+            expected.setBuffer(bytes, at: inherited)
+            for _ in 0..<2 { try library.collectGarbage { true } }
+            #expect(base.storedBytes < size * 5 / 4)
+            let found = try library.attachReadOnly(disk).read(0..<size)
+            #expect(found == expected)
+        }
+        // Once the first disk's batch is most of the space, compaction copies the rest of it and no ancestor is needed.
+        let session = try library.attach(disk)
+        let rest = Int64(inherited)..<Int64(size)
+        try waitFor { session.disk.zero(rest, then: $0) }
+        expected.setBuffer(ByteBuffer(repeating: 0, count: size - inherited), at: inherited)
+        try session.settle()
+        try session.close()
+        for _ in 0..<2 { try library.collectGarbage { true } }
+        let records = base.names.filter { $0.hasPrefix("records/") }
+        #expect(records.count == 1)
+        let found = try library.attach(disk).read(0..<size)
+        #expect(found == expected)
+    }
+
     @Test func badArgumentsChangeNothing() throws {
         try library.snapshot("disk", as: "snapshot")
         try library.create("other", size: 1 << 30)

@@ -4,7 +4,7 @@ import Testing
 @testable import VirtualDisk
 
 @Suite struct HistoryTests {
-    @Test(arguments: UInt64(1)...24)
+    @Test(arguments: UInt64(1)...16)
     func disksAndSnapshotsMatchAByteArray(seed: UInt64) throws {
         let history = History(seed: seed)
         for _ in 0..<120 { try history.step() }

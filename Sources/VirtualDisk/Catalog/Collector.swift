@@ -6,7 +6,7 @@ struct Collector {
 
     /// Applies a deletion to a disk's record and frees what it leaves unused, down the chain of the disk's bases.
     ///
-    /// - Parameter deletion: must only remove things whose pointers are already gone.
+    /// - Parameter deletion: must only remove things that are already deleted or unused for good.
     func reclaim(_ disk: Key, goesOn: () -> Bool, _ deletion: (inout DiskRecord) -> Void) throws {
         var record = try apply(to: disk, goesOn: goesOn, deletion)
         while let unused = record, unused.isUnused, goesOn() {
@@ -50,6 +50,25 @@ struct Collector {
         let pending = record.snapshots.filter { $0.isPending && !deleted.contains($0) }
         for snapshot in pending { try catalog.completeSnapshot(snapshot, of: key) }
         if !pending.isEmpty { try reclaim(key, goesOn: goesOn) { _ in } }
+        if goesOn() { try unshare(key, goesOn: goesOn) }
+    }
+
+    /// Frees the parts of deleted snapshots that their clones have overwritten, and lets go of a base that is not used.
+    ///
+    /// This reads the records of all those clones, so only the periodic pass does it.
+    private func unshare(_ key: Key, goesOn: () -> Bool) throws {
+        guard let record = try catalog.record(key) else { return }
+        let hasDeletedSnapshots = record.snapshots.contains { $0.isDeleted }
+        guard hasDeletedSnapshots || record.base != nil, let reachable = try Reachability.of(record, catalog: catalog)
+        else { return }
+        if hasDeletedSnapshots {
+            let inUse = Set(reachable.batches.filter { $0.disk == key }.map(\.position))
+            _ = try sweep(record, keeping: inUse, goesOn: goesOn)
+        }
+        guard let base = record.base, reachable.isConfined(to: key) else { return }
+        try reclaim(base.disk, goesOn: goesOn) { $0.remove(clones: [key]) }
+        // On a full store the next pass does this again.
+        do { _ = try catalog.update(key) { $0.base = nil } } catch DiskError.noSpace {}
     }
 
     /// Returns the changed record, or `nil` if there is none or it has not been swept completely.
@@ -75,6 +94,10 @@ struct Collector {
     private func sweep(_ record: DiskRecord, goesOn: () -> Bool) throws -> Bool {
         var tables = MapTables(store: store)
         guard let inUse = try tables.batches(of: Retention.heads(of: record), on: record.key) else { return false }
+        return try sweep(record, keeping: inUse, goesOn: goesOn)
+    }
+
+    private func sweep(_ record: DiskRecord, keeping inUse: Set<LogPosition>, goesOn: () -> Bool) throws -> Bool {
         let retention = Retention(record, batchesInUse: inUse)
         var isComplete = true
         try store.forEachPage(prefix: record.key.directory) { page in

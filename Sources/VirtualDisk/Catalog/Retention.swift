@@ -50,14 +50,19 @@ struct MapTables {
         let wanted = Set(heads.compactMap(\.map).filter { $0.disk == disk })
         if !maps.isSubset(of: wanted) { (maps, batches) = ([], []) }
         for map in wanted.subtracting(maps).sorted(by: { $0.position < $1.position }) {
-            let name = map.name(.map)
-            guard let header = try store.get(name, .range(0..<ExtentMap.headerBytes)),
-                let table = try store.get(name, .range(0..<ExtentMap.tableBytes(header: header, name: name)))
-            else { return nil }
-            batches.formUnion(
-                try ExtentMap.batchIDs(table: table, name: name).filter { $0.disk == disk }.map(\.position))
+            guard let used = try Self.batchIDs(in: map, store: store) else { return nil }
+            batches.formUnion(used.filter { $0.disk == disk }.map(\.position))
             maps.insert(map)
         }
         return batches
+    }
+
+    /// Reads only the table of a map object; `nil` if there is no such object.
+    static func batchIDs(in map: ObjectID, store: any DiskStore) throws -> [ObjectID]? {
+        let name = map.name(.map)
+        guard let header = try store.get(name, .range(0..<ExtentMap.headerBytes)),
+            let table = try store.get(name, .range(0..<ExtentMap.tableBytes(header: header, name: name)))
+        else { return nil }
+        return try ExtentMap.batchIDs(table: table, name: name)
     }
 }

@@ -35,7 +35,7 @@ struct DiskRecord: Equatable, Sendable {
     var claim: UInt64 = 0
     var head = Head(position: LogPosition(epoch: 0, sequence: 0))
     var isDeleted = false
-    /// The snapshot that this disk is a clone of.
+    /// The snapshot that this disk is a clone of, for as long as the disk or a descendant may use it.
     var base: Pointer?
     var snapshots: [Snapshot] = []
 

@@ -20,8 +20,8 @@ struct MaintenancePolicy {
 
     /// The pieces to rewrite in one round, in the order in which they are best read.
     ///
-    /// - Parameter isMovable: false for a batch that would stay in the store anyway, because it is shared.
-    func piecesToRewrite(_ map: ExtentMap, isMovable: (ObjectID) -> Bool) -> [Piece] {
+    /// - Parameter isMovable: false for a batch that is shared, so that rewriting it would only take more space.
+    func piecesToRewrite(_ map: ExtentMap, isMovable: (BatchTable.Batch) -> Bool) -> [Piece] {
         let fragmented = map.regions.filter { $0.value.count > limits.extentsPerRegion }.keys.sorted()
         let regionCount = max(1, limits.compactionBytes / 8 / Int(ExtentMap.regionBytes))
         let whole = Set(fragmented.prefix(regionCount))
@@ -32,7 +32,7 @@ struct MaintenancePolicy {
             return map.pieces(in: start..<map.piece(last, in: region).range.upperBound)
         }
         let victims = victims(
-            among: map.batches.all.filter { $0.batch.isSealed && isMovable($0.batch.id) }, extentCount: map.extentCount)
+            among: map.batches.all.filter { $0.batch.isSealed && isMovable($0.batch) }, extentCount: map.extentCount)
         guard !victims.isEmpty else { return pieces }
         var found = [[Piece]?](repeating: nil, count: map.batches.slotCount)
         for slot in victims { found[Int(slot)] = [] }
