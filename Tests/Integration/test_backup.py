@@ -63,6 +63,9 @@ class ClusterBackupTests(BackupTestCase):
         use_small_rings(one.data)
         one.up("--cloud-port", cloud_port, "--admin-password", PASSWORD, *quick)
         for node in (two, three):
+            # With two devices each, the survivors can hold three replicas.
+            for name in ("a", "b"):
+                (node.data / "devices" / name).mkdir(parents=True)
             node.join(one.token(), *quick)
         self.fill_cloud(cloud_port)
         ringfort("user", "add", "--data", one.data, "old:gone", "--key", "key")
