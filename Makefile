@@ -15,7 +15,7 @@ ARGS ?=
 
 .PHONY: run test build build-tests unit integration races torture simulate planted conformance conformance-sync upgrade format lint bench bench-peers bench-cluster
 .PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
-.PHONY: conformance-volumes test-all release release-programs package install
+.PHONY: conformance-volumes test-all release release-programs package install bench-s3-peers
 
 # Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
 run:
@@ -172,6 +172,11 @@ bench-s3:
 	scripts/install-dependencies peers
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
+
+# The same S3 load on Ringfort, MinIO, Garage, SeaweedFS and nginx. `make bench-s3-peers ARGS="--peers DIRECTORY"`.
+bench-s3-peers: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/S3Peers/compare.py $(ARGS)
 
 # A large image against the same bytes as objects. `make bench-images ARGS="--gibibytes 2"`.
 bench-images:

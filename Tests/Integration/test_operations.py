@@ -1,5 +1,6 @@
-"""Runs every command of `Documentation/operations.md` on a small cluster, in the order of the page."""
+"""Runs every command of the manual's pages on deployment, upgrades and operations on a small cluster, in their order."""
 
+import collections
 import pathlib
 import re
 import shlex
@@ -7,11 +8,12 @@ import shutil
 import tempfile
 import unittest
 
-from ringfort import ROOT, ringfort
+import manual
+from ringfort import free_port, ringfort
 from test_join import Node
 from test_rebalance import make_builders
 
-PAGE = ROOT / "Documentation/operations.md"
+PAGES = ("deployment.md", "upgrade.md", "operations.md")
 OBJECTS = 40
 # The clusters of the page would wait for half a minute between two comparisons.
 REPLICATE = ["--replicate-every", "1"]
@@ -21,13 +23,10 @@ WATCH_SECONDS = 60
 def commands():
     """Pairs of a machine and a command line."""
     machine = None
-    for line in PAGE.read_text().splitlines():
-        if not line.startswith("    "):
-            continue
-        line = line.strip()
+    for line in "".join(block for page in PAGES for block in manual.shell_blocks(f"Documentation/{page}")).splitlines():
         if found := re.fullmatch(r"# on (\S+)", line):
             machine = found.group(1)
-        elif re.match(r"ringfort |systemctl ", line):
+        else:
             yield machine, line
 
 
@@ -38,6 +37,8 @@ class OperationsTests(unittest.TestCase):
         # Where disks are mounted.
         (self.scratch / "disks").mkdir()
         self.nodes, self.token = {}, None
+        # What each machine has in /etc/default/ringfort.
+        self.variables = collections.defaultdict(dict)
 
     def test_the_page(self):
         seen = set()
@@ -54,21 +55,15 @@ class OperationsTests(unittest.TestCase):
 
     def run_line(self, machine, words):
         match words:
-            case ["ringfort", "up", *_]:
-                self.assertIn("--listen", words)
-                node = self.nodes[machine] = self.node(machine)
-                make_builders(node.data)
-                node.up(*REPLICATE)
-                self.upload()
-            case ["ringfort", "join", url, "--token", "TOKEN", *_]:
-                self.assertEqual(url, "http://10.0.0.1:8080")
-                self.nodes[machine] = self.node(machine).join(self.token, *REPLICATE)
+            case ["echo", assignment, ">>", "/etc/default/ringfort"]:
+                name, value = assignment.split("=")
+                self.variables[machine][name] = value
+            case ["systemctl", "enable", "--now", "ringfort"]:
+                self.start_first_time(machine)
             case ["systemctl", "stop", "ringfort"]:
                 self.assertEqual(self.nodes[machine].stop(), 0)
             case ["systemctl", "start", "ringfort"]:
-                start = re.search(r"ExecStart=\S+/ringfort (.*)", PAGE.read_text()).group(1).split()
-                self.assertEqual(start, ["up", "--data", "/srv/ringfort"])
-                self.nodes[machine].again("up", *REPLICATE)
+                self.nodes[machine].start()
             case ["ringfort", "node", "remove", *_, name, "--force"] | ["ringfort", "node", "forget", *_, name]:
                 # These are for a machine that is lost.
                 self.nodes.pop(name).kill()
@@ -78,9 +73,22 @@ class OperationsTests(unittest.TestCase):
             case _:
                 self.fail(f"no test knows how to run {words}")
 
+    def start_first_time(self, machine):
+        """As the systemd unit does, with addresses of this machine."""
+        node = self.nodes[machine] = self.node(machine)
+        first, variables = self.nodes["store-1"], self.variables[machine]
+        actual = {f"10.0.0.{machine[-1]}": "127.0.0.1", "http://10.0.0.1:8080": first.url, "TOKEN": self.token}
+        node.prefix = ["env", f"RINGFORT_DATA={node.data}", *(f"{name}={actual[value]}" for name, value in variables.items())]
+        node.arguments = ["join" if "RINGFORT_JOIN_URL" in variables else "up", "--name", machine, *REPLICATE]
+        node.arguments += ["--port", str(node.port), "--storage-port", str(free_port())]
+        if node is first:
+            make_builders(node.data)
+        node.start()
+        if node is first:
+            self.upload()
+
     def run_here(self, machine, words):
-        paths = {"/srv/ringfort": self.nodes[machine].data}
-        words = [str(paths.get(w, w)).replace("/disks/", f"{self.scratch}/disks/") for w in words[1:]]
+        words = [w.replace("/disks/", f"{self.scratch}/disks/") for w in words[1:]] + ["--data", self.nodes[machine].data]
         if "--watch" in words:
             words += ["--timeout", str(WATCH_SECONDS)]
         done = ringfort(*words, timeout=WATCH_SECONDS + 10)

@@ -85,8 +85,9 @@ class PackageTests(unittest.TestCase):
         self.addCleanup(store.remove)
         group = self.machine.run("id", "-g", user).strip()
         store.prefix = [*self.machine.enter, "setpriv", "--reuid", user, "--regid", group, "--clear-groups"]
-        store.binary, *arguments = command
-        store.arguments = [*arguments, "--port", str(store.port), "--storage-port", str(free_port())]
+        store.prefix += ["env", f"RINGFORT_DATA={data}", f"RINGFORT_PORT={store.port}"]
+        store.prefix += [f"RINGFORT_STORAGE_PORT={free_port()}"]
+        store.binary, *store.arguments = command
         store.data = pathlib.Path(f"/proc/{self.machine.holder.pid}/root{data}")
         store.start()
         self.assertEqual(self.machine.run("stat", "-c", "%U", f"{data}/credentials.env").strip(), user)
@@ -98,8 +99,7 @@ class PackageTests(unittest.TestCase):
         self.assertEqual(store.stop(), 0)
 
     def serves_objects_from(self, prefix):
-        data = "/var/tmp/ringfort-package-data"
-        self.serves_objects("nobody", [f"{prefix}/bin/ringfort", "up", "--data", data], data)
+        self.serves_objects("nobody", [f"{prefix}/bin/ringfort", "up"], "/var/tmp/ringfort-package-data")
 
     def test_the_debian_package(self):
         self.assertRegex(run("dpkg-deb", "--field", self.package, "Depends"), r"libisal2.*libssl3")
@@ -107,7 +107,8 @@ class PackageTests(unittest.TestCase):
         unit = self.machine.run("cat", "/usr/lib/systemd/system/ringfort.service")
         unit = dict(re.findall(r"^(\w+)=(.*)$", unit, re.M))
         data = unit["Environment"].removeprefix("RINGFORT_DATA=")
-        self.serves_objects(unit["User"], shlex.split(unit["ExecStart"].replace("${RINGFORT_DATA}", data)), data)
+        self.serves_objects(unit["User"], shlex.split(unit["ExecStart"].replace("$$", "$")), data)
+        self.assertIn("admin:admin", self.machine.run("ringfort", "user", "list"))
 
         self.machine.run("dpkg", "--no-triggers", "--purge", "ringfort")
         self.machine.run("test", "!", "-e", "/usr/bin/ringfort")

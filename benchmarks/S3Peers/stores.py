@@ -1,0 +1,211 @@
+"""Starts, signs requests for, and stops each store of the comparison."""
+
+import datetime
+import hashlib
+import hmac
+import http.client
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterable, Iterator
+from pathlib import Path
+from typing import NamedTuple, TypeVar
+from urllib.parse import quote
+
+# In the form that Garage requires.
+ACCESS, SECRET, REGION = "GK" + "0123456789abcdef01234567", "ab" * 32, "us-east-1"
+T = TypeVar("T")
+
+
+class Programs(NamedTuple):
+    ringfort: Path
+    # The directory with minio, garage and weed.
+    peers: Path
+
+
+class System:
+    """One running store."""
+
+    def __init__(self, name: str, port: int, folder: Path) -> None:
+        self.name, self.port, self.folder = name, port, folder
+        self.access, self.secret = ACCESS, SECRET
+        self.processes: list[subprocess.Popen[bytes]] = []
+        folder.mkdir(parents=True)
+
+    def spawn(self, *command: object, env: dict[str, str] | None = None) -> None:
+        log = open(self.folder / "log", "ab")
+        self.processes.append(
+            subprocess.Popen(
+                list(map(str, command)),
+                stdout=log,
+                stderr=log,
+                cwd=self.folder,
+                env={**os.environ, **(env or {})},
+                start_new_session=True,
+            )
+        )
+
+    def stop(self) -> None:
+        for process in self.processes:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+
+    def usage(self) -> tuple[float, float]:
+        """CPU seconds and resident MiB of all its processes."""
+        groups, ticks, pages = {p.pid for p in self.processes}, 0, 0
+        for stat in Path("/proc").glob("[0-9]*/stat"):
+            try:
+                fields = stat.read_text().rsplit(")", 1)[1].split()
+            except OSError:
+                continue
+            if int(fields[2]) in groups:
+                ticks, pages = ticks + int(fields[11]) + int(fields[12]), pages + int(fields[21])
+        return ticks / os.sysconf("SC_CLK_TCK"), pages * 4 / 1024
+
+    def signed(self, method: str, paths: Iterable[str], extra: str = "") -> Iterator[str]:
+        """Presigned request targets. `extra` must sort after the signature's own parameters."""
+        now = datetime.datetime.now(datetime.timezone.utc)
+        stamp, scope = now.strftime("%Y%m%dT%H%M%SZ"), now.strftime("%Y%m%d") + f"/{REGION}/s3/aws4_request"
+        key = ("AWS4" + self.secret).encode()
+        for part in scope.split("/"):
+            key = hmac.digest(key, part.encode(), "sha256")
+        query = (
+            f"X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={quote(f'{self.access}/{scope}', safe='')}"
+            f"&X-Amz-Date={stamp}&X-Amz-Expires=86400&X-Amz-SignedHeaders=host{extra}"
+        )
+        for path in paths:
+            canonical = f"{method}\n{path}\n{query}\nhost:127.0.0.1:{self.port}\n\nhost\nUNSIGNED-PAYLOAD"
+            text = f"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
+            yield f"{path}?{query}&X-Amz-Signature={hmac.digest(key, text.encode(), 'sha256').hex()}"
+
+    def request(self, method: str, path: str, body: bytes = b"") -> tuple[int, bytes]:
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
+        connection.request(method, next(self.signed(method, [path])), body)
+        response = connection.getresponse()
+        return response.status, response.read()
+
+
+def until(check: Callable[[], T], what: str) -> T:
+    """The first true result of `check`, within a minute."""
+    for _ in range(240):
+        try:
+            if result := check():
+                return result
+        except (OSError, subprocess.CalledProcessError):
+            pass
+        time.sleep(0.25)
+    sys.exit(f"gave up waiting for {what}")
+
+
+def start_ringfort(s: System, programs: Programs) -> None:
+    s.spawn(programs.ringfort, "up", "--data", s.folder / "data", "--port", s.port, "--storage-port", 0)
+    until(lambda: "ready " in (s.folder / "log").read_text(), s.name)
+    values = dict(re.findall(r"export (\w+)=(.*)", (s.folder / "data/credentials.env").read_text()))
+    s.access, s.secret = values["AWS_ACCESS_KEY_ID"], values["AWS_SECRET_ACCESS_KEY"]
+
+
+def start_minio(s: System, programs: Programs) -> None:
+    s.spawn(
+        programs.peers / "minio",
+        "server",
+        "--quiet",
+        "--address",
+        f"127.0.0.1:{s.port}",
+        f"{s.folder}/d{{1...4}}",
+        env={
+            "MINIO_ROOT_USER": ACCESS,
+            "MINIO_ROOT_PASSWORD": SECRET,
+            "MINIO_UPDATE": "off",
+            "MINIO_BROWSER": "off",
+            "MINIO_CI_CD": "1",
+            "HOME": str(s.folder),
+        },
+    )
+
+
+def start_garage(s: System, programs: Programs) -> None:
+    def garage(n: int, *words: str) -> str:
+        return subprocess.run(
+            [programs.peers / "garage", "-c", s.folder / f"{n}.toml", *words],
+            check=True,
+            text=True,
+            capture_output=True,
+        ).stdout.strip()
+
+    for n in range(3):
+        (s.folder / f"{n}.toml").write_text(
+            f'metadata_dir = "{s.folder}/meta{n}"\ndata_dir = "{s.folder}/data{n}"\ndb_engine = "lmdb"\n'
+            f'replication_factor = 3\nmetadata_fsync = true\ndata_fsync = true\ncompression_level = "none"\n'
+            f'rpc_bind_addr = "127.0.0.1:{s.port + 10 + n}"\nrpc_public_addr = "127.0.0.1:{s.port + 10 + n}"\n'
+            f'rpc_secret = "{SECRET}"\n[s3_api]\ns3_region = "{REGION}"\napi_bind_addr = "127.0.0.1:{s.port + n}"\n'
+        )
+        s.spawn(programs.peers / "garage", "-c", s.folder / f"{n}.toml", "server", env={"RUST_LOG": "warn"})
+
+    def retry(n: int, *words: str) -> str:
+        return until(lambda: garage(n, *words) or "done", s.name)
+
+    nodes = []
+    for n in range(3):
+        retry(n, "status")
+        nodes.append(retry(n, "node", "id", "-q"))
+    for node in nodes[1:]:
+        garage(0, "node", "connect", node)
+    for n, node in enumerate(nodes):
+        retry(0, "layout", "assign", "-z", f"z{n}", "-c", "50G", node.split("@")[0])
+    garage(0, "layout", "apply", "--version", "1")
+    retry(0, "key", "import", "--yes", "-n", "bench", ACCESS, SECRET)
+    garage(0, "key", "allow", "--create-bucket", ACCESS)
+
+
+def start_seaweedfs(s: System, programs: Programs) -> None:
+    (s.folder / "s3.json").write_text(
+        json.dumps(
+            {
+                "identities": [
+                    {
+                        "name": "bench",
+                        "credentials": [{"accessKey": ACCESS, "secretKey": SECRET}],
+                        "actions": ["Admin", "Read", "Write", "List"],
+                    }
+                ]
+            }
+        )
+    )
+    s.spawn(
+        programs.peers / "weed",
+        "server",
+        "-ip=127.0.0.1",
+        f"-dir={s.folder}",
+        "-volume.max=0",
+        "-master.volumeSizeLimitMB=2000",
+        "-master.telemetry=false",
+        "-s3",
+        f"-s3.port={s.port}",
+        "-s3.port.iceberg=0",
+        f"-s3.config={s.folder}/s3.json",
+    )
+
+
+def start_nginx(s: System, programs: Programs) -> None:
+    (s.folder / "nginx.conf").write_text(
+        f"user root; daemon off; worker_processes 2; pid {s.folder}/pid; error_log {s.folder}/log;\n"
+        f"events {{ worker_connections 4096; }}\nhttp {{ access_log off; sendfile on; tcp_nopush on; "
+        f"keepalive_requests 1000000000;\n"
+        f"client_max_body_size 0; client_body_temp_path {s.folder}/tmp;\n"
+        f"server {{ listen 127.0.0.1:{s.port}; root {s.folder}/root;\n"
+        f"location / {{ dav_methods PUT; create_full_put_path on; }} }} }}\n"
+    )
+    s.spawn("nginx", "-c", s.folder / "nginx.conf")
+
+
+STARTS = {
+    "ringfort": start_ringfort,
+    "minio": start_minio,
+    "garage": start_garage,
+    "seaweedfs": start_seaweedfs,
+    "nginx": start_nginx,
+}
