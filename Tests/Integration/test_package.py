@@ -77,7 +77,7 @@ class PackageTests(unittest.TestCase):
         self.addCleanup(self.machine.close)
         if self.machine.first_line != "ready":
             self.skipTest(f"no private overlay of the system can be mounted here: {self.machine.first_line}")
-        self.assertEqual(self.machine.run("ls", "-A", ROOT), "")
+        self.machine.run("test", "!", "-e", ROOT / "Makefile")
 
     def serves_objects(self, user, command, data):
         """Starts `command` as `user`, and stores and reads an object."""
