@@ -18,14 +18,14 @@ extension ClusterMap {
         func list(_ nodes: [MapNode]) -> String { nodes.map(\.name).joined(separator: ", ") }
 
         let present = nodes.filter { isNamed($0) && answering.contains($0.id) }
-        guard present.isEmpty else { throw MapRefusal("\(list(present)) answers, and is not lost") }
+        guard present.isEmpty else { throw MapRefusal("\(list(present)) is reachable, so it is not lost") }
         guard !majority(of: nodes) else {
-            throw MapRefusal("a majority of the nodes answers: use `ringfort node remove --force`")
+            throw MapRefusal("a majority of the nodes is reachable: use `ringfort node remove --force`")
         }
         let left = nodes.filter { !isNamed($0) }
         guard majority(of: left) else {
             throw MapRefusal(
-                "of the nodes that would be left, these don't answer either: "
+                "these remaining nodes are unreachable too: "
                     + list(left.filter { !answering.contains($0.id) })
                     + ". Start them, or name them too if they are lost")
         }

@@ -30,7 +30,7 @@ package final class ProxyMetrics: Sendable {
             }
             durations.append(
                 try registry.histogram(
-                    "ringfort_http_request_seconds", "Time from the head of a request to the end of its answer",
+                    "ringfort_http_request_seconds", "Time from receiving the request headers to the end of the response",
                     labels: [("method", method)]))
         }
         self.requests = requests

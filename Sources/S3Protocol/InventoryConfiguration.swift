@@ -50,7 +50,7 @@ package struct InventoryConfiguration: Sendable {
         guard Self.isID(id) else { throw S3Error(.invalidArgument, "The inventory configuration id is not valid") }
         let start = Array("arn:aws:s3:::".utf8)
         guard arn.starts(with: start), arn.count > start.count else {
-            throw S3Error(.invalidArgument, "The destination is no ARN of a bucket")
+            throw S3Error(.invalidArgument, "The destination is not a bucket ARN")
         }
         func absent(_ element: StaticString, _ value: [UInt8]) -> S3Error {
             S3Error(.notImplemented, "There is no \(element) \(String(decoding: value, as: UTF8.self))")

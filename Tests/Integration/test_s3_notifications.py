@@ -155,7 +155,7 @@ class NotificationTests(S3TestCase):
             for worker in ringfort_json("workers", "list", "--all", "--data", self.store.data)["workers"]
             if worker["name"] == "notifications"
         )
-        eventually(lambda: "the answer is 500" in (worker()["last_error"] or ""), "the worker tells why", seconds=90)
+        eventually(lambda: "the response status is 500" in (worker()["last_error"] or ""), "the worker tells why", seconds=90)
         # The process has nothing in memory that would be missing.
         self.store.kill()
         self.store.start()

@@ -78,7 +78,7 @@ package final class BrokerBus: MessageBus {
                     do {
                         pending.receive(try OsloMessage.open(body))
                     } catch {
-                        logger.warning("An answer that can't be read is dropped", metadata: ["reason": "\(error)"])
+                        logger.warning("Dropping a malformed reply", metadata: ["reason": "\(error)"])
                     }
                 })
             return replies

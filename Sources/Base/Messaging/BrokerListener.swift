@@ -124,9 +124,9 @@ final class BrokerListener: Sendable {
         changes.change()
         let metadata: Logger.Metadata = ["queue": "\(queues[0].name)", "reason": "\(problem ?? "")"]
         if problem == nil {
-            logger.debug("Messages are heard", metadata: metadata)
+            logger.debug("Receiving messages", metadata: metadata)
         } else {
-            logger.warning("No messages are heard from the broker, which is tried again", metadata: metadata)
+            logger.warning("Not receiving messages from the broker; retrying", metadata: metadata)
         }
     }
 
@@ -167,7 +167,7 @@ final class BrokerListener: Sendable {
         // Two servers must not do the same. Of answers the second one is ignored.
         try connection.acknowledge(delivery, isCertain: capacity != nil)
         guard let body = delivery.body else {
-            logger.warning("A message that is too long is dropped", metadata: ["queue": "\(queues[0].name)"])
+            logger.warning("Dropping an oversized message", metadata: ["queue": "\(queues[0].name)"])
             return
         }
         state.withLock { $0.busy += 1 }

@@ -24,7 +24,7 @@ final class BrokerServer: MessageServer {
                 take(message)
             } catch {
                 logger.warning(
-                    "A message that can't be read is dropped", metadata: ["queue": "\(name)", "reason": "\(error)"])
+                    "Dropping a malformed message", metadata: ["queue": "\(name)", "reason": "\(error)"])
             }
         }
         do {
@@ -116,6 +116,6 @@ final class ReplySender: Sendable {
             }
         } while deadline.pause()
         _ = gone.withLock { $0.insert(queue) }
-        logger.info("Nobody takes an answer", metadata: ["queue": "\(queue)", "reason": "\(reason)"])
+        logger.info("Failed to deliver a reply", metadata: ["queue": "\(queue)", "reason": "\(reason)"])
     }
 }

@@ -15,7 +15,7 @@ struct Desk: Sendable {
 
     private func work(on message: JSONValue) -> Reply {
         guard let call = MethodCall(message) else {
-            logger.warning("A message that asks for nothing is dropped")
+            logger.warning("Dropping a message without a method or version")
             return .failure(RemoteFailure("InvalidMessage", "the message has no method, or no version"))
         }
         let endpoint = endpoints.first { $0.namespace == call.namespace && $0.version.includes(call.version) }
@@ -26,7 +26,7 @@ struct Desk: Sendable {
             return .failure(failure)
         } catch {
             logger.error(
-                "A request of another service has failed", metadata: ["method": "\(call.method)", "reason": "\(error)"])
+                "Failed to handle a request from another service", metadata: ["method": "\(call.method)", "reason": "\(error)"])
             return .failure(RemoteFailure("\(type(of: error))", "\(error)"))
         }
     }

@@ -59,7 +59,7 @@ package final class EventSender: Sendable {
             state.isFull = state.waiting.append(message, for: queue) || wasFull
             return state.isFull && !wasFull
         }
-        if isFull { logger.error("The message broker is away for so long that events are given up, the oldest first") }
+        if isFull { logger.error("The message broker has been unreachable for too long; dropping the oldest events") }
         bell.change()
     }
 
@@ -149,7 +149,7 @@ package final class EventSender: Sendable {
             return state.isAway
         }
         guard !wasAway else { return }
-        logger.warning("The message broker takes no events, which wait", metadata: ["reason": "\(reason)"])
+        logger.warning("The message broker is not accepting events; queueing them", metadata: ["reason": "\(reason)"])
     }
 }
 

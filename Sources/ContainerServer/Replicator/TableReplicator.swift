@@ -324,7 +324,7 @@ package final class TableReplicator: @unchecked Sendable {
             guard !caughtUp.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
             return server.workers.run(on: eventLoop) { try log.caughtUp(kind.space, caughtUp) }
                 .flatMapErrorThrowing { [logger] error in
-                    logger.error("A device cannot note that it caught up", metadata: ["error": "\(error)"])
+                    logger.error("Failed to record that a device has caught up", metadata: ["error": "\(error)"])
                 }
         }.nonisolated()
     }

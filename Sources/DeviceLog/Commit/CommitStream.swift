@@ -147,7 +147,7 @@ final class CommitStream: @unchecked Sendable {
         guard failure == nil, let error = writer.syncFailure else { return }
         failure = .io(errno: error.errno)
         figures.withLock { $0.failure = failure }
-        logger.critical("The device takes no more writes", metadata: ["errno": "\(error.errno)"])
+        logger.critical("The device no longer accepts writes", metadata: ["errno": "\(error.errno)"])
     }
 
     /// Not for each batch while there is room for many.
@@ -225,7 +225,7 @@ final class CommitStream: @unchecked Sendable {
             let reason = DeviceLogError(error)
             noteSyncFailure()
             if reason == .full { untilLook = 0 } else { failure = reason }
-            logger.error("No new segment", metadata: ["errno": "\(error.errno)"])
+            logger.error("Failed to create a log segment", metadata: ["errno": "\(error.errno)"])
             return failure ?? reason
         }
     }
@@ -240,7 +240,7 @@ final class CommitStream: @unchecked Sendable {
             untilLook = 0
             if writer.syncFailure != nil || reason != .full {
                 failure = .io(errno: error.errno)
-                logger.critical("The device takes no more writes", metadata: ["errno": "\(error.errno)"])
+                logger.critical("The device no longer accepts writes", metadata: ["errno": "\(error.errno)"])
             }
             return failure ?? reason
         }

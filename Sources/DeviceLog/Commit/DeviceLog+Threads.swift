@@ -137,7 +137,7 @@ extension DeviceLog {
     private func walkEvictions() {
         do throws(DeviceLogError) { try forgetEvictions() } catch {
             guard error != .closed, !state.withLock({ $0.isClosed }) else { return }
-            logger.warning("Evictions can't be forgotten", metadata: ["error": "\(error)"])
+            logger.warning("Failed to clean up evicted records", metadata: ["error": "\(error)"])
         }
     }
 
@@ -155,7 +155,7 @@ extension DeviceLog {
 
     private func prepareSpare() {
         do { try stream.writer.extendDraft(now: Monotonic.nanoseconds()) } catch {
-            logger.warning("No spare segment could be made", metadata: ["errno": "\(error.errno)"])
+            logger.warning("Failed to create a spare segment", metadata: ["errno": "\(error.errno)"])
         }
     }
 
@@ -168,7 +168,7 @@ extension DeviceLog {
             }
             if pieces > 0 { try stream.writer.syncZeros() }
         } catch {
-            logger.warning("Zeroing ahead failed", metadata: ["errno": "\(error.errno)"])
+            logger.warning("Failed to zero log space in advance", metadata: ["errno": "\(error.errno)"])
             guard stream.writer.syncFailure != nil else { return }
             // The commit stream fails the device with its next batch; do not wait for a client to bring one.
             _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 0), limited: false)

@@ -30,7 +30,7 @@ extension DeviceLog {
         guard left <= 0 else {
             // Its records are damaged; reads find that out, and repairs supersede them.
             state.withLock { _ = $0.stuckSegments.insert(segment) }
-            logger.error("A segment cannot be emptied", metadata: ["segment": "\(segment)", "bytes": "\(left)"])
+            logger.error("Failed to compact a segment", metadata: ["segment": "\(segment)", "bytes": "\(left)"])
             return false
         }
         try flushCovering()

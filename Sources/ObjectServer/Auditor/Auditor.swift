@@ -116,7 +116,7 @@ package final class Auditor: Sendable {
             repair(device.id, key.policy, key.hash)
         case .restored(let position):
             logger.error(
-                "The audit found a damaged record and wrote it again from the index",
+                "The audit found a damaged record and rewrote it from the index",
                 metadata: ["device": "\(device.name)", "position": "\(position.rawValue)"])
         case .index(let run):
             logger.error(
@@ -170,7 +170,7 @@ package final class Auditor: Sendable {
                     guard control.step(0) != .stop else { return false }
                     control.note(error: "device \(device.name): \(error)")
                     auditor.logger.error(
-                        "The audit of a device was broken off; the next pass goes on there",
+                        "The audit of a device was interrupted; the next pass resumes it",
                         metadata: ["device": "\(device.name)", "error": "\(error)"])
                 }
             }

@@ -123,7 +123,7 @@ package final class Expirer: @unchecked Sendable {
                     : expire(on: device, log, after: found.last, batches: batches + 1)
             }
         }.flatMapErrorThrowing { [control] error in
-            control.note(error: "what ceases on device \(device) can't be read: \(error)")
+            control.note(error: "cannot read the expiring objects on device \(device): \(error)")
         }
     }
 

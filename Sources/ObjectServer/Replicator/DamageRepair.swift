@@ -51,7 +51,7 @@ final class DamageRepair: @unchecked Sendable {
     }
 
     private static func note(_ key: ObjectKey, _ logger: Logger) {
-        logger.error("A damaged object has no intact replica within reach", metadata: ["hash": "\(key.hash.hex)"])
+        logger.error("A damaged object has no reachable intact replica", metadata: ["hash": "\(key.hash.hex)"])
     }
 
     /// Tries again what a pass has found: all damaged copies of a device, of which some may have been replaced since.
@@ -108,7 +108,7 @@ final class DamageRepair: @unchecked Sendable {
         }.map { [logger] version in
             guard let version, version.kind != .quarantined else { return false }
             logger.notice(
-                "A damaged object was brought from another replica",
+                "Repaired a damaged object from another replica",
                 metadata: ["hash": "\(key.hash.hex)", "device": "\(device)", "from": "\(source)"])
             return true
         }
@@ -143,7 +143,7 @@ final class DamageRepair: @unchecked Sendable {
             guard held.count == others.count, let newest = held.max(by: { $0.order < $1.order }) else { return nothing }
             let void = max(newest.timestamp, time)
             logger.notice(
-                "A damaged object of a write that failed is given up",
+                "Discarding a damaged object left by a failed write",
                 metadata: ["hash": "\(key.hash.hex)", "device": "\(device)"])
             return fetcher.replace(
                 key, at: void.overruled(by: newest.timestamp), on: device, log, by: newest.object, from: newest.device)

@@ -280,7 +280,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             return server.workers.run(on: eventLoop) {
                 try log.caughtUp(.objects(policy), caughtUp)
             }.flatMapErrorThrowing { [logger] error in
-                logger.error("A device cannot note that it caught up", metadata: ["error": "\(error)"])
+                logger.error("Failed to record that a device has caught up", metadata: ["error": "\(error)"])
             }.map { found }
         }.nonisolated()
     }

@@ -133,7 +133,7 @@ package final class Updater: @unchecked Sendable {
     private func send(_ item: Item) -> EventLoopFuture<Bool> {
         guard task != nil else { return eventLoop.makeSucceededFuture(false) }
         guard let update = try? PendingUpdate(decoding: item.payload) else {
-            logger.error("A pending update can't be read; it is dropped")
+            logger.error("Dropping an unreadable pending update")
             return note(item)
         }
         return server.send(patiently: retargeted(update.putRow), on: eventLoop).flatMap { [self] isTaken in

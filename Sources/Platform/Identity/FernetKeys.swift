@@ -75,7 +75,7 @@ package final class FernetKeys: Sendable {
             var facts = stat()
             let path = "\(directory)/\(number)"
             guard let text = try AtomicFile.read(path, limit: largestFile), stat(path, &facts) == 0 else { continue }
-            guard FernetKey(text) != nil else { throw Damaged(description: "\(path) is no Fernet key") }
+            guard FernetKey(text) != nil else { throw Damaged(description: "\(path) is not a Fernet key") }
             files[number] = (text, Int64(facts.st_ctim.tv_sec))
         }
         return files
@@ -122,7 +122,7 @@ package final class FernetKeys: Sendable {
         state.keys = try numbers(in: directory).sorted().map { number in
             guard let text = try AtomicFile.read("\(directory)/\(number)", limit: largestFile),
                 let key = FernetKey(text)
-            else { throw Damaged(description: "\(directory)/\(number) is no Fernet key") }
+            else { throw Damaged(description: "\(directory)/\(number) is not a Fernet key") }
             return (number, key)
         }
         state.change = facts.st_mtim

@@ -266,7 +266,7 @@ struct Limits: Sendable {
 
     private static func amount(_ name: String, _ object: JSONValue) throws(Fault) -> SQLValue {
         guard case .integer(let value)? = object[name], range.contains(Int64(value)) else {
-            throw .invalid("Invalid input: '\(name)' is a number from -1, which is no limit, to \(range.upperBound)")
+            throw .invalid("Invalid input: '\(name)' must be a number from -1 (unlimited) to \(range.upperBound)")
         }
         return .integer(Int64(value))
     }

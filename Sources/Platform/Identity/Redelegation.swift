@@ -39,7 +39,7 @@ enum Redelegation {
     ) throws(Fault) {
         guard source.project == project else { throw Fault(403, "The trust \(source.id) is for another project.") }
         guard source.isImpersonation || !isImpersonation else {
-            throw Fault(403, "The trust \(source.id) lets nobody impersonate its trustor.")
+            throw Fault(403, "The trust \(source.id) does not allow impersonation.")
         }
         guard expires ?? 0 <= source.expires ?? .max else {
             throw Fault(403, "A trust can't last longer than the one that it passes on.")

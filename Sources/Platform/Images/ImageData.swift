@@ -173,7 +173,7 @@ struct ImageData: Sendable {
         } while !reader.isOver
         let size = reader.size
         guard expected == nil || expected.flatMap({ Int64($0) }) == size else {
-            throw Fault.invalid("The image has \(size) bytes, and not \(expected ?? "") as was said.")
+            throw Fault.invalid("The image has \(size) bytes, not the declared \(expected ?? "").")
         }
         return Found(
             size: size, md5: String(decoding: ByteText.hex(md5.whole), as: UTF8.self), sha512: reader.sha512.finish(),
@@ -369,7 +369,7 @@ extension ImageData.Format {
     /// As an image says.
     init(of image: Image) throws(Fault) {
         guard let disk = image.row.text("disk_format"), let container = image.row.text("container_format") else {
-            throw .invalid("disk_format and container_format have to be set before the bytes come.")
+            throw .invalid("disk_format and container_format must be set before uploading data.")
         }
         self.init(disk: disk, container: container)
     }

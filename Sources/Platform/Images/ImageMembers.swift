@@ -88,7 +88,7 @@ struct ImageMembers: Sendable {
         return try images.database.write { rows in
             try Self.expectShared(try find(call, rows).image)
             guard let caller = call.caller, caller.isAdmin || caller.project?.id == call["member"] else {
-                throw Fault(403, "Only the member itself can say whether it wants the image.")
+                throw Fault(403, "Only the member itself can accept or reject the image.")
             }
             try rows.run(
                 "UPDATE member SET status = ?, updated_at = ? WHERE image_id = ? AND member_id = ?",
@@ -103,7 +103,7 @@ struct ImageMembers: Sendable {
             try Self.expectShared(image)
             let removed = try rows.run(
                 "DELETE FROM member WHERE image_id = ? AND member_id = ?", [.text(image.id), .text(call["member"])])
-            guard removed == 1 else { throw Fault(404, "\(call["member"]) is no member of the image \(image.id).") }
+            guard removed == 1 else { throw Fault(404, "\(call["member"]) is not a member of the image \(image.id).") }
             return .done
         }
     }

@@ -120,7 +120,7 @@ struct ImageStore: Sendable {
         let value = member.value.string
         guard !member.name.isEmpty, member.name.unicodeScalars.count <= 255, value != nil || member.value == .null
         else {
-            throw Fault.invalid("The property '\(member.name.prefix(100))' is no text, or its name is too long.")
+            throw Fault.invalid("The property '\(member.name.prefix(100))' is not a string, or its name is too long.")
         }
         try rows.run(
             "INSERT OR REPLACE INTO property VALUES (?, ?, ?)", [.text(id), .text(member.name), SQLValue(value)])

@@ -188,7 +188,7 @@ package struct ImagesService: Sendable {
                 throw Fault.invalid("The input of this task has image_id and import_req.")
             }
             _ = try imports.run(call.with(parameters: ["id": image], body: request))
-        default: throw Fault.invalid("A task that can be asked for is an import or an api_image_import.")
+        default: throw Fault.invalid("The task type must be import or api_image_import.")
         }
         let row = try database.read { try $0.row("SELECT * FROM task WHERE request_id = ?", [.text(call.id)]) }
         guard let row, let task = row.text("id") else { throw Fault.conflict("There is nothing to import.") }

@@ -48,7 +48,7 @@ package final class PropertyProtections: Sendable {
                     warn("[\(pattern)] is repeated; the first counts")
                 }
                 do { sections.append(Section(pattern: pattern, expression: try RegularExpression(pattern))) } catch {
-                    throw fail("\(pattern.prefix(200)) is no regular expression: \(error)")
+                    throw fail("\(pattern.prefix(200)) is not a valid regular expression: \(error)")
                 }
                 continue
             }

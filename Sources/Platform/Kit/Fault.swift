@@ -18,7 +18,7 @@ package struct Fault: Error, Equatable {
     package static let unauthorized = Fault(401, "The request you have made requires authentication.")
 
     /// The process is about to end: nothing is wrong with what was asked for.
-    package static let ending = Fault(503, "The service is ending.")
+    package static let ending = Fault(503, "The service is shutting down.")
 
     /// - Parameter action: such as `identity:list_users`.
     package static func forbidden(_ action: String) -> Fault {

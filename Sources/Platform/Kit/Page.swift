@@ -98,7 +98,7 @@ package struct Page {
                 (name, index < directions.count ? directions[index] : directions.last)
             }
         }
-        guard names.isEmpty, directions.isEmpty else { throw .invalid("sort goes without sort_key and sort_dir") }
+        guard names.isEmpty, directions.isEmpty else { throw .invalid("sort cannot be combined with sort_key or sort_dir") }
         return sort.split(separator: ",").map { field in
             let parts = field.split(separator: ":").map(String.init)
             return (parts.first ?? "", parts.dropFirst().first)

@@ -170,7 +170,7 @@ package final class ServiceApplication: HTTPApplication {
                 then(true)
             } catch {
                 if (error as? Fault)?.status != 400 {
-                    logger.error("An answer broke off", metadata: ["reason": "\(error)"])
+                    logger.error("A response was interrupted", metadata: ["reason": "\(error)"])
                 }
                 then(false)
             }
@@ -248,7 +248,7 @@ package final class ServiceApplication: HTTPApplication {
         trace?.note(caller)
         let json: JSONValue
         do throws(JSONError) { json = body.isEmpty ? .null : try JSONValue(parsing: body) } catch {
-            throw Fault.invalid("The body is no JSON: \(error)")
+            throw Fault.invalid("The body is not valid JSON: \(error)")
         }
         // Databases and clients take it for the end of a text.
         guard !json.hasNUL,

@@ -91,7 +91,7 @@ final class ServiceRequest: HTTPRequestHandler {
     /// Opens when the client has caught up with what it is sent.
     private let output = Gate(isOpen: true)
 
-    private static let gone = Fault(400, "The client went away.")
+    private static let gone = Fault(400, "The client disconnected.")
 
     /// For a body, in or out, that the buffer budget has no room for.
     private static var outOfMemory: Response {

@@ -134,7 +134,7 @@ package final class Workflows: Sendable {
                 postpone(workflow.id, wait)
             } catch {
                 try? clearAttempts(workflow.id)
-                logger.warning("A workflow goes on later", metadata: ["id": "\(workflow.id)", "reason": "\(error)"])
+                logger.warning("A workflow was interrupted and will be retried", metadata: ["id": "\(workflow.id)", "reason": "\(error)"])
             }
         }
     }
@@ -180,7 +180,7 @@ package final class Workflows: Sendable {
             return false
         }
         guard let index = steps.firstIndex(where: { $0.name == name }) else {
-            throw Fault(500, "The step \(name) is of another version of Ringfort.")
+            throw Fault(500, "The step \(name) belongs to a different version of Ringfort.")
         }
         guard row.text("problem") == nil else {
             let undo = unlessGivenUp(steps[index].undo)

@@ -74,7 +74,7 @@ extension SwiftAPI {
         let seconds = loop.settings?.logSeconds ?? ProxySettings.standardLogSeconds
         let (batches, lost) = accessLog.take(begun: all ? nil : loop.eventLoop.now - .seconds(seconds))
         if lost > 0 {
-            logger.warning("Requests are missing in access logs: there are too many", metadata: ["lines": "\(lost)"])
+            logger.warning("Too many requests; dropping bucket access log entries", metadata: ["lines": "\(lost)"])
         }
         return EventLoopFuture.andAllComplete(batches.map { deliver($0, loop) }, on: loop.eventLoop)
     }

@@ -175,7 +175,7 @@ final class StaticSegments: SegmentSource {
 
     func next() -> SegmentStep {
         do {
-            guard elements != nil else { return .failed("the manifest is no list") }
+            guard elements != nil else { return .failed("the manifest is not a list") }
             guard let element = try elements?.next() else { return .end }
             return StaticManifest.segment(element).map { .segment($0) } ?? .failed("the manifest has no such segments")
         } catch {

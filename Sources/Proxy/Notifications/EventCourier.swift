@@ -126,11 +126,11 @@ final class EventCourier {
             switch outcome.map(\.status) {
             case .success(200..<300): end(line, delivery, .taken)
             case .success(let status) where (400..<500).contains(status) && status != 408 && status != 429:
-                end(line, delivery, .refused("the answer is \(status)"))
-            case .success(let status): end(line, delivery, .away("the answer is \(status)"))
+                end(line, delivery, .refused("the response status is \(status)"))
+            case .success(let status): end(line, delivery, .away("the response status is \(status)"))
             case .failure(let error) where error.kind == .unreachable:
-                end(line, delivery, .away("nobody answers there, or shows no certificate for that name"))
-            case .failure: end(line, delivery, .away("no answer came"))
+                end(line, delivery, .away("the endpoint is unreachable, or has no valid certificate for that name"))
+            case .failure: end(line, delivery, .away("no response was received"))
             }
         }
     }

@@ -110,7 +110,7 @@ package final class NotificationWorker: @unchecked Sendable {
                 promise.succeed()
             }
             if isTooOld(time) {
-                control.note(error: "\(bucket.path): an event is given up that nobody took for three days")
+                control.note(error: "\(bucket.path): dropped an event that could not be delivered for three days")
                 WaitingEvent.remove(loop, place, then: end)
             } else if problem == nil {
                 WaitingEvent.read(loop, place) { [self] result in

@@ -145,7 +145,7 @@ package final class AccountReaper: @unchecked Sendable {
         TableRead.run(loop, account) { [self] outcome in
             if case .state(let state) = outcome, state.rows == 0 {
                 logger.info(
-                    "Nothing is left of a deleted account",
+                    "Finished purging a deleted account",
                     metadata: ["account": "\(String(decoding: account.account, as: UTF8.self))"])
             }
             promise.succeed()

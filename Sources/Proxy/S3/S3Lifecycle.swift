@@ -65,7 +65,7 @@ final class S3LifecyclePut: S3DocumentRequest {
             }
             throw S3Error(
                 .invalidStorageClass,
-                "\(String(decoding: name, as: UTF8.self)) is no storage policy that objects could move to. There are: "
+                "\(String(decoding: name, as: UTF8.self)) is not a storage policy that objects can transition to. Available: "
                     + known.joined(separator: ", "))
         }
         let small = head.value(of: SmallObjects.header) ?? SmallObjects.move

@@ -74,32 +74,32 @@ package enum Setting: String, CaseIterable, Sendable {
         switch self {
         case .readOnly: (.flag, "no", "Clients can only read.")
         case .readOnlyAccounts: (.accounts, "", "In these accounts clients can only read.")
-        case .readOnlyExcept: (.accounts, "", "In these they can write all the same.")
-        case .readOnlyAllowsDeletes: (.flag, "no", "Where clients can only read, they can delete too.")
-        case .rateLimitAccount: (.rate, "0", "How many containers of an account can be made, set and deleted.")
+        case .readOnlyExcept: (.accounts, "", "Accounts that stay writable in read-only mode.")
+        case .readOnlyAllowsDeletes: (.flag, "no", "Allow deletes in read-only mode.")
+        case .rateLimitAccount: (.rate, "0", "How many containers per account can be created, updated or deleted.")
         case .rateLimitContainer:
             (.sizedRates, "", "How many objects of a container can be written per second, once it has SIZE objects.")
         case .rateLimitListing:
             (.sizedRates, "", "How often a container can be listed per second, once it has SIZE objects.")
-        case .rateLimitLongestWait: (.seconds, "60", "Who would have to wait for longer gets 498 at once.")
-        case .rateLimitExempt: (.accounts, "", "These have no limits.")
-        case .rateLimitDenied: (.accounts, "", "These get 497, whatever they ask for.")
+        case .rateLimitLongestWait: (.seconds, "60", "Requests that would wait longer than this get 498 immediately.")
+        case .rateLimitExempt: (.accounts, "", "Accounts that are exempt from rate limits.")
+        case .rateLimitDenied: (.accounts, "", "Accounts whose requests all get 497.")
         case .hostNamesDomains:
             (.domains, "", "ACCOUNT.DOMAIN and CONTAINER.ACCOUNT.DOMAIN lead to account and container.")
         case .hostNamesAliases:
             (.depth, "0", "How many aliases (CNAME) of other hosts are followed to such a name; 0 is none.")
-        case .hostNamesServer: (.address, "", "The name server that is asked for them, and not those of the system.")
-        case .bucketDomains: (.domains, "", "BUCKET.DOMAIN leads to a bucket, by the S3 API.")
+        case .hostNamesServer: (.address, "", "The DNS server for CNAME lookups, instead of the system's.")
+        case .bucketDomains: (.domains, "", "Domains for virtual-hosted S3 requests (BUCKET.DOMAIN).")
         case .websiteDomains: (.domains, "", "BUCKET.DOMAIN shows the website of a bucket.")
         case .logSeconds: (.seconds, "300", "How long requests are collected for the access logs of buckets.")
         case .lifecycleDay:
-            (.seconds, "86400", "What lifecycle rules take for a day. Shorter only to try them out: objects go sooner.")
-        case .emails: (.emails, "", "By which access control lists may name accounts.")
+            (.seconds, "86400", "The length of a lifecycle day. Shorten it only for tests: objects expire sooner.")
+        case .emails: (.emails, "", "Email addresses by which ACLs can name accounts.")
         case .notificationTargets:
-            (.targets, "", "Events of buckets can be sent there, by these names. Shows tokens and passwords.")
-        case .nameCheckForbidden: (.characters, "", "No new name may have any of these.")
-        case .nameCheckLongest: (.length, "0", "The longest path, /v1/ included, of what is made.")
-        case .nameCheckPattern: (.pattern, "", "Nothing is made whose path this matches.")
+            (.targets, "", "Named targets for bucket notifications. Shows tokens and passwords.")
+        case .nameCheckForbidden: (.characters, "", "Characters that new names must not contain.")
+        case .nameCheckLongest: (.length, "0", "The maximum path length for new names, including /v1/.")
+        case .nameCheckPattern: (.pattern, "", "Reject new names whose path matches this pattern.")
         case .quotedETags:
             (
                 .flag, "no",
@@ -109,24 +109,24 @@ package enum Setting: String, CaseIterable, Sendable {
         case .openExpired:
             (
                 .flag, "no",
-                "Owners who send X-Open-Expired can read and keep objects that have expired and are still there."
+                "Let owners read and keep expired objects that are not yet removed, by sending X-Open-Expired."
             )
         case .servicePrefix:
-            (.prefix, "", "Accounts PREFIX_x are kept by services for the owners of AUTH_x: both have to show a token.")
+            (.prefix, "", "Service accounts PREFIX_x hold data for the owners of AUTH_x and need both tokens.")
         case .operatorAddresses:
             (
                 .addresses, "",
-                "Who comes from there can read /recon and /endpoints without the token of a .reseller_admin."
+                "Clients at these addresses can read /recon and /endpoints without a .reseller_admin token."
             )
-        case .syncRealms: (.realms, "", "Containers can be synced with those of these clusters. Shows keys.")
+        case .syncRealms: (.realms, "", "The clusters that container sync can use. Shows keys.")
         case .syncCurrent: (.cluster, "", "Which of the clusters of sync.realms this one is.")
-        case .syncHosts: (.hosts, "", "Containers can be synced with stores on these, without a realm.")
+        case .syncHosts: (.hosts, "", "The hosts that container sync can use without a realm.")
         case .cloudBroker:
-            (.broker, "", "What OpenStack's services do is told there. Shows the password.")
+            (.broker, "", "The message broker for OpenStack notifications. Shows the password.")
         case .cloudBrokerQueues:
             (.queueType, "transient", "The type of new queues at cloud.broker. RabbitMQ 4.3 refuses transient ones.")
         case .imageNetworks:
-            (.addresses, "", "Images can be imported from there too, and not only from public addresses.")
+            (.addresses, "", "Non-public addresses that images can also be imported from.")
         case .imageCache:
             (.gibibytes, "0", "Images that are read often are kept on the disk of the node with the image service.")
         }

@@ -73,7 +73,7 @@ final class ObjectSync {
         switch answer.status {
         case 401, 403: end(.blocked("the other store does not accept the keys (\(answer.status))"))
         case 404: end(.blocked("the container is not there"))
-        default: end(.failed("the other store answers \(answer.status)"))
+        default: end(.failed("the remote store responded with \(answer.status)"))
         }
     }
 

@@ -46,7 +46,7 @@ package final class StorageServer: Sendable {
                         refused: { reason in
                             guard door.mayReport(at: .now()) else { return }
                             logger.warning(
-                                "A peer is refused", metadata: ["peer": "\(address)", "reason": "\(reason)"])
+                                "Rejected a peer connection", metadata: ["peer": "\(address)", "reason": "\(reason)"])
                         })
                     let connection = WireConnection(
                         role: .server, credentials: credentials, limits: limits, owner: owner,
@@ -74,7 +74,7 @@ package final class StorageServer: Sendable {
             let clear = door.unwanted(change)
             guard !clear.isEmpty else { return }
             logger.notice(
-                "Links that are not encrypted end with their calls", metadata: ["connections": "\(clear.count)"])
+                "Closing unencrypted connections once their requests finish", metadata: ["connections": "\(clear.count)"])
             for channel in clear { channel.pipeline.fireUserInboundEventTriggered(WireConnection.Drain()) }
             eventLoop.scheduleTask(in: limits.clearLimit) {
                 for channel in door.unwanted(change) { channel.close(promise: nil) }

@@ -97,7 +97,7 @@ struct BrowserSignIn: Sendable {
         }
         let (client, issuer) = try identity(of: way)
         guard let address = try signIn.providers.description(of: issuer).authorization else {
-            throw Fault(503, "The identity provider \(issuer) signs nobody in who comes with a browser.")
+            throw Fault(503, "The identity provider \(issuer) does not support browser sign-in.")
         }
         let secret = String(decoding: ByteText.base64URL(try RandomBytes.make(32)), as: UTF8.self)
         let journey = Journey(
@@ -120,7 +120,7 @@ struct BrowserSignIn: Sendable {
         guard let id = way.client.id, let secret = way.client.secret, let issuer = way.remoteIDs.first else {
             throw Fault(
                 403,
-                "Nobody has said what \(way.provider) knows this cloud as: see `ringfort identity openid --client-id`.")
+                "No client id is configured for \(way.provider): see `ringfort identity openid --client-id`.")
         }
         return ((id, secret), issuer)
     }
@@ -161,7 +161,7 @@ struct BrowserSignIn: Sendable {
             throw Fault(401, "This browser has not begun to sign in here, or too long ago. Begin at the dashboard.")
         }
         guard let code = call.query("code") else {
-            throw Fault(401, "The identity provider has signed nobody in: \((call.query("error") ?? "").prefix(200))")
+            throw Fault(401, "The identity provider did not authenticate the user: \((call.query("error") ?? "").prefix(200))")
         }
         let way = try signIn.find(journey.provider, journey.way)
         let (client, issuer) = try identity(of: way)
@@ -177,10 +177,10 @@ struct BrowserSignIn: Sendable {
         let answer: JSONValue
         do { answer = try signIn.providers.document(question) } catch let fault as Fault where fault.status == 502 {
             throw Fault(
-                401, "The identity provider has not taken its own answer back. Begin again.", detail: fault.detail)
+                401, "The identity provider did not accept the authorization code. Sign in again.", detail: fault.detail)
         }
         guard let token = answer["id_token"]?.string, JSONWebToken(token) != nil else {
-            throw Fault(401, "The identity provider has not said who has signed in.")
+            throw Fault(401, "The identity provider did not identify the user.")
         }
         // What says who he is is for the client, whoever else its tokens are for.
         let claims = try signIn.claims(of: token, way, for: client.id)
@@ -189,7 +189,7 @@ struct BrowserSignIn: Sendable {
         }
         let reply = try signIn.admit(claims, by: way, call)
         guard reply.status == 201, let own = reply.headers.first(where: { $0.name == "X-Subject-Token" }) else {
-            throw Fault(401, "This user has to show more of himself than a browser can.")
+            throw Fault(401, "This user must use additional authentication methods that browser sign-in does not support.")
         }
         return Self.page(Self.form(to: journey.origin, own.value), Self.cookie("", seconds: 0, call))
     }

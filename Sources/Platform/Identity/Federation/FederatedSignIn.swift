@@ -61,7 +61,7 @@ struct FederatedSignIn: Sendable {
             guard idp.bool("enabled") else { throw Fault(403, "Identity Provider \(provider) is disabled") }
             guard let client = try OpenIDClient(provider, name, rows, secrets: secrets, now: now) else {
                 throw Fault(
-                    403, "Nobody has said yet whom the tokens of \(provider) are for: see `ringfort identity openid`.")
+                    403, "No token audience is configured for \(provider): see `ringfort identity openid`.")
             }
             let version = row.text("schema_version") ?? ""
             return Way(
@@ -94,9 +94,9 @@ struct FederatedSignIn: Sendable {
     private func introspect(_ text: String, _ way: Way) throws -> JSONValue {
         guard text.utf8.count <= JSONWebToken.longest, !text.isEmpty, let id = way.client.id,
             let secret = way.client.secret, let issuer = way.remoteIDs.first
-        else { throw JSONWebToken.refusal("it is no JSON Web Token with a signature by RS256 or ES256") }
+        else { throw JSONWebToken.refusal("it is not a JSON Web Token signed with RS256 or ES256") }
         guard let address = try providers.description(of: issuer).introspection else {
-            throw JSONWebToken.refusal("it is no JSON Web Token, and its issuer answers no questions about others")
+            throw JSONWebToken.refusal("it is not a JSON Web Token, and its issuer does not support token introspection")
         }
         let claims = try providers.document(
             WebQuestion(address, headers: [Self.credentials(id, secret)], form: [("token", text)]))

@@ -68,7 +68,7 @@ struct MappingRules: Sendable {
                 try part.add(to: &identity, found, hasSharedDomain: hasSharedDomain)
             }
         }
-        guard isMapped else { throw Fault(401, "No rule of the mapping fits what the identity provider says.") }
+        guard isMapped else { throw Fault(401, "No mapping rule matches the identity provider's claims.") }
         return identity
     }
 }

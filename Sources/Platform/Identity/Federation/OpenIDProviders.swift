@@ -104,7 +104,7 @@ final class OpenIDProviders: Sendable {
         let document = try document(WebQuestion("\(place)/.well-known/openid-configuration"))
         guard document["issuer"]?.string == issuer else {
             throw Self.failure(
-                "Who answers at \(issuer) calls himself \(document["issuer"]?.text.prefix(200) ?? "nothing").")
+                "The identity provider at \(issuer) reports its issuer as \(document["issuer"]?.text.prefix(200) ?? "nothing").")
         }
         return Description(
             issuer: issuer, keys: document["jwks_uri"]?.string,
@@ -116,12 +116,12 @@ final class OpenIDProviders: Sendable {
     func document(_ question: WebQuestion) throws -> JSONValue {
         let answer = try ask(question)
         guard let document = try? JSONValue(parsing: answer) else {
-            throw Self.failure("The identity provider's answer is no JSON: \(question.address)")
+            throw Self.failure("The identity provider's response is not valid JSON: \(question.address)")
         }
         return document
     }
 
-    private static let unreachable = Fault(503, "The identity provider can't be asked now. Try again later.")
+    private static let unreachable = Fault(503, "The identity provider is unavailable. Try again later.")
 
     /// Only operators hear the reason: whoever comes here may be anybody.
     private static func failure(_ reason: String) -> Fault { Fault(503, unreachable.message, detail: reason) }

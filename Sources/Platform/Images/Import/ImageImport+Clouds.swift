@@ -61,7 +61,7 @@ extension ImageImport {
                 }
             }
             do throws(JSONError) { return try JSONValue(parsing: bytes) } catch {
-                throw Fault(400, "What the other service says of the image is no JSON.")
+                throw Fault(400, "The remote service's description of the image is not valid JSON.")
             }
         }
         guard document["status"] == "active" else {

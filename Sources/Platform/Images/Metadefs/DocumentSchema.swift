@@ -14,7 +14,7 @@ struct DocumentSchema: Sendable {
     }
 
     func check(_ document: JSONValue) throws(Fault) {
-        guard let members = document.members else { throw .invalid("The \(name) is no JSON object.") }
+        guard let members = document.members else { throw .invalid("The \(name) is not a JSON object.") }
         for member in members {
             guard !Self.readOnly.contains(where: { $0.name == member.name }) else {
                 throw Fault(403, "Attribute '\(member.name)' is read-only.")

@@ -159,7 +159,7 @@ class ObjectCopy: ObjectRequest {
         let wantsManifest = (try? parameters())?.value(of: "multipart-manifest")?.equals("get") ?? false
         guard !wantsManifest || StoredType(object.contentType).whole?.upload == nil else {
             return stop(
-                SwiftError(409, "The segments of this object go when it goes: copy it without multipart-manifest=get"))
+                SwiftError(409, "This object's segments are deleted with it: copy it without multipart-manifest=get"))
         }
         if wantsManifest, object.isStaticManifest {
             return admit(object.size, to: target) { [self] in copyManifest(object, reply, read, target) }

@@ -24,7 +24,7 @@ extension SwiftRequest {
         let hadOther = state.head.map { $0.policy != new } ?? false
         if hadOther, let old = state.head?.policy, loop.cluster.isEventual(old) != loop.cluster.isEventual(new) {
             return then(
-                .failure(SwiftError(409, "The container had a storage policy of another consistency until lately")))
+                .failure(SwiftError(409, "The container recently had a storage policy with a different consistency")))
         }
         makeAccount(target.account) { [self] error in
             if let error { return then(.failure(error)) }
