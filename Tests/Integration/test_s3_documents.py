@@ -189,6 +189,19 @@ class DocumentTests(PolicyTestCase):
         file.write_text(text.replace('"Allow",', '"Allow",,'))
         self.assertIn("line 3", ringfort("user", "policy", "set", *arguments, file, check=False).stderr)
 
+    def test_bulk_delete_files(self):
+        names = f"/{self.name}/a\r\n/{self.name}/b\r\n"
+        headers = {"Content-Type": "text/plain", "Accept": "application/json"}
+        for body, status, left in (
+            (names.encode("utf-8-sig"), "200", []),
+            (names.encode("utf-16"), "200", []),
+            (names.replace("\n", "").encode(), "400", ["a", "b"]),
+        ):
+            self.put("a")
+            self.put("b")
+            report = json.loads(self.client("POST", "?bulk-delete", headers=headers, body=body).body)
+            self.assertEqual((report["Response Status"][:3], self.keys()), (status, left))
+
     def test_settings(self):
         data = ("--data", self.store.data)
         refused = ringfort("settings", "set", *data, "read-only.accounts", "a b", check=False)

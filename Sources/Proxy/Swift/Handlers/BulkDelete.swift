@@ -35,7 +35,12 @@ final class BulkDelete: WholeBodyRequest {
         guard let account else { return fail(SwiftError(404)) }
         var items: [BulkDeletion.Item] = []
         let limit = api.constraints.maxDeletesPerRequest
-        let lines = body.readableBytesView.split(separator: UInt8(ascii: "\n"), maxSplits: limit)
+        let text: [UInt8] = SavedText.utf8(Array(body.readableBytesView))
+        // A carriage return could also be part of a name, and a wrong guess would delete something else.
+        guard text.contains(UInt8(ascii: "\n")) || !text.trimmed.contains(UInt8(ascii: "\r")) else {
+            return refuse(SwiftError(400, "Lines must end with LF or CRLF; write a CR in a name as %0D"))
+        }
+        let lines = text.split(separator: UInt8(ascii: "\n"), maxSplits: limit)
         for (number, line) in lines.enumerated() {
             guard number < limit || line.allSatisfy({ $0 <= 32 }) else {
                 return refuse(SwiftError(413, "Maximum Bulk Deletes: \(limit) per request"))
