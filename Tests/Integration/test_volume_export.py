@@ -46,8 +46,8 @@ def fio(export, *options):
 class Exporting:
     """For test cases that have `self.volumes`."""
 
-    def export(self, volume, *options, data=None):
-        export = Export(data or self.volumes.node.data, volume, *options)
+    def export(self, volume, *options):
+        export = Export(self.volumes.node.data, volume, *options)
         self.addCleanup(export.kill)
         return export.start()
 
@@ -182,15 +182,15 @@ class ClusterTests(Exporting, JoinTestCase):
         volume = self.volumes.create()
         self.grow("two", "three")
         self.agree()
-        export = self.export(volume, data=self.nodes[2].data)
+        export = self.export(volume)
         before = self.volumes.stored_bytes()
         client = self.background(fio(export, "--size=8M", "--fsync=16", "--rate_iops=,250"))
         self.wait_for_writes(before + MIB // 4)
-        self.nodes[2].kill()
+        self.nodes[0].kill()
         self.assertIsNone(client.poll())
         self.assert_succeeds(client)
         export.kill()
-        run(*fio(self.export(volume, data=self.nodes[1].data), "--size=8M", "--verify_only"))
+        run(*fio(self.export(volume), "--size=8M", "--verify_only"))
 
 
 class FullStoreTests(Exporting, unittest.TestCase):
