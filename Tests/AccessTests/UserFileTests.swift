@@ -171,7 +171,7 @@ import Testing
         #expect(throws: newer) { try UserFile(parsing: Array("ringfort-users 6\n".utf8), clusterKey: clusterKey) }
         #expect(
             newer.description
-                == "the users file has format 5, and this program knows 4: a newer ringfort wrote it. Start that one")
+                == "the users file has format 6, and this program knows 5: a newer ringfort wrote it. Start that one")
         #expect(throws: UserFile.Failure.damagedLine(2)) {
             try UserFile(parsing: Array("ringfort-users 1\na:b x\n".utf8), clusterKey: clusterKey)
         }
