@@ -55,12 +55,13 @@ extension XMLSchema {
 
     // MARK: Lifecycle and replication
 
+    // An empty condition is refused instead of dropped: without it, more would be deleted.
     private static let lifecycleFilter = [
-        prefix, tags, Element("ObjectSizeGreaterThan", size), Element("ObjectSizeLessThan", size),
+        prefix, tags, Element("ObjectSizeGreaterThan", size, .marker), Element("ObjectSizeLessThan", size, .marker),
     ]
     private static let age = [Element("Days", int32), Element("Date", .date)]
     private static let noncurrentAge = [
-        Element("NoncurrentDays", int32, .required), Element("NewerNoncurrentVersions", int32),
+        Element("NoncurrentDays", int32, .required), Element("NewerNoncurrentVersions", int32, .marker),
     ]
     private static let storageClass = Element("StorageClass", .token, .required)
     private static let lifecycleRule = Element(
@@ -249,8 +250,8 @@ extension XMLSchema {
     private static let deletedObject = Element(
         "Object", .oneOrMore,
         of: [
-            Element("Key", .literal, .required), Element("VersionId", .token), Element("ETag", .token),
-            Element("LastModifiedTime", .token), Element("Size", .token),
+            Element("Key", .literal, .required), Element("VersionId", .token), Element("ETag", .token, .marker),
+            Element("LastModifiedTime", .token, .marker), Element("Size", .token, .marker),
         ])
     private static let deleteObjects = Element("Delete", of: [deletedObject, Element("Quiet", .bool)])
 }

@@ -152,6 +152,7 @@ class DocumentTests(PolicyTestCase):
         self.allow(self.statement("s3:PutObject", effect="Deny", **condition))
         self.assertRefused("AccessDenied", self.put, key="o")
         self.put("o", IfNoneMatch="*")
+        self.assertRefused("AccessDenied", self.put, key="o", IfNoneMatch='"other"')
         upload = Upload(self.bucket, "parts")
         upload.send(1, b"x")
         self.assertRefused("AccessDenied", upload.complete)

@@ -23,7 +23,8 @@ import Testing
     @Test(arguments: [
         "<Filter>logs/</Filter>", "<Filter><And>logs/</And></Filter>", "<Prefix><Value>logs/</Value></Prefix>",
         "<Filter></Filter><Filter><Prefix>logs/</Prefix></Filter>", "<Prefix></Prefix><Prefix>logs/</Prefix>",
-        "<Filter></Filter><prefix>logs/</prefix>",
+        "<Filter></Filter><prefix>logs/</prefix>", "<Filter><ObjectSizeGreaterThan/></Filter>",
+        "<Filter><ObjectSizeLessThan/></Filter>",
     ])
     func aMisplacedFilterIsRefusedAndDeletesNothingIfStored(_ filter: String) throws {
         let document = try stored(
@@ -33,6 +34,13 @@ import Testing
         #expect(!expires(rules, "photo") && !expires(rules, "logs/a") && expires(rules, "tmp"))
         #expect(rules.problems.count == 1 && rules.problems[0].contains("\"bad\""))
         #expect(rules.document.all("Rule").count == 2)
+    }
+
+    @Test(arguments: ["ETag", "Size", "LastModifiedTime"])
+    func anEmptyConditionOfADeleteIsNotDropped(_ name: String) throws {
+        let schema = try #require(XMLSchema.request(for: "delete"))
+        let document = try schema.validate(try parse("<Delete><Object><Key>k</Key><\(name)/></Object></Delete>"))
+        #expect(document.children.first?.children.count == 2)
     }
 
     @Test func aStoredElementBesideTheRulesDisablesThemAll() throws {

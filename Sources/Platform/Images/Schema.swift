@@ -81,6 +81,8 @@ enum Schema {
         -- The image that a client is sending the upload to; NULL for imports.
         ALTER TABLE leftover ADD COLUMN image_id TEXT;
         CREATE INDEX location_upload ON location(upload);
+        -- Attempts now count only crashes; version 0.7 counted every interruption.
+        UPDATE workflow SET attempts = 0;
         """,
     ]
 }

@@ -13,6 +13,8 @@ final class TableRecount {
     private static let smallRows: Int64 = 10_000
     /// Rows that are read at most, deleted ones included.
     private static let maximumRows = 100_000
+    /// Lower for a small table, which is counted even while it is written to.
+    private static let maximumRowsOfSmall = 20_000
     private static let pageRows = 1_000
     /// The waits before a large table is read again.
     private static let pauses: [TimeAmount] = [.milliseconds(5), .milliseconds(20), .milliseconds(80)]
@@ -88,7 +90,7 @@ final class TableRecount {
         rowsRead += rows
         if rows < Self.pageRows {
             state.sums = sums.values.sorted { $0.policy < $1.policy }
-        } else if rowsRead <= Self.maximumRows {
+        } else if rowsRead <= (state.rows <= Self.smallRows ? Self.maximumRowsOfSmall : Self.maximumRows) {
             return loop.afterOthers { [self, last] in count(after: last) }
         }
         completion(.state(state))

@@ -20,8 +20,11 @@ extension SwiftRequest {
         case "s3:signatureage":
             guard let signed = s3?.signed, signed.isPresigned || self is S3FormPost else { return nil }
             return signed.whole.map { Array("\($0.signature.age(now: Int64(clamping: api.now())))".utf8) }
+        // A form upload ignores these headers, and any other value of If-None-Match lets a write replace an object.
+        case "s3:if-match" where self is S3FormPost, "s3:if-none-match" where self is S3FormPost: return nil
         case "s3:if-match": return head.value(of: "if-match").flatMap { $0.isEmpty ? nil : $0 }
-        case "s3:if-none-match": return head.value(of: "if-none-match").flatMap { $0.isEmpty ? nil : $0 }
+        case "s3:if-none-match":
+            return head.value(of: "if-none-match").flatMap { $0.elementsEqual("*".utf8) ? $0 : nil }
         case "s3:objectcreationoperation":
             guard head.method == .put || head.method == .post, let parameters = s3?.parameters else { return nil }
             let isPreparation =
