@@ -170,6 +170,8 @@ class StartTests(unittest.TestCase):
         store.stop()
         self.assertIn("device add", run(*store.arguments, "--device", self.scratch / "other").stderr)
         self.assertIn("in zone 1", run(*store.arguments, "--zone", 2).stderr)
+        # A removed disk that the service's environment still lists does not keep the node from starting.
+        store.prefix.append(f"RINGFORT_DEVICE={self.scratch / 'other'}")
         (store.data / "devices/sde").mkdir()
         self.assertRegex(store.start().tail(), r"is not used.*devices/sde")
 

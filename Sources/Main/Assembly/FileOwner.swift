@@ -7,11 +7,12 @@ import Glibc
 enum FileOwner {
     /// If the caller is root and the directory is someone else's, switches the effective user and groups to theirs.
     ///
-    /// The owner is that of `cluster.json`, or of the directory while it has none.
+    /// The owner is that of the directory, or of `cluster.json` in a directory of root's. An owner who may replace the
+    /// directory's files must not be able to keep root from switching.
     static func actAsOwner(of directory: String) {
         var facts = stat()
-        guard geteuid() == 0, stat(directory + "/cluster.json", &facts) == 0 || stat(directory, &facts) == 0,
-            facts.st_uid != 0
+        guard geteuid() == 0, stat(directory, &facts) == 0,
+            facts.st_uid != 0 || lstat(directory + "/cluster.json", &facts) == 0, facts.st_uid != 0
         else { return }
         var group = facts.st_gid
         if let user = getpwuid(facts.st_uid)?.pointee, let name = user.pw_name {

@@ -17,7 +17,7 @@ struct FrontendOptions: ParsableArguments {
             "The address or network (10.0.0.0/24) of a reverse proxy; repeat for several.",
             discussion: """
                 X-Forwarded-For and X-Forwarded-Proto from these addresses count in policies and logs, and nobody \
-                else's do. "none" clears the list.
+                else's do. With an empty list, X-Forwarded-Proto counts from anyone. "none" clears the list.
                 """, valueName: "cidr"))
     var trustedProxy: [String] = []
 

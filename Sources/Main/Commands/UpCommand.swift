@@ -94,6 +94,11 @@ struct UpCommand: ServingCommand {
 
     func run() throws {
         let directory = ClusterDirectory(data)
+        if access(directory.file("cluster.json"), F_OK) != 0,
+            try CommandEnvironment.value(of: CommandEnvironment.joinURLVariable) != nil
+        {
+            throw CommandError("RINGFORT_JOIN_URL is set, but `up` would create a new cluster: run `ringfort join`")
+        }
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let identity = try directory.openOrCreate()
@@ -105,7 +110,7 @@ struct UpCommand: ServingCommand {
         file.storagePort = member.storagePort
         let isFounding = member.map.map == nil
         if isFounding { try found(member, places) }
-        try checkShape(member)
+        try checkShape(member, logger: process.logger)
         let firstKey = try addFirstUser(member, logger: process.logger)
         try file.write(to: directory)
         try MemberRun(
@@ -158,7 +163,7 @@ struct UpCommand: ServingCommand {
     }
 
     /// What a store was made with stays; asking for something else is a mistake that should be heard.
-    private func checkShape(_ member: Member) throws {
+    private func checkShape(_ member: Member, logger: Logger) throws {
         guard let map = member.map.map else { return }
         guard !encrypt || map.encryptsLinks else {
             throw CommandError(
@@ -173,7 +178,11 @@ struct UpCommand: ServingCommand {
         if let node = map.node(member.map.nodeID),
             let difference = placement.difference(from: node, devices: map.devices(of: node.id), in: member.directory)
         {
-            throw CommandError(difference)
+            // A service's environment may still list a disk that has been removed or replaced.
+            let isTyped = CommandLine.arguments.contains { $0 == "--device" || $0.hasPrefix("--device=") }
+            let isElsewhere = (placement.zone ?? node.zone, placement.region ?? node.region) != (node.zone, node.region)
+            guard !isTyped, !isElsewhere else { throw CommandError(difference) }
+            logger.warning("--device applies only to a new store", metadata: ["detail": "\(difference)"])
         }
         let present = map.devices(of: member.map.nodeID).count
         if let devices, devices != present {

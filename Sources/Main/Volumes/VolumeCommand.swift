@@ -59,16 +59,13 @@ struct VolumeExportCommand: ServingCommand {
     )
     var attachment: String?
 
-    /// The socket belongs to whoever runs the command. SQLite gives its journals to the database's owner.
-    func run() throws { try FileOwner.asCaller { try serve() } }
-
-    private func serve() throws {
+    func run() throws {
         let directory = ClusterDirectory(data)
         let exports = try VolumeExports(
             database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,
             hostName: MemberOptions.machineName)
         // Before the volume is taken from an earlier export.
-        try DiskExport.clearSocketPath(socket)
+        try FileOwner.asCaller { try DiskExport.clearSocketPath(socket) }
         let export = try VolumeCommand.reportingFaults {
             try exports.attach(volume, readOnly: readOnly, using: attachment)
         }
@@ -83,11 +80,14 @@ struct VolumeExportCommand: ServingCommand {
         let outcome = Result {
             switch export.disk.backend.driver {
             case .store:
-                try DiskExport(
+                // The socket belongs to whoever runs the command.
+                let disk = DiskExport(
                     data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
-                    socket: socket, isReadOnly: export.isReadOnly, isAttached: isAttached
-                ).run(onReady: announce)
+                    socket: socket, isReadOnly: export.isReadOnly, isAttached: isAttached)
+                try FileOwner.asCaller { try disk.run(onReady: announce) }
             case .file:
+                // The directory's owner controls the file, so `qemu-nbd` must not open it as root.
+                try FileOwner.dropRoot()
                 try FileExport(
                     file: export.file(in: CloudAssembly.directory(directory)), socket: socket,
                     isReadOnly: export.isReadOnly, isAttached: isAttached
