@@ -22,11 +22,11 @@ FULL_ONLY = ("test_torture",)
 ALONE = ("test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order.
 LONG = (
-    "test_cloud_postgresql", "test_users", "test_join", "test_disks", "test_simulation", "test_reaper", "test_client",
+    "test_cloud_postgresql", "test_users", "test_join", "test_disks", "test_simulation", "test_manual", "test_package",
+    "test_reaper", "test_client",
     "test_policies", "test_gone_clients", "test_cloud_commands", "test_large_objects", "test_encryption",
     "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings", "test_rebalance", "test_hostile", "test_tls",
-    "test_s3_lifecycle", "test_s3_races", "test_stopped", "test_tombstones", "test_operations", "test_manual",
-    "test_package",
+    "test_s3_lifecycle", "test_s3_races", "test_stopped", "test_tombstones", "test_operations",
 )  # fmt: skip
 FIRST_PORT, END_PORT = 12_000, 32_000
 
