@@ -28,7 +28,7 @@ test:
 	@scripts/test
 
 # The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
-SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes
+SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -124,6 +124,12 @@ conformance-cloud:
 conformance-volumes: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/volumes.py $(ARGS)
+
+# Keystone's and Glance's tests of who may do what. `make conformance-access ARGS=test_grant`.
+.PHONY: conformance-access
+conformance-access: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/tempest_plugins.py $(ARGS)
 
 # Containers that a store of ours and an OpenStack Swift (Debian's) keep the same, both ways.
 conformance-sync:
