@@ -358,7 +358,7 @@ class LostMajorityTests(JoinTestCase):
         self.agree()
         self.objects_everywhere("before")
         refused = ringfort("node", "forget", "--data", one.data, "two", check=False)
-        self.assertIn("two answers", refused.stderr)
+        self.assertIn("two is reachable", refused.stderr)
         ringfort("rebalance", "status", "--data", one.data, "--watch", "--timeout", 60, timeout=70)
         two.kill()
         refused = ringfort("node", "remove", "--data", one.data, "two", "--force", check=False)

@@ -126,7 +126,7 @@ class DataTests(VolumeTestCase):
             self.assert_holds(volume, FIRST)
 
     def test_the_file_driver_has_snapshots_clones_and_backups(self):
-        volume = self.filled(volume_type=self.api.make_type("files", volume_backend_name="file"))
+        volume = self.filled(volume_type=self.api.make_type("files", **{"capabilities:volume_backend_name": "file"}))
         snapshot = self.api.make("snapshot", volume_id=volume)
         self.api.write(volume, SECOND)
         backup = self.api.make("backup", volume_id=volume)

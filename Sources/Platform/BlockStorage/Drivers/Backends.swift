@@ -12,6 +12,7 @@ struct Backends: Sendable {
         "vendor_name": "Ringfort", "storage_protocol": "nbd", "thin_provisioning_support": "True",
         "multiattach": "False",
     ]
+    private static let driverSpecs = ["volume_backend_name", "capabilities:volume_backend_name"]
     static let policySpec = "ringfort:storage_policy"
 
     /// Throws `Workflow.Wait` for a file on another node, which leaves the work to that node.
@@ -33,14 +34,15 @@ struct Backends: Sendable {
         func refusal(_ reason: String) -> Result<Backend, Fault> {
             .failure(.invalid("No backend suits volume type \(type.name): \(reason)."))
         }
-        for (key, value) in type.specs.sorted(by: { $0.key < $1.key }) where key != "volume_backend_name" {
+        for (key, value) in type.specs.sorted(by: { $0.key < $1.key }) where !Self.driverSpecs.contains(key) {
             guard !key.contains(":") || key.hasPrefix("capabilities:") else { continue }
             let capability = Self.capabilities[String(key.trimmingPrefix("capabilities:"))]
             guard capability?.lowercased() == value.trimmingPrefix("<is> ").lowercased() else {
                 return refusal("none has \(key)=\(value)")
             }
         }
-        guard let driver = Backend.Driver(rawValue: type.specs["volume_backend_name"] ?? "store") else {
+        guard let driver = Backend.Driver(rawValue: Self.driverSpecs.compactMap({ type.specs[$0] }).first ?? "store")
+        else {
             return refusal("volume_backend_name must be store or file")
         }
         let nodes = try HostService.enabled(for: driver, in: rows).map(\.nodeID)

@@ -38,7 +38,8 @@ struct SnapshotHandlers: Sendable {
 
     func create(_ call: Call) throws -> Reply {
         struct Request: Decodable {
-            let volumeID: String
+            /// Cinder takes `null` for a volume that does not exist.
+            let volumeID: JSONValue
             let name, displayName, description: String?
             let force: Bool?
             let metadata: [String: String]?
@@ -46,7 +47,7 @@ struct SnapshotHandlers: Sendable {
         let request: Request = try call.decode("snapshot")
         let allowsAttached = request.force ?? call.speaks(66)
         return try context.start { change in
-            let volume = try call.find(Volume.self, request.volumeID, in: change.rows)
+            let volume = try call.find(Volume.self, request.volumeID.string ?? "None", in: change.rows)
             try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
             let disk = try volume.diskToCopy(in: change.rows)
             var snapshot = Snapshot(
