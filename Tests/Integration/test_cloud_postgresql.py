@@ -9,6 +9,7 @@ import time
 import unittest
 import unittest.mock
 
+import test_cloud_access
 import test_cloud_commands
 import test_federation
 import test_identity
@@ -40,6 +41,10 @@ class IdentityTests(OnPostgreSQL, test_identity.IdentityTests):
 
 class RestartTests(OnPostgreSQL, test_identity.RestartTests):
     """The same as with files."""
+
+
+class AccessTests(OnPostgreSQL, test_cloud_access.AccessTests):
+    pass
 
 
 class DetourTests(OnPostgreSQL, test_identity_detours.DetourTests):
