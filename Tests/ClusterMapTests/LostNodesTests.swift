@@ -26,7 +26,7 @@ struct LostNodesTests {
         let (map, a, bb) = (try trio(), ClusterMapTests.first, ClusterMapTests.second)
         #expect(refusal(map, ["bb", "ccc"], answering: [a]) == nil)
         #expect(refusal(map, ["ccc"], answering: [a, bb])?.contains("node remove") == true)
-        #expect(refusal(map, ["bb", "ccc"], answering: [a, bb])?.contains("bb answers") == true)
+        #expect(refusal(map, ["bb", "ccc"], answering: [a, bb])?.contains("bb is reachable") == true)
         #expect(refusal(map, ["d"], answering: [a])?.contains("there are a, bb, ccc") == true)
         // One more is away, and would hold up everything as before.
         #expect(refusal(map, ["bb"], answering: [a])?.contains("ccc") == true)

@@ -42,6 +42,8 @@ class BrokerTests(unittest.TestCase):
         return peer
 
     def test_events_wait_out_an_alarm_and_reach_a_quorum_queue_once(self):
+        # The servers of other tests declare it as a classic queue.
+        self.broker.run("delete-queue", "--queue", "notifications.info")
         store = Cloud().start()
         self.addCleanup(store.remove)
         token = store.token(scope=ADMIN_PROJECT)

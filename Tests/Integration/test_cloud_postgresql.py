@@ -19,10 +19,13 @@ import test_image_details
 import test_image_stores
 import test_images
 from postgresql import PASSWORD, PostgreSQL
-from mode import assert_faster
+from mode import IS_FULL, assert_faster
 from ringfort import BINARY, call
 from test_identity import Cloud
 from test_join import eventually
+
+# `make test` runs these on SQLite, and the unit tests of both services on PostgreSQL.
+full_only = unittest.skipUnless(IS_FULL, "only in make test-all")
 
 
 class OnPostgreSQL:
@@ -43,10 +46,12 @@ class RestartTests(OnPostgreSQL, test_identity.RestartTests):
     """The same as with files."""
 
 
+@full_only
 class AccessTests(OnPostgreSQL, test_cloud_access.AccessTests):
     pass
 
 
+@full_only
 class DetourTests(OnPostgreSQL, test_identity_detours.DetourTests):
     pass
 
@@ -55,22 +60,27 @@ class ImageTests(OnPostgreSQL, test_images.ImageTests):
     """The same as with files."""
 
 
+@full_only
 class CommandTests(OnPostgreSQL, test_cloud_commands.CommandTests):
     pass
 
 
+@full_only
 class FederationTests(OnPostgreSQL, test_federation.FederationTests):
     pass
 
 
+@full_only
 class ImageCacheTests(OnPostgreSQL, test_image_cache.ImageCacheTests):
     pass
 
 
+@full_only
 class ImageDetailTests(OnPostgreSQL, test_image_details.ImageDetailTests):
     pass
 
 
+@full_only
 class ImageStoreTests(OnPostgreSQL, test_image_stores.ImageStoreTests):
     pass
 

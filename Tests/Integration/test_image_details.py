@@ -41,7 +41,7 @@ class ImageDetailTests(AdminTestCase):
         return call(self.store.cloud_port, "PUT", f"/image/v2/images/{image}/{end}", headers=headers, body=data).status
 
     def test_slow_downloads_keep_nobody_else_out(self):
-        image, slow = self.image(visibility="public"), self.user()[0]
+        image, slow = self.image(visibility="public"), self.user("member")[0]
         self.assertEqual(self.send(image, bytes(24 << 20)), 204)
         for _ in range(16):
             client = self.enterContext(socket.socket())
@@ -49,7 +49,7 @@ class ImageDetailTests(AdminTestCase):
             client.connect(("127.0.0.1", self.store.cloud_port))
             client.sendall(f"GET /image/v2/images/{image}/file HTTP/1.1\r\nHost: x\r\nX-Auth-Token: {slow}\r\n\r\n".encode())
             self.assertEqual(client.recv(12), b"HTTP/1.1 200")
-        for token, status in ((slow, 503), (self.user()[0], 206)):
+        for token, status in ((slow, 503), (self.user("member")[0], 206)):
             self.assertEqual(self.ask("GET", f"images/{image}/file", token, Range="bytes=0-1")[0], status)
         self.assertEqual(self.store.ask("POST", "/v3/OS-FEDERATION/identity_providers/none/protocols/openid/auth")[0], 404)
 
