@@ -29,6 +29,8 @@ def fio(export, *options):
     return [
         "fio",
         "--name=verify",
+        # One process, so that killing it ends the job.
+        "--thread",
         "--ioengine=nbd",
         f"--uri={export.uri}",
         "--rw=randwrite",
@@ -181,6 +183,8 @@ class ClusterTests(Exporting, JoinTestCase):
         self.volumes = Volumes(self.nodes[0], self.cloud_port)
         volume = self.volumes.create()
         self.grow("two", "three")
+        # Until the replicas have moved, the first node has a majority of them.
+        ringfort("rebalance", "status", "--data", self.nodes[0].data, "--watch", "--timeout", 200, timeout=220)
         self.agree()
         export = self.export(volume)
         before = self.volumes.stored_bytes()
