@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import pathlib
+import random
 import shutil
 import statistics
 import subprocess
@@ -21,7 +22,7 @@ from typing import NamedTuple
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 
-from ringfort import free_port  # noqa: E402
+from ringfort import free_port, ringfort  # noqa: E402
 from test_identity import Cloud  # noqa: E402
 from volume_export import Export, Volumes  # noqa: E402
 
@@ -147,6 +148,43 @@ def measure_snapshot(volumes: Volumes, mebibytes: int) -> None:
     print(f"With {mebibytes} MiB written: snapshot {between - started:.2f} s, clone {time.monotonic() - between:.2f} s")
 
 
+def measure_backup(store: Cloud, volumes: Volumes, mebibytes: int) -> None:
+    """Backs up the same random bytes as a volume and as a file with restic, both through the store's S3 API."""
+    source, secret = store.scratch / "source.raw", store.scratch / "secret"
+    with source.open("wb") as file:
+        for _ in range(mebibytes):
+            file.write(os.urandom(1 << 20))
+    credentials, client = store.credentials(), store.client()
+    url = credentials["AWS_ENDPOINT_URL"]
+    secret.write_text(credentials["AWS_SECRET_ACCESS_KEY"])
+    client("PUT", "/backups")
+    target = ["--s3", url, "--bucket", "backups", "--user", credentials["AWS_ACCESS_KEY_ID"], "--secret-file", secret]
+    ringfort("volume", "backup-target", "add", "bench", "--data", store.data, "--default", *target)
+    restic = ["restic", "--quiet", "--no-cache", "--repo", f"s3:{url}/restic"]
+    environment = {**os.environ, **credentials, "RESTIC_PASSWORD": "bench"}
+    subprocess.run([*restic, "init"], env=environment, check=True, stdout=subprocess.DEVNULL)
+    volume = volumes.create(-(-mebibytes // 1024))
+    with exported(volumes, volume) as export:
+        subprocess.run(["nbdcopy", "--flush", source, export.uri], check=True)
+    started = time.monotonic()
+    volumes.make("backup", volume_id=volume)
+    between = time.monotonic()
+    subprocess.run([*restic, "backup", source], env=environment, check=True)
+    ours, theirs = ((mebibytes << 20) / 1e6 / seconds for seconds in (between - started, time.monotonic() - between))
+    full = int(client("HEAD", "/backups").headers["X-Container-Bytes-Used"])
+    # Runs of 1 MiB that are not aligned to chunks, so that each changes two of them.
+    offsets = random.Random(1).sample(range(mebibytes - 1), max(1, mebibytes // 100))
+    with exported(volumes, volume) as export:
+        if problem := export.io(*(f"write -s {source} {offset * 1024 + 512}k 1M" for offset in offsets), "flush"):
+            sys.exit(problem)
+    started = time.monotonic()
+    volumes.make("backup", volume_id=volume, incremental=True)
+    elapsed = time.monotonic() - started
+    added = int(client("HEAD", "/backups").headers["X-Container-Bytes-Used"]) - full
+    print(f"Full backup of {mebibytes} MiB: {ours:.0f} MB/s, restic {theirs:.0f} MB/s")
+    print(f"Incremental backup after 1 % has changed: {100 * added / full:.1f} % of the bytes, {elapsed:.2f} s")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true", help="check in a few seconds that it works, without Ceph")
@@ -168,6 +206,7 @@ def main() -> None:
                 print(f"Skipping Ceph RBD: it needs root and {', '.join(tools)}\n")
             compare(targets, mebibytes, seconds, runs)
         measure_space(volumes, export, mebibytes)
+        measure_backup(store, volumes, mebibytes)
         for size in snapshot_sizes:
             measure_snapshot(volumes, size)
 
