@@ -43,7 +43,8 @@ class ClientTests(VolumeTestCase):
         volume = run("volume create --size 1 --property colour=red data")["id"]
         self.api.wait("volume", volume)
         self.api.write("data", FIRST)
-        self.api.wait("snapshot", run("volume snapshot create --volume data before")["id"])
+        with self.api.export("data"):
+            self.api.wait("snapshot", run("volume snapshot create --volume data --force before")["id"])
         self.api.write("data", SECOND)
         self.api.wait("backup", run("volume backup create --name nightly data")["id"])
         self.api.wait("volume", run("volume create --snapshot before copy")["id"])

@@ -45,7 +45,8 @@ struct SnapshotHandlers: Sendable {
             let metadata: [String: String]?
         }
         let request: Request = try call.decode("snapshot")
-        let allowsAttached = request.force ?? call.speaks(66)
+        // Cinder allows it from 3.66. The openstack client then leaves `force` out, but its SDK still sends 3.65.
+        let allowsAttached = request.force ?? call.speaks(65)
         return try context.start { change in
             let volume = try call.find(Volume.self, request.volumeID.string ?? "None", in: change.rows)
             try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
