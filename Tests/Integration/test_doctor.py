@@ -52,7 +52,8 @@ class DoctorTests(unittest.TestCase):
         store.start()
         found = self.problems(store)
         self.assertEqual(set(found), {"certificate", "open-files", "device-missing", "too-few-replicas"})
-        self.assertIn("expires in 4 d", found["certificate"]["message"])
+        # The certificate has five whole days left during the second in which it was made.
+        self.assertRegex(found["certificate"]["message"], r"expires in [45] d")
         self.assertRegex(found["device-missing"]["fix"], r"ringfort device replace \S+/d2 --with")
         self.assertEqual(self.check(store), 1)
         self.assertFalse(ringfort_json("status", "--data", store.data)["healthy"])
