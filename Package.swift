@@ -62,7 +62,10 @@ let package = Package(
         target("JSON", "Base/JSON", []),
         target("Encoding", "Base/Encoding", []),
         target("Cryptography", "Base/Cryptography", ["Encoding", "CCrypto", "CDigest"]),
-        target("Ring", "Ring", ["JSON", "CCrypto", "CZlib"]),
+        // Optimized in debug builds too: without that, a first start spends ten seconds on building its rings.
+        .target(
+            name: "Ring", dependencies: ["JSON", "CCrypto", "CZlib"], path: "Sources/Ring",
+            swiftSettings: settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]),
         target("Access", "Base/Access", ["Encoding", "Cryptography", "CCrypto", "CDigest"]),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),
         target("Daemon", "Base/Daemon", ["CKernel", logging]),
