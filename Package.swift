@@ -103,6 +103,7 @@ let package = Package(
             ["Ring", "Daemon", "StorageWire", "DeviceLog", nioCore, nioPosix, logging]),
         target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
+        target("Hypervisor", "Platform/Hypervisor", [nioCore]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
         target(
             "Proxy", "Proxy",

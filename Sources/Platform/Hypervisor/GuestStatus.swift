@@ -1,0 +1,78 @@
+/// What a guest on a host is doing.
+package enum PowerState: String, Sendable, Codable {
+    case running, paused, suspended
+    /// Stopped by a call, or by the guest itself.
+    case shutOff
+    /// It should be running, but its process or one of its disks has died, or the host was restarted. If the server
+    /// still belongs to this host, `start` brings it back; the driver never does that by itself.
+    case crashed
+    /// Prepared for a live migration that has not finished.
+    case incoming
+    /// It has left by live migration, and only `remove` remains.
+    case migrated
+}
+
+/// A guest's power state and what is connected to it.
+package struct GuestStatus: Sendable, Equatable {
+    package var state: PowerState
+    package var disks: [GuestDisk]
+    package var interfaces: [GuestInterface]
+    /// Whether a live migration from this host is in progress.
+    package var isMigrating: Bool
+
+    package init(state: PowerState, disks: [GuestDisk], interfaces: [GuestInterface], isMigrating: Bool = false) {
+        self.state = state
+        self.disks = disks
+        self.interfaces = interfaces
+        self.isMigrating = isMigrating
+    }
+}
+
+/// What a host offers.
+package struct HostResources: Sendable, Codable, Equatable {
+    package var vcpus = 0
+    package var memoryMiB = 0
+    /// `kvm`, `qemu`, or `test` for libvirt's test driver.
+    package var virtType = ""
+    /// Such as 7002022 for QEMU 7.2.22.
+    package var hypervisorVersion = 0
+    package var architecture = ""
+    package var cpuModel = ""
+    /// `host:port`, where other nodes reach this one for live migration and consoles. It can change at a restart.
+    package var address = ""
+
+    package init() {}
+}
+
+/// Counters since the guest's process started.
+package struct GuestStatistics: Sendable, Codable, Equatable {
+    package struct Disk: Sendable, Codable, Equatable {
+        package var volumeID: String
+        package var readBytes = 0, readRequests = 0, writeBytes = 0, writeRequests = 0, errors = 0
+
+        package init(volumeID: String) { self.volumeID = volumeID }
+    }
+
+    package struct Interface: Sendable, Codable, Equatable {
+        package var portID: String
+        package var macAddress: String
+        package var receivedBytes = 0, receivedPackets = 0, receiveErrors = 0, receiveDrops = 0
+        package var sentBytes = 0, sentPackets = 0, sendErrors = 0, sendDrops = 0
+
+        package init(portID: String, macAddress: String) {
+            self.portID = portID
+            self.macAddress = macAddress
+        }
+    }
+
+    package var uptimeSeconds = 0
+    package var vcpus = 0
+    /// Of all vCPUs together.
+    package var cpuNanoseconds = 0
+    package var memoryMiB = 0
+    package var usedMemoryMiB = 0
+    package var disks: [Disk] = []
+    package var interfaces: [Interface] = []
+
+    package init() {}
+}
