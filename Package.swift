@@ -85,6 +85,7 @@ let package = Package(
         target("DiskImages", "Platform/DiskImages", ["JSON", "Daemon"]),
 
         // Floor 2
+        target("HostNetwork", "Platform/HostNetwork", []),
         target(
             "VolumeBackups", "Platform/VolumeBackups",
             ["JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
@@ -145,6 +146,16 @@ let package = Package(
                 "SQL", "AMQP", "Messaging", "CKernel",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
+                // Networks
+                "HostNetwork",
+                // Placement
+
+                // Servers
+
+                // Stacks
+
+                // The dashboard
+
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],

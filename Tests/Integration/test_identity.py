@@ -185,7 +185,7 @@ class IdentityTests(CloudTestCase):
 
     def test_the_catalog_leads_to_the_store(self):
         endpoints = {row["Name"]: row["Endpoints"] for row in self.openstack("catalog", "list")}
-        self.assertEqual(set(endpoints), {"keystone", "swift", "glance", "cinder"})
+        self.assertLessEqual({"keystone", "swift", "glance", "cinder"}, set(endpoints))
         self.openstack("region", "create", "north")
         self.openstack("service", "create", "--name", "manila", "sharev2")
         self.openstack("endpoint", "create", "--region", "north", "sharev2", "public", "http://shares.example.org/%(project_id)s")

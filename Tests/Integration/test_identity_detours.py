@@ -241,7 +241,7 @@ class DetourTests(AdminTestCase):
         store.arguments[store.arguments.index("--cloud-port") + 1] = str(store.cloud_port)
         store.start()
         after = catalog()
-        self.assertEqual(sorted(after), ["cinder", "images", "keystone"])
+        self.assertEqual(sorted(after), sorted(set(before) - {"glance", "swift"} | {"images"}))
         self.assertEqual(
             [(endpoint["interface"], endpoint["url"].rpartition(":")[2]) for endpoint in after["images"]["endpoints"]],
             [(interface, f"{store.cloud_port}/image") for interface in ("internal", "public")],

@@ -1,5 +1,4 @@
 import Access
-import BlockStorage
 import Daemon
 import Glibc
 import HTTPServer
@@ -17,7 +16,7 @@ final class CloudAssembly: Sendable {
     /// What the store asks about tokens.
     let tokens: any IdentityProvider
     private let images: ImagesService
-    private let volumes: BlockStorageAssembly
+    private let assemblies: [any ServiceAssembly]
     private let pages: ServicePages
     /// For imports.
     private let turns: Turns
@@ -77,6 +76,7 @@ final class CloudAssembly: Sendable {
         let events = try EventPost(host: places.host, logger: logger, settingsOf: proxy)
         self.events = events
         var imagesService: Service
+        var started: [any ServiceAssembly] = []
         do {
             let protections = try Self.protections("\(own)/property-protections.conf", logger: logger)
             images = try ImagesService(
@@ -96,10 +96,18 @@ final class CloudAssembly: Sendable {
             ) { WallClock.system.seconds }
             imagesService = images.service
             imagesService.formerCaller = identity.formerCaller
-            volumes = try BlockStorageAssembly(
-                beside: proxy, directory: directory, server: database, images: imagesService, events: events,
-                logger: logger)
+            let context = try ServiceContext(
+                proxy: proxy, directory: directory, address: places.host, server: database,
+                authentication: imagesService, events: events, logger: logger)
+            [service, imagesService].forEach(context.register)
+            for type in serviceAssemblies {
+                let assembly = try type.init(context)
+                started.append(assembly)
+                assembly.services.forEach(context.register)
+            }
+            assemblies = started
         } catch {
+            for assembly in started.reversed() { assembly.close() }
             // The database has gone away meanwhile: all of this begins anew.
             turns.close()
             events.close()
@@ -111,7 +119,8 @@ final class CloudAssembly: Sendable {
         configuration.budget = proxy.buffers
         if let certificates { configuration.encryption = { certificates.handler() } }
         let application = ServiceApplication(
-            [service, imagesService, volumes.service], isEncrypted: certificates != nil, workers: workers, movers: movers,
+            [service, imagesService] + started.flatMap(\.services), isEncrypted: certificates != nil,
+            workers: workers, movers: movers,
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
             tell: events.tell)
         do {
@@ -120,7 +129,7 @@ final class CloudAssembly: Sendable {
                 logger: logger
             ).wait()
         } catch {
-            volumes.close()
+            for assembly in started.reversed() { assembly.close() }
             turns.close()
             events.close()
             movers.close()
@@ -130,7 +139,7 @@ final class CloudAssembly: Sendable {
     }
 
     /// For `ringfort workers`.
-    var backgroundWorkers: [WorkerControl] { volumes.tasks.map(\.control) }
+    var backgroundWorkers: [WorkerControl] { assemblies.flatMap(\.tasks).map(\.control) }
 
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
 
@@ -174,8 +183,7 @@ final class CloudAssembly: Sendable {
         func place(_ service: String, _ server: String?) -> String { database(of: service, directory, server: server) }
         try IdentityService.move(from: place("identity", nil), to: place("identity", server))
         try ImagesService.move(from: place("images", nil), to: place("images", server))
-        try BlockStorageService.move(
-            from: place(BlockStorageAssembly.database, nil), to: place(BlockStorageAssembly.database, server))
+        for type in serviceAssemblies { try type.moveTables { (place($0, nil), place($0, server)) } }
     }
 
     /// Where the keys of tokens are.
@@ -204,8 +212,7 @@ final class CloudAssembly: Sendable {
                 .init(type: "identity", name: "keystone", url: "\(url)/v3"),
                 .init(type: "object-store", name: "swift", url: store),
                 .init(type: "image", name: "glance", url: "\(origin)/image"),
-                .init(type: "block-storage", name: "cinder", url: "\(origin)/volume/v3"),
-            ])
+            ] + assemblies.flatMap(\.catalog).map { .init(type: $0.type, name: $0.name, url: origin + $0.path) })
         proxy.users.trust(tokens)
         sweep(wasWell: true)
         let authority = encryption == .own ? ClientCertificates.authorityFile(directory) : nil
@@ -275,7 +282,7 @@ final class CloudAssembly: Sendable {
     func close() {
         isClosing.store(true, ordering: .relaxed)
         try? listener.drain(within: .seconds(10)).wait()
-        volumes.close()
+        for assembly in assemblies.reversed() { assembly.close() }
         pages.close()
         turns.close()
         events.close()

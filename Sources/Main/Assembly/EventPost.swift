@@ -28,7 +28,17 @@ final class EventPost: Sendable {
         distant = try BrokerBus(durability: durability(), logger: logger, broker)
     }
 
-    private var bus: any MessageBus { broker() == nil ? local : distant }
+    /// The bus for a call made now. The broker can be set or removed while the node runs.
+    var bus: any MessageBus { broker() == nil ? local : distant }
+
+    /// Serves a topic in this process and at the broker, whenever there is one. The caller closes the servers.
+    func serve(_ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]) throws -> [any MessageServer] {
+        let own = try local.serve(topic, as: name, threads: threads, endpoints)
+        do { return [own, try distant.serve(topic, as: name, threads: threads, endpoints)] } catch {
+            own.close()
+            throw error
+        }
+    }
 
     func tell(_ event: Event, of service: String) {
         bus.notify(event.notification(from: "\(service).\(host)", time: WallClock.system.seconds))

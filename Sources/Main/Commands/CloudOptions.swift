@@ -28,6 +28,8 @@ struct CloudOptions: ParsableArguments {
             valueName: "url"))
     var cloudPublicUrl: String?
 
+    @OptionGroup var host: HostOptions
+
     private var choosesSQLite: Bool { cloudDatabase?.lowercased() == "sqlite" }
 
     /// Whether a URL names a PostgreSQL database. The fragment is reserved for the name of a service's schema.

@@ -60,6 +60,7 @@ struct JoinCommand: ServingCommand {
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         var file = try MemberFile.openOrCreate(directory)
         let database = try cloud.settle(&file)
+        try cloud.host.settle(in: directory, hasCloud: file.cloudPort != nil)
         let places = try places.settle(&file, listen: server.givenListen)
         let member: Member
         if let identity = try directory.load() {

@@ -104,6 +104,7 @@ struct UpCommand: ServingCommand {
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
         let database = try cloud.settle(&file)
+        try cloud.host.settle(in: directory, hasCloud: file.cloudPort != nil)
         let places = try places.settle(&file, listen: server.givenListen)
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process)

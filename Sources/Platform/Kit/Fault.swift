@@ -5,6 +5,8 @@ package struct Fault: Error, Equatable {
     package let message: String
     /// For the log, and for nobody else.
     package let detail: String?
+    /// The kind of error, in APIs whose clients tell errors apart by name: `NetworkNotFound`.
+    package var name: String?
 
     package init(_ status: UInt16, _ message: String, detail: String? = nil) {
         self.status = status

@@ -20,32 +20,44 @@ package struct LocalService: Sendable {
     /// - Parameters:
     ///   - method: the HTTP method.
     ///   - path: its segments, not encoded.
+    ///   - query: its parameters, not encoded.
+    ///   - version: the microversion of the request and the response; `nil`: the newest.
     ///   - body: a JSON body.
     ///   - upload: or a source of bytes, which returns `nil` after the last.
     ///   - caller: whose rights apply.
     ///   - requestID: of the request that has caused this one.
+    ///   - isByService: false for a request that may do no more than one from the caller's own client.
     /// - Returns: the response. Its `stream` has not been read yet.
     package func send(
-        _ method: String, _ path: [String], body: JSONValue = .null, upload: (() throws -> ByteBuffer?)? = nil,
-        as caller: Caller, requestID: String
+        _ method: String, _ path: [String], query: [(name: String, value: String)] = [],
+        version: Microversion? = nil, body: JSONValue = .null, upload: (() throws -> ByteBuffer?)? = nil,
+        as caller: Caller, requestID: String, isByService: Bool = true
     ) throws -> Reply {
         var parser = HTTPRequestParser()
         let target = ([service.name] + path).map { "/" + RequestTarget.encoded($0) }.joined()
         let type = upload == nil ? "application/json" : "application/octet-stream"
         parser.feed(
             ByteBuffer(string: "\(method) \(target) HTTP/1.1\r\nHost: localhost\r\nContent-Type: \(type)\r\n\r\n"))
-        guard case .head(let head)? = parser.next(), case .found(let route, let parameters) = router.find(method, path)
+        guard case .head(let head)? = parser.next(),
+            case .found(let route, let parameters) = router.find(method, service.path(path), in: version)
         else { throw Fault(404, "The resource could not be found.") }
+        guard !body.hasNUL, !(path + query.map(\.value)).contains(where: { $0.utf8.contains(0) }) else {
+            throw Fault.invalid("Text cannot contain NUL characters.")
+        }
+        let body = try version.flatMap { try service.versions?.upgraded(body, from: $0) } ?? body
         let feeder = upload.map(Feeder.init)
         var call = Call(
-            head: head, parameters: parameters, body: body, pipe: feeder?.open(), caller: caller,
-            base: "http://localhost/\(service.name)", id: requestID)
-        (call.isByService, call.tell) = (true, publish)
+            head: head, parameters: parameters, query: query, body: body, pipe: feeder?.open(), caller: caller,
+            base: "http://localhost/\(service.name)", id: requestID, version: version)
+        (call.isByService, call.tell) = (isByService, publish)
         try route.rule.authorize(caller, call)
         defer { withExtendedLifetime(feeder) {} }
         do {
-            let reply = try route.handler(call)
+            var reply = try route.handler(call)
             if !["GET", "HEAD"].contains(method) { service.events(route, call, reply).forEach(publish) }
+            if let versions = service.versions, let version {
+                reply.body = reply.body.map { versions.downgraded($0, to: version) }
+            }
             return reply
         } catch {
             throw feeder?.error ?? error

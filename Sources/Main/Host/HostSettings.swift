@@ -1,0 +1,40 @@
+import Daemon
+import JSON
+import PlatformKit
+
+/// How a node takes part in networking and compute: `DIR/host.json`.
+struct HostSettings: StoredValue, Equatable {
+    var version = 1
+    var isHypervisor = false
+    /// `kvm` or `qemu`; `nil`: decided by the processor.
+    var virtType: String?
+    var hostName: String?
+    /// The address range of the network `public`, which this machine routes.
+    var externalNetwork: String?
+    var ovnNorthbound: String?
+    var ovnSouthbound: String?
+    /// The address of this host's tunnels; `nil`: the advertised address.
+    var tunnelAddress: String?
+    /// `NAME:BRIDGE` for each physical network.
+    var bridgeMappings: [String] = []
+
+    private static let maxFileSize = 1 << 16
+
+    /// The name of this host in the compute and networking APIs.
+    var name: String { hostName ?? MemberOptions.machineName }
+
+    /// Reads the file, if there is one.
+    init(_ directory: ClusterDirectory) throws {
+        let path = directory.file("host.json")
+        guard let bytes = try AtomicFile.read(path, limit: Self.maxFileSize) else { return }
+        guard let json = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is damaged") }
+        try json.requireVersion(version, of: path)
+        do { self = try ValueDecoder.decode(Self.self, from: json, named: "host", source: .row) } catch {
+            throw CommandError("\(path) is damaged")
+        }
+    }
+
+    func write(to directory: ClusterDirectory) throws {
+        try AtomicFile.write(stored.encoded, to: directory.file("host.json"), mode: 0o600)
+    }
+}

@@ -1,0 +1,45 @@
+import Daemon
+import PlatformKit
+
+/// The services that run beside identity and images. Each may use those before it while it starts; they close in
+/// reverse order.
+let serviceAssemblies: [any ServiceAssembly.Type] = [
+    BlockStorageAssembly.self,
+    // Networks
+
+    // Placement
+
+    // Servers
+
+    // Stacks
+
+    // The dashboard
+
+]
+
+/// One OpenStack service with its threads and background work.
+protocol ServiceAssembly: Sendable {
+    /// Starts the service. Leaves nothing running if it throws.
+    init(_ context: ServiceContext) throws
+
+    /// Its APIs on the cloud port.
+    var services: [Service] { get }
+    var catalog: [CatalogEntry] { get }
+    /// For `ringfort workers`.
+    var tasks: [PeriodicTask] { get }
+
+    /// Stops the background work. No requests arrive any more.
+    func close()
+
+    /// Copies its tables from SQLite to PostgreSQL, the first time that a server is used. `place` gives both locations
+    /// of a database.
+    static func moveTables(_ place: (_ database: String) -> (file: String, server: String)) throws
+}
+
+/// A service in the catalog.
+struct CatalogEntry {
+    let type: String
+    let name: String
+    /// On the cloud port, such as `/volume/v3`.
+    let path: String
+}

@@ -1,0 +1,75 @@
+import HostNetwork
+import Logging
+import PlatformKit
+import Synchronization
+
+/// What a service gets from the node that it runs on.
+final class ServiceContext: Sendable {
+    let proxy: ProxyAssembly
+    let directory: ClusterDirectory
+    let nodeID: String
+    /// The address at which other nodes reach this one.
+    let address: String
+    let host: HostSettings
+    /// Events and calls between nodes.
+    let events: EventPost
+    let logger: Logger
+    private let server: String?
+    private let authentication: Service
+
+    private struct State {
+        var services: [String: LocalService] = [:]
+        var hostNetwork: (any HostNetworking)?
+    }
+    private let state = Mutex(State())
+
+    /// `server` is the address of the PostgreSQL server, if the tables are on one. `authentication` is a service whose
+    /// way of checking tokens the others share.
+    init(
+        proxy: ProxyAssembly, directory: ClusterDirectory, address: String, server: String?, authentication: Service,
+        events: EventPost, logger: Logger
+    ) throws {
+        self.proxy = proxy
+        self.directory = directory
+        self.address = address
+        self.server = server
+        self.authentication = authentication
+        self.events = events
+        self.logger = logger
+        nodeID = try MemberFile.openOrCreate(directory).node
+        host = try HostSettings(directory)
+    }
+
+    /// `DIR/cloud`
+    var cloudDirectory: String { CloudAssembly.directory(directory) }
+    /// Whether the tables are on PostgreSQL, where other nodes may share them.
+    var isShared: Bool { server != nil }
+    /// Who has a token.
+    var caller: @Sendable (_ token: String) throws -> Caller? { authentication.caller }
+    /// Who had a token that has expired; for `Service.formerCaller`.
+    var formerCaller: @Sendable (_ token: String) throws -> Caller? { authentication.formerCaller }
+
+    /// The ports of this host; `nil` unless it is a hypervisor.
+    var hostNetwork: (any HostNetworking)? {
+        get { state.withLock { $0.hostNetwork } }
+        set { state.withLock { $0.hostNetwork = newValue } }
+    }
+
+    /// The path or URL of a service's database.
+    func database(_ name: String) -> String { CloudAssembly.database(of: name, directory, server: server) }
+
+    /// Another service by the first segment of its paths, such as `image`; `nil` if it has not started.
+    func service(_ name: String) -> LocalService? { state.withLock { $0.services[name] } }
+
+    /// The same for a service that the caller cannot do without.
+    func requireService(_ name: String) throws -> LocalService {
+        guard let service = service(name) else { throw Fault(503, "The \(name) service is not running.") }
+        return service
+    }
+
+    /// Makes a service available to the others.
+    func register(_ service: Service) {
+        let local = LocalService(service) { [events, name = service.name] in events.tell($0, of: name) }
+        state.withLock { $0.services[service.name] = local }
+    }
+}
