@@ -121,6 +121,8 @@ let package = Package(
                 "ClusterMap", nioCore, logging,
             ]),
 
+        target("Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit"]),
+
         target(
             "Identity", "Platform/Identity",
             ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore]),
@@ -149,7 +151,7 @@ let package = Package(
                 // Networks
                 "HostNetwork",
                 // Placement
-
+                "Placement",
                 // Servers
 
                 // Stacks

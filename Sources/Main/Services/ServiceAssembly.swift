@@ -8,7 +8,7 @@ let serviceAssemblies: [any ServiceAssembly.Type] = [
     // Networks
 
     // Placement
-
+    PlacementAssembly.self,
     // Servers
 
     // Stacks

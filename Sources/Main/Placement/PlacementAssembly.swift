@@ -1,0 +1,26 @@
+import Daemon
+import Placement
+import PlatformKit
+
+/// The placement service with its own request threads.
+final class PlacementAssembly: ServiceAssembly {
+    private static let database = "placement"
+
+    let services: [Service]
+    let catalog = [CatalogEntry(type: "placement", name: "placement", path: "/placement")]
+    let tasks: [PeriodicTask] = []
+    private let requests = WorkerPool(named: "placement", threads: 3)
+
+    init(_ context: ServiceContext) throws {
+        var service = try PlacementService(database: context.database(Self.database), caller: context.caller).service
+        try requests.start()
+        service.workers = requests
+        services = [service]
+    }
+
+    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
+        try PlacementService.move(from: place(database).file, to: place(database).server)
+    }
+
+    func close() { requests.close() }
+}

@@ -1,0 +1,115 @@
+import PlatformKit
+import SQL
+
+/// A condition on a set of traits or aggregates.
+struct SetCondition {
+    /// The set must have at least one element of each.
+    var required: [Set<String>] = []
+    var forbidden: Set<String> = []
+
+    var isEmpty: Bool { required.isEmpty && forbidden.isEmpty }
+    var names: Set<String> { required.reduce(forbidden) { $0.union($1) } }
+
+    func isMet(by set: Set<String>) -> Bool {
+        forbidden.isDisjoint(with: set) && !required.contains { $0.isDisjoint(with: set) }
+    }
+}
+
+extension SetCondition {
+    /// Reads values such as `A,!B` and `in:A,B`.
+    init(traits values: [String], _ call: Call) throws {
+        guard values.count <= 1 || call.has(39) else {
+            throw Fault.invalid("Repeating a 'required' parameter needs microversion 1.39.").coded(
+                "query.duplicate_key")
+        }
+        for value in values {
+            let isAny = value.hasPrefix("in:") && call.has(39)
+            var any: Set<String> = []
+            for word in RequestGroup.words(value.dropFirst(isAny ? 3 : 0)) {
+                let isForbidden = word.hasPrefix("!") && call.has(22) && !isAny
+                let name = String(word.dropFirst(isForbidden ? 1 : 0))
+                guard NameKind.isWellFormed(name) else {
+                    throw Fault.invalid("Invalid query string parameters: '\(word.prefix(100))' is not a trait name.")
+                }
+                if isAny {
+                    any.insert(name)
+                } else if isForbidden {
+                    forbidden.insert(name)
+                } else {
+                    required.append([name])
+                }
+            }
+            if isAny { required.append(any) }
+        }
+        if let both = required.first(where: { $0.isSubset(of: forbidden) }) {
+            throw Fault.invalid("Conflicting required and forbidden traits: \(both.sorted().joined(separator: ", ")).")
+                .coded("query.bad_value")
+        }
+    }
+
+    /// Reads values such as `UUID`, `in:UUID,UUID` and `!in:UUID,UUID`.
+    init(aggregates values: [String], _ call: Call) throws {
+        guard values.count <= 1 || call.has(24) else {
+            throw Fault.invalid("Multiple member_of parameters need microversion 1.24.")
+        }
+        for value in values {
+            let isForbidden = value.hasPrefix("!") && call.has(32)
+            let rest = value.dropFirst(isForbidden ? 1 : 0)
+            let words = rest.hasPrefix("in:") ? RequestGroup.words(rest.dropFirst(3)) : [String(rest)]
+            let ids = Set(try words.map { try Input.uuid($0) })
+            if isForbidden { forbidden.formUnion(ids) } else { required.append(ids) }
+        }
+    }
+}
+
+/// The query parameters `resources`, `required`, `member_of` and `in_tree` that have the same suffix.
+struct RequestGroup {
+    let suffix: String
+    private(set) var resources: [(name: String, amount: Int)] = []
+    let traits, aggregates: SetCondition
+    /// After `resolve`, the root of the tree.
+    private(set) var tree: String?
+
+    init(_ call: Call, suffix: String) throws {
+        func values(_ name: String) -> [String] { call.query.filter { $0.name == name + suffix }.map(\.value) }
+        self.suffix = suffix
+        traits = try SetCondition(traits: values("required"), call)
+        aggregates = try SetCondition(aggregates: values("member_of"), call)
+        guard values("in_tree").count <= 1, values("resources").count <= 1 else {
+            throw Fault.invalid("The parameters resources and in_tree cannot be repeated.").coded("query.duplicate_key")
+        }
+        tree = try values("in_tree").first.map { try Input.uuid($0) }
+        for word in values("resources").flatMap({ Self.words($0[...]) }) {
+            let parts = word.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+            guard parts.count == 2, let amount = Int(parts[1]), (1...Input.maxAmount).contains(amount),
+                !resources.contains(where: { $0.name == parts[0] })
+            else {
+                throw Fault.invalid(
+                    "Badly formed resources parameter at '\(word.prefix(100))'. Name each class once, with a positive "
+                        + "amount: resources=VCPU:2,MEMORY_MB:1024.")
+            }
+            resources.append((parts[0], amount))
+        }
+    }
+
+    /// Checks that the traits and classes exist, and finds the root of the tree.
+    mutating func resolve(in rows: SQLConnection) throws {
+        try NameKind.trait.check(traits.names, in: rows)
+        try NameKind.resourceClass.check(resources.map(\.name), in: rows)
+        if let id = tree { tree = try Provider.find(id, in: rows)?.root ?? id }
+    }
+
+    /// Whether one provider meets all conditions.
+    func isMet(by provider: Provider) -> Bool {
+        (tree ?? provider.root) == provider.root && traits.isMet(by: provider.traits)
+            && aggregates.isMet(by: provider.aggregates)
+            && resources.allSatisfy { provider.hasRoom(for: $0.amount, of: $0.name) }
+    }
+
+    /// Splits at commas, and drops the spaces around each part.
+    static func words(_ list: Substring) -> [String] {
+        list.split(separator: ",", omittingEmptySubsequences: false).map {
+            $0.split(separator: " ").joined(separator: " ")
+        }
+    }
+}
