@@ -119,6 +119,9 @@ package struct DiskLibrary: Sendable {
 
     // MARK: Opening
 
+    /// The size of a disk in bytes. Its owner is not disturbed.
+    package func size(of disk: String) throws -> Int64 { try catalog.disk(disk).size }
+
     /// Takes ownership of a disk, for writing from one thread.
     package func openWriter(_ disk: String) throws -> DiskWriter { DiskWriter(try attach(disk), limits: limits) }
 

@@ -18,6 +18,8 @@ struct DiskExport {
     var socket: String
     /// A read-only export fences nobody and writes nothing.
     var isReadOnly = false
+    /// Leaves the disk to its owner until the first read or write, or SIGHUP.
+    var isStandby = false
     /// Asked every second, for a detach that could not fence the disk.
     var isAttached: () -> Bool
 
@@ -42,13 +44,14 @@ struct DiskExport {
         let proxy = try DetachedProxy(directory: ClusterDirectory(data), logger: logger)
         defer { proxy.close() }
         let store = ClusterDiskStore(proxy.loop, on: proxy.eventLoop, policy: policy, retryingFor: nil)
-        let (stop, end) = (Latch(), Latch())
+        let (stop, end, handover) = (Latch(), Latch(), Latch())
         let signals = try SignalWaiter { request in
             switch request {
             case .stop:
                 store.stopRetrying(after: Self.shutdownTimeout)
                 stop.open()
-            case .reload: break
+                handover.open()
+            case .reload: handover.open()
             case .exit(let code): _exit(code)
             }
         }
@@ -65,28 +68,47 @@ struct DiskExport {
             follower.join()
         }
         let library = DiskLibrary(store: store)
-        let session = try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk)
-        try serve(session, on: proxy.eventLoop, until: stop, logger: logger, onReady: onReady)
+        func attach() throws -> DiskSession { try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk) }
+        let session: DiskSession
+        if isStandby {
+            let standby = StandbyDisk(size: try library.size(of: disk), isReadOnly: isReadOnly) { handover.open() }
+            let server = try listen(standby, on: proxy.eventLoop, logger: logger)
+            defer { server.close() }
+            try onReady()
+            var isWanted = false
+            while !isWanted {
+                isWanted = handover.wait(seconds: 1)
+                if stop.wait(seconds: 0) { return }
+                guard isAttached() else { throw CommandError("The volume was detached meanwhile.") }
+            }
+            session = try attach()
+            standby.activate(ExportedDisk(disk: session.disk, logger: logger))
+            print("active")
+            Terminal.flush()
+            try maintain(session, until: stop, logger: logger)
+        } else {
+            session = try attach()
+            let device = ExportedDisk(disk: session.disk, logger: logger)
+            let server = try listen(device, on: proxy.eventLoop, logger: logger)
+            defer { server.close() }
+            try onReady()
+            try maintain(session, until: stop, logger: logger)
+        }
         do { try session.close() } catch {
             throw CommandError("writes since the last flush may be lost: \(error)")
         }
     }
 
-    private func serve(
-        _ session: DiskSession, on eventLoop: any EventLoop, until stop: Latch, logger: Logger,
-        onReady: () throws -> Void
-    ) throws {
-        let server: NBDServer
+    private func listen(_ device: any BlockDevice, on eventLoop: any EventLoop, logger: Logger) throws -> NBDServer {
         // Whoever can connect can read the disk, so the socket is never open to others.
         let mask = umask(0o177)
         do {
             defer { umask(mask) }
-            server = try NBDServer(
-                device: ExportedDisk(disk: session.disk, logger: logger), name: disk, path: socket,
-                eventLoop: eventLoop, logger: logger)
+            return try NBDServer(device: device, name: disk, path: socket, eventLoop: eventLoop, logger: logger)
         } catch { throw CommandError("cannot listen on \(socket): \(error)") }
-        defer { server.close() }
-        try onReady()
+    }
+
+    private func maintain(_ session: DiskSession, until stop: Latch, logger: Logger) throws {
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
         var (nextTrim, nextCheck) = (NIODeadline.now(), NIODeadline.now())

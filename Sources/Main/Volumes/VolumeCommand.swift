@@ -59,6 +59,16 @@ struct VolumeExportCommand: ServingCommand {
     )
     var attachment: String?
 
+    @Flag(
+        help: ArgumentHelp(
+            "With --attachment: take the volume over only at the first read or write, or at SIGHUP.",
+            discussion: "Prints \"active\" then. A live migration starts the destination's export this way."))
+    var standby = false
+
+    func validate() throws {
+        if standby, attachment == nil { throw ValidationError("--standby needs --attachment.") }
+    }
+
     func run() throws {
         let directory = ClusterDirectory(data)
         let exports = try VolumeExports(
@@ -83,9 +93,10 @@ struct VolumeExportCommand: ServingCommand {
                 // The socket belongs to whoever runs the command.
                 let disk = DiskExport(
                     data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
-                    socket: socket, isReadOnly: export.isReadOnly, isAttached: isAttached)
+                    socket: socket, isReadOnly: export.isReadOnly, isStandby: standby, isAttached: isAttached)
                 try FileOwner.asCaller { try disk.run(onReady: announce) }
             case .file:
+                guard !standby else { throw CommandError("A volume of the file driver cannot be handed over.") }
                 // The directory's owner controls the file, so `qemu-nbd` must not open it as root.
                 try FileOwner.dropRoot()
                 try FileExport(
