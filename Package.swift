@@ -105,6 +105,7 @@ let package = Package(
         target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
         target("Hypervisor", "Platform/Hypervisor", [nioCore]),
+        target("Libvirt", "Platform/Libvirt", ["Daemon"]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
         target(
             "Proxy", "Proxy",
@@ -114,6 +115,12 @@ let package = Package(
             ]),
 
         // Floor 3
+        target(
+            "ComputeHost", "Platform/ComputeHost",
+            [
+                "JSON", "Encoding", "Daemon", "DiskImages", "HTTPServer", "StorageWire", "PlatformKit", "Hypervisor",
+                "HostNetwork", "Libvirt", "CCrypto", nioCore, nioPosix, logging,
+            ]),
         target(
             "Storage", "Storage",
             [
@@ -146,6 +153,7 @@ let package = Package(
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
                 "SQL", "AMQP", "Messaging", "CKernel",
+                "Hypervisor", "ComputeHost",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 // Networks

@@ -124,6 +124,8 @@ final class CloudAssembly: Sendable {
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
             tell: events.tell)
         do {
+            let application = try HypervisorAssembly.addConsoles(
+                to: application, among: started, directory: directory, workers: workers, logger: logger)
             listener = try HTTPListener.bind(
                 host: places.listen, port: port, group: group, application: application, configuration: configuration,
                 logger: logger

@@ -1,0 +1,61 @@
+import ComputeHost
+import Daemon
+import Glibc
+import HTTPServer
+import Hypervisor
+import Logging
+
+/// A service that issues console tokens.
+protocol ConsoleTokenIssuer: Sendable {
+    /// `nil` if the token is unknown or has expired. It may block.
+    func consoleTarget(token: String) throws -> ConsoleTarget?
+}
+
+/// Connects the driver of a compute host, and the console relay, to the node.
+enum HypervisorAssembly {
+    /// With this variable set to 1, the node is a compute host on libvirt's test driver.
+    private static let testVariable = "RINGFORT_TEST_HYPERVISOR"
+
+    /// `nil` unless the node is a compute host. The caller closes the driver.
+    static func makeDriver(_ context: ServiceContext) throws -> (any HypervisorDriver)? {
+        let isSimulated = getenv(testVariable).map { String(cString: $0) } == "1"
+        guard isSimulated || context.host.isHypervisor else { return nil }
+        let data = try resolved(context.directory.path)
+        let chosen = context.host.virtType.flatMap(HostConfiguration.VirtType.init)
+        let configuration = HostConfiguration(
+            directory: directory(in: data), virtType: isSimulated ? .test : chosen ?? .detected,
+            exportCommand: [try resolved("/proc/self/exe"), "volume", "export", "--data", data],
+            network: isSimulated ? nil : context.hostNetwork,
+            credentials: try context.directory.open().wireCredentials(),
+            listen: try MemberFile.openOrCreate(context.directory).listen ?? context.address, advertise: context.address
+        )
+        return try LibvirtDriver(configuration, logger: context.logger)
+    }
+
+    /// Throws, with the command that helps, if this machine cannot run guests.
+    static func checkRequirements() throws { try LibvirtDriver.checkRequirements() }
+
+    /// Ends the guests and the private libvirt of a node that is not running. Returns the number of guests.
+    static func clean(_ data: ClusterDirectory) throws -> Int {
+        try LibvirtDriver.clean(directory: directory(in: try resolved(data.path)))
+    }
+
+    /// Adds `/console` to the cloud port, if one of the services issues tokens for it.
+    static func addConsoles(
+        to application: any HTTPApplication, among assemblies: [any ServiceAssembly], directory: ClusterDirectory,
+        workers: WorkerPool, logger: Logger
+    ) throws -> any HTTPApplication {
+        guard let issuer = assemblies.compactMap({ $0 as? any ConsoleTokenIssuer }).first else { return application }
+        return ConsoleRelay(
+            before: application, credentials: try directory.open().wireCredentials(), workers: workers, logger: logger
+        ) { try issuer.consoleTarget(token: $0) }
+    }
+
+    private static func directory(in data: String) -> String { "\(data)/hypervisor" }
+
+    private static func resolved(_ path: String) throws -> String {
+        guard let text = realpath(path, nil) else { throw FileError(operation: "resolve", path: path, code: errno) }
+        defer { free(text) }
+        return String(cString: text)
+    }
+}

@@ -1,0 +1,145 @@
+import Daemon
+import DiskImages
+import Glibc
+import Hypervisor
+import JSON
+import NIOCore
+import PlatformKit
+
+/// The files and volume exports of one guest.
+///
+///     VOLUME.nbd, serial                 sockets
+///     boot-IMAGE, config.iso             kernel, ramdisk and config drive
+///     console.log, console.log.0         written by virtlogd
+///     private/guest.json                 the `GuestRecord`
+///     private/ATTACHMENT.pid, .log       the export of a volume
+struct GuestDirectory {
+    let path: String
+    /// For root only.
+    var privatePath: String { "\(path)/private" }
+    private var recordPath: String { "\(privatePath)/guest.json" }
+
+    static let maxBootFileBytes = 1 << 30
+    /// An export may have to replay a long log, and its last flush waits 20 seconds for the store.
+    private static let (exportStartTimeout, exportStopTimeout) = (Duration.seconds(300), Duration.seconds(30))
+
+    // MARK: The record
+
+    func load() throws -> GuestRecord? {
+        guard let bytes = try AtomicFile.read(recordPath, limit: 1 << 20) else { return nil }
+        guard let json = try? JSONValue(parsing: bytes), json["version"]?.integer == 1,
+            let record = try? ValueDecoder.decode(GuestRecord.self, from: json, named: "guest")
+        else { throw HypervisorError.failed("\(recordPath) is damaged, or a newer ringfort wrote it.") }
+        return record
+    }
+
+    func save(_ record: GuestRecord) throws {
+        try Files.makeDirectory(path, mode: 0o711)
+        try Files.makeDirectory(privatePath, mode: 0o700)
+        try AtomicFile.write(record.json.encoded, to: recordPath, mode: 0o600)
+    }
+
+    // MARK: Exports
+
+    func export(_ disk: GuestDisk) -> DetachedProcess { DetachedProcess(base: "\(privatePath)/\(disk.attachmentID)") }
+
+    /// Starts the exports that are not running, side by side, and waits until `user` can connect to all of them.
+    func startExports(_ disks: [GuestDisk], command: [String], standby: Bool, user: uid_t) throws {
+        for disk in disks {
+            let flags = disk.isReadOnly || disk.isCDROM ? ["--read-only"] : standby ? ["--standby"] : []
+            let arguments = [disk.volumeID, "--attachment", disk.attachmentID, "--socket", disk.socketName]
+            try export(disk).start(command + arguments + flags, in: path)
+        }
+        for disk in disks {
+            try wait(for: "ready nbd", from: disk)
+            try FileError.check("chown", disk.socketName) { lchown("\(path)/\(disk.socketName)", user, user) }
+        }
+    }
+
+    /// Makes exports that were started in standby take their volumes, if no request has done so.
+    func takeOverVolumes(_ disks: [GuestDisk]) throws {
+        let writable = disks.filter { !$0.isReadOnly && !$0.isCDROM }
+        for disk in writable { export(disk).send(SIGHUP) }
+        for disk in writable { try wait(for: "active\n", from: disk) }
+    }
+
+    func stopExports(_ disks: [GuestDisk]) throws {
+        for disk in disks {
+            try export(disk).stop(timeout: Self.exportStopTimeout)
+            for file in ["\(export(disk).base).pid", "\(path)/\(disk.socketName)"] { try Files.remove(file) }
+        }
+    }
+
+    private func wait(for line: String, from disk: GuestDisk) throws {
+        let process = export(disk)
+        func isDone() -> Bool { Files.text("\(process.base).log").contains(line) }
+        _ = waitUntil(Self.exportStartTimeout) { !process.isRunning || isDone() }
+        guard process.isRunning, isDone() else {
+            throw HypervisorError.failed("Volume \(disk.volumeID) could not be opened: \(process.lastLine)")
+        }
+    }
+
+    // MARK: Files
+
+    /// Whether the file is one that goes along in a live migration.
+    static func isPortable(_ name: String) -> Bool {
+        ["config.iso", "console.log"].contains(name)
+            || name.hasPrefix("boot-") && UUIDText.isOne("\(name.dropFirst(5))")
+    }
+
+    /// Removes the console log, the config drive, and the boot files that are not named.
+    func removeFiles(keeping kept: [String] = []) throws {
+        for name in try DirectoryListing.names(in: path)
+        where (Self.isPortable(name) || name.hasPrefix("console.log")) && !kept.contains(name) {
+            try Files.remove("\(path)/\(name)")
+        }
+    }
+
+    /// Makes the files for a new boot.
+    func prepareFiles(for guest: GuestSpecification) throws {
+        let images = [guest.kernel, guest.ramdisk].compactMap(\.self)
+        try removeFiles(keeping: images.map { "boot-\($0.imageID)" })
+        let draft = "\(privatePath)/draft"
+        defer { try? Files.remove(draft) }
+        for image in images where !Files.exists("\(path)/boot-\(image.imageID)") {
+            var size = 0
+            try image.download { bytes in
+                guard bytes.readableBytes <= Self.maxBootFileBytes - size else {
+                    throw HypervisorError.invalid("A kernel or ramdisk has at most 1 GiB.")
+                }
+                try bytes.withUnsafeReadableBytes { try Files.write($0, to: draft, at: size) }
+                size += bytes.readableBytes
+            }
+            guard size > 0 else { throw HypervisorError.invalid("Image \(image.imageID) is empty.") }
+            try Files.publish(draft, as: "\(path)/boot-\(image.imageID)")
+        }
+        guard !guest.configDrive.isEmpty else { return }
+        try writeConfigDrive(guest.configDrive, to: draft)
+        try Files.publish(draft, as: "\(path)/config.iso")
+    }
+
+    private func writeConfigDrive(_ files: [String: [UInt8]], to image: String) throws {
+        let tree = "\(privatePath)/config"
+        try Files.remove(tree)
+        defer { try? Files.remove(tree) }
+        for (name, bytes) in files {
+            var path = tree
+            for part in name.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false) {
+                guard let first = part.first, first != UInt8(ascii: "."), !part.contains(0) else {
+                    throw HypervisorError.invalid("A file of the config drive has an invalid name.")
+                }
+                try Files.makeDirectory(path, mode: 0o700)
+                path += "/" + String(decoding: part, as: UTF8.self)
+            }
+            try bytes.withUnsafeBytes { try Files.write($0, to: path, at: 0) }
+        }
+        let options = ["-quiet", "-J", "-r", "-l", "-input-charset", "utf-8", "-V", "config-2", "-o", image, tree]
+        let tool = try ChildProcess(["/usr/bin/genisoimage"] + options)
+        _ = waitUntil(.seconds(120)) { tool.wait(milliseconds: 1000) != nil }
+        guard tool.wait(milliseconds: 0) == true else {
+            throw HypervisorError.failed("The config drive could not be made: \(tool.text)")
+        }
+        // It can hold passwords.
+        chmod(image, 0o600)
+    }
+}

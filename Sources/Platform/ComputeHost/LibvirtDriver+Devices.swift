@@ -1,0 +1,161 @@
+import HostNetwork
+package import Hypervisor
+import Libvirt
+
+extension LibvirtDriver {
+    /// A guest that is booting or busy takes a while to release a device.
+    private static let (detachAttempts, detachInterval) = (24, Duration.seconds(5))
+    private static let agentSeconds: Int32 = 30
+
+    package func attach(_ disk: GuestDisk, to guest: String) throws {
+        try DomainXML.check(disk)
+        try change(guest) { record, domain in
+            guard let domain = try pluggable(record, domain), try !has(disk.volumeID, record, domain) else { return }
+            guard !disk.isCDROM else {
+                throw HypervisorError.unsupported("A CD-ROM cannot be added to a running guest.")
+            }
+            try disconnect(&record, only: disk.volumeID)
+            guard !record.disks.contains(where: { $0.letters == disk.letters }) else {
+                throw HypervisorError.invalid("The device name is in use.")
+            }
+            try update(&record) { $0.disks.append(disk) }
+            try add(disk.volumeID, to: domain, &record) { record in
+                try startExports([disk], of: record)
+                return record.defaults.disk(disk)
+            }
+        }
+    }
+
+    package func attach(_ interface: GuestInterface, to guest: String) throws {
+        try DomainXML.check(interface)
+        try change(guest) { record, domain in
+            guard let domain = try pluggable(record, domain), try !has(interface.portID, record, domain) else { return }
+            try disconnect(&record, only: interface.portID)
+            try update(&record) { $0.interfaces.append(interface) }
+            try add(interface.portID, to: domain, &record) { try plug(interface, into: $0) }
+        }
+    }
+
+    package func detach(volume: String, from guest: String) throws { try detach(volume, guest) }
+    package func detach(port: String, from guest: String) throws { try detach(port, guest) }
+
+    package func whileQuiesced(_ guest: String, _ body: () throws -> Void) throws {
+        guard record(guest) != nil else { return try body() }
+        try change(guest, isRepeatable: false) { record, domain in
+            guard let domain, try powerState(record, domain) == .running else { return try body() }
+            try update(&record) { $0.isQuiesced = true }
+            let outcome = Result {
+                let isFrozen = (try? agent(of: domain).setFileSystems(frozen: true)) != nil
+                // Pausing makes QEMU flush all disks.
+                try domain.perform(.suspend)
+                if isFrozen { try domain.perform(.resume) }
+                try body()
+            }
+            try translatingErrors { try unquiesce(&record, connection().domain(guest)) }
+            try outcome.get()
+        }
+    }
+
+    package func setPassword(_ password: String, of user: String, in guest: String) throws {
+        guard !(password + user).utf8.contains(where: { $0 < 32 }) else {
+            throw HypervisorError.invalid("A password or user name must not have control characters.")
+        }
+        try change(guest) { record, domain in try agent(of: active(record, domain)).setPassword(password, of: user) }
+    }
+
+    func unquiesce(_ record: inout GuestRecord, _ domain: Domain?) throws {
+        if let domain, try domain.state().isActive {
+            if try domain.state() == .paused { try domain.perform(.resume) }
+            do { try agent(of: domain).setFileSystems(frozen: false) } catch HypervisorError.unsupported {}
+        }
+        try update(&record) { $0.isQuiesced = false }
+    }
+
+    /// The domain, if its guest agent is running.
+    private func agent(of domain: Domain) throws -> Domain {
+        guard try domain.xml().contains("<target type='virtio' name='org.qemu.guest_agent.0' state='connected'") else {
+            throw HypervisorError.unsupported("The guest does not run the QEMU guest agent.")
+        }
+        try domain.setAgentTimeout(seconds: Self.agentSeconds)
+        return domain
+    }
+
+    // MARK: Hot-plugging
+
+    /// `nil` if the guest is off.
+    private func pluggable(_ record: GuestRecord, _ domain: Domain?) throws -> Domain? {
+        [.shutOff, .crashed].contains(try powerState(record, domain)) ? nil : try active(record, domain)
+    }
+
+    /// Whether the running guest has the volume or port. The test driver cannot hot-plug, so there the record decides.
+    func has(_ device: String, _ record: GuestRecord, _ domain: Domain) throws -> Bool {
+        guard
+            record.disks.contains(where: { $0.volumeID == device }) || record.interfaces.map(\.portID).contains(device)
+        else { return false }
+        return try configuration.isSimulated || domain.xml().contains("<alias name='\(DeviceDefaults.alias(device))'")
+    }
+
+    /// `connect` returns the device's XML.
+    private func add(
+        _ device: String, to domain: Domain, _ record: inout GuestRecord, connect: (GuestRecord) throws -> String
+    ) throws {
+        guard !configuration.isSimulated else { return }
+        do { try domain.attachDevice(xml: try connect(record)) } catch {
+            if try !has(device, record, domain) { try disconnect(&record, only: device) }
+            throw error
+        }
+    }
+
+    private func detach(_ device: String, _ guest: String) throws {
+        try changeIfPresent(guest) { record, domain in
+            if let domain = try pluggable(record, domain), !configuration.isSimulated {
+                func isGone() throws -> Bool { try !domain.state().isActive || !has(device, record, domain) }
+                var attempts = 0
+                while try !isGone() {
+                    guard try domain.state() != .paused else { throw HypervisorError.wrongState(.paused) }
+                    guard attempts < Self.detachAttempts else {
+                        throw HypervisorError.failed("The guest did not release the device.")
+                    }
+                    // QEMU may refuse a repeated request while the first is pending.
+                    do { try domain.detachDevice(alias: DeviceDefaults.alias(device)) } catch {
+                        if attempts == 0, try !isGone() { throw error }
+                    }
+                    attempts += 1
+                    _ = try wait(Self.detachInterval, isGone)
+                }
+            }
+            try disconnect(&record, only: device)
+        }
+    }
+
+    // MARK: Exports and taps
+
+    func startExports(_ disks: [GuestDisk], of record: GuestRecord) throws {
+        guard !configuration.isSimulated else { return }
+        try directory(record.id).startExports(
+            disks, command: configuration.exportCommand, standby: record.phase == .incoming, user: daemon.qemuUserID)
+    }
+
+    /// Makes the port's tap, and returns the XML of its interface.
+    func plug(_ interface: GuestInterface, into record: GuestRecord) throws -> String {
+        guard !configuration.isSimulated else { return "" }
+        guard let network = configuration.network else {
+            throw HypervisorError.unsupported("This host has no network agent.")
+        }
+        let tap = try network.plug(port: interface.portID, mac: interface.macAddress, mtu: interface.mtu)
+        return record.defaults.interface(interface, tap: tap, hasOffloads: !network.needsOffloadsOff)
+    }
+
+    /// Stops the exports and removes the taps of all devices or of one, and forgets them.
+    func disconnect(_ record: inout GuestRecord, only device: String? = nil) throws {
+        func isChosen(_ id: String) -> Bool { device == nil || device == id }
+        try directory(record.id).stopExports(record.disks.filter { isChosen($0.volumeID) })
+        for interface in record.interfaces where isChosen(interface.portID) {
+            try configuration.network?.unplug(port: interface.portID)
+        }
+        try update(&record) { record in
+            record.disks.removeAll { isChosen($0.volumeID) }
+            record.interfaces.removeAll { isChosen($0.portID) }
+        }
+    }
+}

@@ -1,0 +1,160 @@
+import Daemon
+package import Hypervisor
+import Libvirt
+import Logging
+import Synchronization
+
+extension LibvirtDriver {
+    /// How soon the death of libvirt or of an export is noticed.
+    private static let watchNanoseconds: UInt64 = 2_000_000_000
+
+    package func resources() throws -> HostResources {
+        let node = try translatingErrors { try connection().node() }
+        var resources = HostResources()
+        (resources.vcpus, resources.memoryMiB) = (node.processors, node.memoryMiB)
+        (resources.virtType, resources.hypervisorVersion) = (configuration.virtType.rawValue, node.hypervisorVersion)
+        resources.architecture = "x86_64"
+        let model = Files.text("/proc/cpuinfo").split(separator: "\n").first { $0.hasPrefix("model name") }
+        resources.cpuModel = model.map { String($0.drop { $0 != ":" }.dropFirst(2)) } ?? ""
+        resources.address = "\(configuration.advertise):\(tunnel.port)"
+        return resources
+    }
+
+    package func guests() throws -> [String: GuestStatus] {
+        var guests: [String: GuestStatus] = [:]
+        for id in state.withLock({ Array($0.records.keys) }) { guests[id] = try status(of: id) }
+        return guests
+    }
+
+    package func status(of guest: String) throws -> GuestStatus? {
+        try translatingErrors {
+            // It waits for no other call, so it looks again if one has changed the guest meanwhile.
+            while let record = record(guest) {
+                let power = try powerState(record, connection().domain(guest))
+                guard record == self.record(guest) else { continue }
+                return GuestStatus(
+                    state: power, disks: record.disks, interfaces: record.interfaces,
+                    isMigrating: record.phase == .outgoing && (power == .running || power == .paused))
+            }
+            return nil
+        }
+    }
+
+    package func consoleLog(of guest: String) throws -> String {
+        guard record(guest) != nil else { return "" }
+        var bytes: [UInt8] = []
+        for name in ["console.log", "console.log.0"] where bytes.count < Self.consoleLogBytes {
+            let count = Self.consoleLogBytes - bytes.count
+            bytes = ((try? Files.read("\(directory(guest).path)/\(name)", from: -count, count: count)) ?? []) + bytes
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    package func statistics(of guest: String) throws -> GuestStatistics {
+        try translatingErrors {
+            guard let record = record(guest) else { throw HypervisorError.noSuchGuest }
+            let domain = try active(record, connection().domain(guest))
+            let info = try domain.info()
+            var all = GuestStatistics()
+            all.uptimeSeconds = max(0, Int(WallClock.system.seconds) - record.startedAt)
+            (all.vcpus, all.cpuNanoseconds, all.memoryMiB) = (info.vcpus, info.cpuNanoseconds, info.memoryKiB >> 10)
+            all.usedMemoryMiB = min(info.memoryKiB, (try? domain.residentKiB()) ?? info.memoryKiB) >> 10
+            // A device that is just being attached or detached has no counters.
+            all.disks = record.disks.map { disk in
+                var one = GuestStatistics.Disk(volumeID: disk.volumeID)
+                for prefix in ["vd", "sd", "hd"] {
+                    guard let n = try? domain.diskCounters(prefix + disk.letters) else { continue }
+                    (one.readRequests, one.readBytes, one.writeRequests) = (n[0], n[1], n[2])
+                    (one.writeBytes, one.errors) = (n[3], n[4])
+                    break
+                }
+                return one
+            }
+            all.interfaces = record.interfaces.map { port in
+                var one = GuestStatistics.Interface(portID: port.portID, macAddress: port.macAddress)
+                guard let n = try? domain.interfaceCounters(mac: port.macAddress) else { return one }
+                (one.receivedBytes, one.receivedPackets, one.receiveErrors, one.receiveDrops) = (n[0], n[1], n[2], n[3])
+                (one.sentBytes, one.sentPackets, one.sendErrors, one.sendDrops) = (n[4], n[5], n[6], n[7])
+                return one
+            }
+            return all
+        }
+    }
+
+    func powerState(_ record: GuestRecord, _ domain: Domain?) throws -> PowerState {
+        let state = try domain?.state()
+        guard let domain, state?.isActive == true else {
+            return record.powerState(domain: state, hasSavedMemory: try domain?.hasManagedSave() ?? false)
+        }
+        // The guest believes in writes that died with the export, so it must not go on with a new one.
+        if try deadExports(of: record).contains(where: { try has($0.volumeID, record, domain) }) { return .crashed }
+        return record.powerState(domain: state, hasSavedMemory: false)
+    }
+
+    private func deadExports(of record: GuestRecord) -> [GuestDisk] {
+        guard record.phase == .running, !configuration.isSimulated else { return [] }
+        return record.disks.filter { !directory(record.id).export($0).isRunning }
+    }
+
+    // MARK: The monitor
+
+    /// Keeps libvirt running, tidies up after guests that have changed, and sends the events.
+    func watch() {
+        var broken: Set<String> = []
+        var wasFailing = false
+        while true {
+            let seen = wakeup.changes
+            guard !state.withLock({ $0.isClosed }) else { return }
+            let records = state.withLock { Array($0.records.values) }
+            let nowBroken = Set(records.filter { !deadExports(of: $0).isEmpty }.map(\.id))
+            state.withLock { [broken] in $0.changed.formUnion(nowBroken.subtracting(broken)) }
+            broken = nowBroken
+            do {
+                try handleChanges()
+                wasFailing = false
+            } catch {
+                if !wasFailing, !state.withLock({ $0.isClosed }) {
+                    logger.error("Failed to check the guests; retrying", metadata: ["error": "\(error)"])
+                }
+                wasFailing = true
+            }
+            wakeup.wait(after: seen, nanoseconds: Self.watchNanoseconds)
+        }
+    }
+
+    private func handleChanges() throws {
+        _ = try connection()
+        let (changed, hasReconnected, receiver) = state.withLock { state in
+            defer { (state.changed, state.hasReconnected) = ([], false) }
+            return (state.changed, state.hasReconnected, state.receiver)
+        }
+        if hasReconnected { receiver?(.reconnected) }
+        var failure: (any Error)?
+        for guest in changed where record(guest) != nil {
+            var isSettled = false
+            if acquire(guest) {
+                do { isSettled = try settle(guest) } catch { failure = error }
+                release(guest)
+                receiver?(.changed(guest: guest))
+            }
+            if !isSettled { state.withLock { _ = $0.changed.insert(guest) } }
+        }
+        if let failure { throw failure }
+    }
+
+    /// Finishes what an interrupted call or the guest itself has begun. Returns false if it has to be repeated.
+    private func settle(_ guest: String) throws -> Bool {
+        guard var record = record(guest) else { return true }
+        let domain = try connection().domain(guest)
+        if record.isQuiesced { try unquiesce(&record, domain) }
+        if record.phase == .outgoing, let domain, try domain.state().isActive {
+            guard try !domain.hasJob() else { return false }
+            try keepAfterFailedMigration(&record, domain)
+        }
+        if try powerState(record, domain) == .shutOff, try domain?.state().isActive != true {
+            try update(&record) { $0.phase = .off }
+            try disconnect(&record)
+        }
+        return true
+    }
+}

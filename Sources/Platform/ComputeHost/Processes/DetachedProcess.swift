@@ -1,0 +1,113 @@
+import Daemon
+import Glibc
+import Hypervisor
+
+/// A program that outlives this process, and that a later one can find again.
+///
+/// It inherits a lock on the file with its process id. So a process id that was reused, as after a restart of the host,
+/// is never taken for it.
+struct DetachedProcess {
+    /// Its files are `base.pid` and `base.log`.
+    let base: String
+
+    /// `F_OFD_GETLK`, `F_OFD_SETLK` and `POSIX_SPAWN_SETSID`, which Swift's Glibc module hides.
+    private static let (getLock, setLock, newSession): (Int32, Int32, Int32) = (36, 37, 0x80)
+
+    var isRunning: Bool {
+        let file = open("\(base).pid", O_RDONLY | O_CLOEXEC)
+        // With no descriptor to spare, assuming the worst would restart a healthy guest.
+        guard file >= 0 else { return errno != ENOENT }
+        defer { close(file) }
+        var lock = Self.wholeFile
+        return fcntl(file, Self.getLock, &lock) != 0 || lock.l_type != Int16(F_UNLCK)
+    }
+
+    /// The end of what it has printed since it was started.
+    var output: String {
+        String(decoding: (try? Files.read("\(base).log", from: -4096, count: 4096)) ?? [], as: UTF8.self)
+    }
+
+    /// The last line of `output`, for error messages.
+    var lastLine: String { output.split(separator: "\n").last.map(String.init) ?? "it printed nothing" }
+
+    /// Starts the program unless it is running.
+    func start(_ arguments: [String], in directory: String) throws {
+        let path = "\(base).pid"
+        let file = try FileError.check("open", path) { open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600) }
+        defer { close(file) }
+        var lock = Self.wholeFile
+        guard fcntl(file, Self.setLock, &lock) == 0 else { return }
+        try FileError.check("truncate", path) { ftruncate(file, 0) }
+        // The shell ends at once, so that init adopts the program.
+        let shell = ["/bin/sh", "-c", #"cd "$0" || exit; "$@" & echo $! >&3"#, directory]
+        let child = try spawn(shell + arguments, lock: file)
+        while waitpid(child, nil, 0) < 0, errno == EINTR {}
+    }
+
+    func send(_ signal: Int32) {
+        guard let id = pid_t(Files.text("\(base).pid").dropLast()), id > 1, isRunning else { return }
+        kill(id, signal)
+    }
+
+    /// Asks it to end, and kills it after the timeout.
+    func stop(timeout: Duration) throws {
+        for signal in [SIGTERM, SIGKILL] {
+            send(signal)
+            if waitUntil(timeout, { !isRunning }) { return }
+        }
+        throw HypervisorError.failed("The process in \(base).pid does not end.")
+    }
+
+    private static var wholeFile: flock {
+        var lock = flock()
+        lock.l_type = Int16(F_WRLCK)
+        return lock
+    }
+
+    private func spawn(_ arguments: [String], lock: Int32) throws -> pid_t {
+        typealias CloseFrom = @convention(c) (UnsafeMutablePointer<posix_spawn_file_actions_t>, Int32) -> Int32
+        guard let closeFrom = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np") else {
+            throw HypervisorError.unsupported("A hypervisor needs glibc 2.34 or newer.")
+        }
+        var (actions, attributes, signals) = (posix_spawn_file_actions_t(), posix_spawnattr_t(), sigset_t())
+        posix_spawn_file_actions_init(&actions)
+        posix_spawnattr_init(&attributes)
+        defer {
+            posix_spawn_file_actions_destroy(&actions)
+            posix_spawnattr_destroy(&attributes)
+        }
+        posix_spawn_file_actions_adddup2(&actions, lock, 3)
+        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        posix_spawn_file_actions_addopen(&actions, 1, "\(base).log", O_WRONLY | O_CREAT | O_TRUNC, 0o600)
+        posix_spawn_file_actions_adddup2(&actions, 1, 2)
+        // It must not keep this process's listeners and locks.
+        _ = unsafeBitCast(closeFrom, to: CloseFrom.self)(&actions, 4)
+        sigemptyset(&signals)
+        posix_spawnattr_setsigmask(&attributes, &signals)
+        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | Self.newSession))
+        let (words, environment) = (arguments.map { strdup($0) }, Self.environment.map { strdup($0) })
+        defer { for text in words + environment { free(text) } }
+        var child: pid_t = 0
+        let code = posix_spawn(&child, arguments[0], &actions, &attributes, words + [nil], environment + [nil])
+        guard code == 0 else { throw FileError(operation: "start", path: base, code: code) }
+        return child
+    }
+
+    /// Only what libpq may need to sign in. `RINGFORT_` variables would become options of `ringfort volume export`.
+    private static var environment: [String] {
+        let own = Files.text("/proc/self/environ").split(separator: "\0").map(String.init)
+        return ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"] + own.filter { $0.hasPrefix("PG") || $0.hasPrefix("HOME=") }
+    }
+}
+
+/// Checks a condition at growing intervals. Returns false if it is still false after the timeout.
+func waitUntil(_ timeout: Duration, _ condition: () throws -> Bool) rethrows -> Bool {
+    let deadline = ContinuousClock.now + timeout
+    var microseconds: UInt32 = 2000
+    while try !condition() {
+        guard ContinuousClock.now < deadline else { return false }
+        usleep(microseconds)
+        microseconds = min(100_000, microseconds + microseconds / 4)
+    }
+    return true
+}

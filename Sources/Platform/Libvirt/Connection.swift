@@ -1,0 +1,91 @@
+/// A connection to libvirt. Calls block, may come from any thread, and throw `LibvirtError`.
+package final class Connection: @unchecked Sendable {
+    // Unchecked: libvirt's objects are thread-safe, and `callback` is only set in the initializer.
+    private let pointer: OpaquePointer
+    private var callback: Int32 = -1
+
+    /// The machine that libvirt runs on.
+    package struct Node: Sendable {
+        package let processors: Int
+        package let memoryMiB: Int
+        package let hypervisorVersion: Int
+    }
+
+    private final class Receiver {
+        let changed: @Sendable (String) -> Void
+        init(_ changed: @escaping @Sendable (String) -> Void) { self.changed = changed }
+    }
+
+    /// - Parameter changed: gets the UUID of a domain that has started, stopped, paused or resumed. It runs on
+    ///   libvirt's event loop and must not block.
+    package init(uri: String, changed: @escaping @Sendable (String) -> Void) throws {
+        let open: @convention(c) (UnsafePointer<CChar>) -> OpaquePointer? = try Library.function("virConnectOpen")
+        guard let pointer = open(uri) else { throw Library.lastError { false } }
+        self.pointer = pointer
+        typealias Handler = @convention(c) (OpaquePointer, OpaquePointer, Int32, Int32, UnsafeRawPointer) -> Int32
+        typealias Release = @convention(c) (UnsafeRawPointer) -> Void
+        let register:
+            @convention(c) (OpaquePointer, OpaquePointer?, Int32, Handler, UnsafeRawPointer, Release) -> Int32 =
+                try Library.function("virConnectDomainEventRegisterAny")
+        let handler: Handler = { _, domain, _, _, context in
+            if let id = Domain.uuid(of: domain) {
+                Unmanaged<Receiver>.fromOpaque(context).takeUnretainedValue().changed(id)
+            }
+            return 0
+        }
+        let (lifecycle, receiver) = (Int32(0), Unmanaged.passRetained(Receiver(changed)).toOpaque())
+        callback = try check(
+            register(pointer, nil, lifecycle, handler, receiver) { Unmanaged<Receiver>.fromOpaque($0).release() })
+    }
+
+    deinit {
+        typealias Deregister = @convention(c) (OpaquePointer, Int32) -> Int32
+        if callback >= 0, let deregister = try? Library.function("virConnectDomainEventDeregisterAny") as Deregister {
+            _ = deregister(pointer, callback)
+        }
+        Library.call("virConnectClose", pointer)
+    }
+
+    /// False for good once the daemon has gone.
+    package var isAlive: Bool { Library.call("virConnectIsAlive", pointer) == 1 }
+
+    package func node() throws -> Node {
+        // virNodeInfo has 32 characters, the memory in KiB, and then the number of processors.
+        let info = try words(from: "virNodeGetInfo", of: pointer, count: 8)
+        return Node(
+            processors: info[5] & 0xFFFF_FFFF, memoryMiB: info[4] >> 10,
+            hypervisorVersion: try words(from: "virConnectGetVersion", of: pointer, count: 1)[0])
+    }
+
+    /// `nil` if there is no such domain.
+    package func domain(_ uuid: String) throws -> Domain? {
+        do { return try domain(from: "virDomainLookupByUUIDString", uuid) } catch let error as LibvirtError
+            where error.kind == .noSuchDomain
+        { return nil }
+    }
+
+    /// Creates or replaces the persistent definition of a domain.
+    package func define(xml: String) throws -> Domain { try domain(from: "virDomainDefineXML", xml) }
+
+    private func domain(from name: String, _ text: String) throws -> Domain {
+        let call: @convention(c) (OpaquePointer, UnsafePointer<CChar>) -> OpaquePointer? = try Library.function(name)
+        guard let domain = call(pointer, text) else { throw lastError() }
+        return Domain(domain, on: self)
+    }
+
+    /// Calls a function that fills a structure, and returns that as 64-bit words.
+    func words(from name: String, of object: OpaquePointer, count: Int) throws -> [Int] {
+        let call: @convention(c) (OpaquePointer, UnsafeMutablePointer<Int>) -> Int32 = try Library.function(name)
+        var words = [Int](repeating: 0, count: count)
+        try check(call(object, &words))
+        return words
+    }
+
+    @discardableResult
+    func check(_ result: Int32) throws -> Int32 {
+        guard result >= 0 else { throw lastError() }
+        return result
+    }
+
+    func lastError() -> LibvirtError { Library.lastError { isAlive } }
+}
