@@ -8,6 +8,7 @@ import tempfile
 
 import swiftclient
 
+from cloud_client import run_swift
 from ringfort import CLIENT, StoreTestCase
 
 
@@ -22,8 +23,11 @@ class ClientTestCase(StoreTestCase):
         facts = self.store.credentials()
         own = {k: v for k, v in os.environ.items() if not k.startswith(("OS_", "ST_"))}
         environment = {**own, **{k: facts[k] for k in ("ST_AUTH", "ST_USER", "ST_KEY")}}
-        options = {"cwd": self.work, "env": environment, "input": stdin, "capture_output": True, "text": True}
-        done = subprocess.run([CLIENT, *arguments], timeout=600, **options)
+        if stdin is None:
+            done = run_swift(arguments, environment, self.work)
+        else:
+            options = {"cwd": self.work, "env": environment, "input": stdin, "capture_output": True, "text": True}
+            done = subprocess.run([CLIENT, *arguments], timeout=600, **options)
         if check:
             self.assertEqual(done.returncode, 0, f"swift {arguments}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
         return done

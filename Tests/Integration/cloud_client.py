@@ -1,7 +1,11 @@
-"""OpenStack's command line client. Most of its time goes into loading itself, so that each command runs in a fork of a process that has done so."""
+"""OpenStack's command line clients. Most of their time goes into loading themselves, so that each command runs in a fork of a process that has done so."""
 
+import functools
+import gc
 import importlib
+import importlib.metadata
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -14,36 +18,63 @@ PARTS = [
     "openstackclient.object.client", "openstackclient.compute.client", "openstackclient.network.client",
     "openstackclient.volume.client", "keystoneclient.v3.client",
 ]
+TIMEOUT_SECONDS = 600
 
 
-def run_client(arguments, environment):
-    """The finished process of a command."""
+@functools.cache
+def load_openstack():
+    """Loads what every command would load for itself: all commands, formatters and the list of packages."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         for part in PARTS:
             importlib.import_module(part)
+        for distribution in importlib.metadata.distributions():
+            for entry in distribution.entry_points:
+                if entry.group.startswith(("openstack.", "cliff.formatter.")):
+                    entry.load()
+        importlib.import_module("cliff.command")._get_distributions_by_modules()
+    return sys.modules["openstackclient.shell"].main
+
+
+def run_client(arguments, environment):
+    """The finished process of an `openstack` command."""
+    return run_forked(load_openstack(), arguments, environment)
+
+
+def run_swift(arguments, environment, directory):
+    """The finished process of a `swift` command."""
+    return run_forked(importlib.import_module("swiftclient.shell").main, ["swift", *arguments], environment, directory)
+
+
+def run_forked(main, arguments, environment, directory="."):
     with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as errors:
         child = os.fork()
         if child == 0:
-            become(list(map(str, arguments)), environment, out, errors)
+            become(main, list(map(str, arguments)), environment, directory, out, errors)
         _, status = os.waitpid(child, 0)
         for file in (out, errors):
             file.seek(0)
         return subprocess.CompletedProcess(arguments, os.waitstatus_to_exitcode(status), out.read(), errors.read())
 
 
-def become(arguments, environment, out, errors):
+def become(main, arguments, environment, directory, out, errors):
     """Never returns: whatever the tests have open is none of the client's business."""
     code = 1
     try:
+        # A collection would copy every page that is shared with the parent.
+        gc.freeze()
+        signal.alarm(TIMEOUT_SECONDS)
+        os.chdir(directory)
         os.dup2(out.fileno(), 1)
         os.dup2(errors.fileno(), 2)
         sys.stdout, sys.stderr = open(1, "w", closefd=False), open(2, "w", closefd=False)
         os.environ.clear()
         os.environ.update(environment)
-        code = sys.modules["openstackclient.shell"].main(arguments) or 0
+        code = main(arguments) or 0
     except SystemExit as end:
         code = end.code or 0
+        if isinstance(code, str):
+            print(code, file=sys.stderr)
     except BaseException:
         traceback.print_exc()
     finally:
