@@ -13,6 +13,7 @@ import time
 import swiftclient.shell
 
 from client import ClientTestCase
+from mode import IS_FULL
 from ringfort import call, ringfort
 from test_reaper import add_user
 
@@ -42,7 +43,7 @@ ODD_NAMES = [
 ]
 # What a Debian has anyway: thousands of small files, some empty. The limit keeps the test short.
 TREES = ["/usr/share/doc", *sorted(map(str, pathlib.Path("/usr/lib").glob("python3*")))]
-FILES_PER_TREE = int(os.environ.get("RINGFORT_TEST_FILES", "600"))
+FILES_PER_TREE = int(os.environ.get("RINGFORT_TEST_FILES", 600 if IS_FULL else 100))
 LARGE_BYTES = int(os.environ.get("RINGFORT_TEST_LARGE", str(100 << 20)))
 
 

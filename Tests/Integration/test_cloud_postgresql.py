@@ -19,13 +19,10 @@ import test_image_details
 import test_image_stores
 import test_images
 from postgresql import PASSWORD, PostgreSQL
-from mode import IS_FULL, assert_faster
+from mode import assert_faster, full_only
 from ringfort import BINARY, call
 from test_identity import Cloud
 from test_join import eventually
-
-# `make test` runs these on SQLite, and the unit tests of both services on PostgreSQL.
-full_only = unittest.skipUnless(IS_FULL, "only in make test-all")
 
 
 class OnPostgreSQL:
@@ -38,6 +35,8 @@ class OnPostgreSQL:
         super().setUpClass()
 
 
+# `make test` runs the classes marked like this on SQLite, and the unit tests of both services on PostgreSQL.
+@full_only
 class IdentityTests(OnPostgreSQL, test_identity.IdentityTests):
     """The same as with files."""
 
@@ -56,6 +55,7 @@ class DetourTests(OnPostgreSQL, test_identity_detours.DetourTests):
     pass
 
 
+@full_only
 class ImageTests(OnPostgreSQL, test_images.ImageTests):
     """The same as with files."""
 

@@ -9,7 +9,7 @@ import time
 
 import raw
 from client import ClientTestCase
-from mode import assert_faster
+from mode import assert_faster, full_only
 from ringfort import call
 
 SEGMENT = 1 << 20
@@ -139,6 +139,7 @@ class LargeObjectTests(ClientTestCase):
             answer = self.client("PUT", f"{self.container}/o", b"x", {"Content-Type": name})
             self.assertEqual(answer.status, 400, name)
 
+    @full_only
     def test_a_look_into_many_small_segments_holds_up_nobody(self):
         self.put("0", b"x")
         for level in (1, 2):

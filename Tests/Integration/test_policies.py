@@ -7,6 +7,7 @@ import time
 import unittest
 
 from mode import assert_faster
+from operating import use_small_rings
 from ringfort import CLIENT, Store, StoreTestCase, call, ringfort, ringfort_json
 from test_join import JoinTestCase, eventually
 
@@ -125,6 +126,9 @@ class FoundingTests(unittest.TestCase):
 
 
 class ClusterPolicyTests(JoinTestCase):
+    def prepare(self, first):
+        use_small_rings(first.data)
+
     def grow_and_settle(self):
         """With as many devices on each node, each has one replica of everything."""
         for name in ("two", "three"):

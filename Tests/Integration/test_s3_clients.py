@@ -8,6 +8,7 @@ import subprocess
 import unittest
 import urllib.request
 
+from mode import IS_FULL
 from ringfort import CLIENT
 from s3 import S3TestCase, connect, environment
 from test_join import eventually
@@ -16,9 +17,10 @@ from test_join import eventually
 BIN = CLIENT.parent
 # The AWS CLI sends files in parts from 8 MiB on, s3cmd from 15 MiB on.
 LARGE = (17 << 20) + 5
-MANY = 5000
-# One that most programs send in hundreds of parts.
-HUGE = 5 << 30
+# More than one page of a listing.
+MANY = 5000 if IS_FULL else 1050
+# One that most programs send in hundreds of parts, in `make test-all`.
+HUGE = 5 << 30 if IS_FULL else 100 << 20
 PART = 5 << 20
 
 

@@ -10,12 +10,13 @@ import tarfile
 import time
 import unittest
 
-from mode import IS_FULL, SEED
+from mode import IS_FULL, SEED, full_only
+from operating import use_small_rings
 from ringfort import ROOT, call, ringfort, ringfort_json, sign_in
 from test_join import JoinTestCase, eventually
 
 # Two seconds are promised where nodes reach each other; a machine that runs the tests may be busy.
-PATIENCE = 15
+PATIENCE = 60
 # So many with long names, keys and policies are more than travels at once, and than a new node is told when it joins.
 MANY = 300
 # So long, and until more changes than that were taken.
@@ -23,6 +24,9 @@ CHAOS_SECONDS, CHAOS_CHANGES = (20 if IS_FULL else 0), 50
 
 
 class UserTestCase(JoinTestCase):
+    def prepare(self, first):
+        use_small_rings(first.data)
+
     def setUp(self):
         super().setUp()
         self.grow("two", "three")
@@ -252,6 +256,7 @@ class HostileTests(UserTestCase):
         self.everywhere("a:c", "k")
         self.all_list("a:b", "a:c")
 
+    @full_only
     def test_many_users_come_in_pages(self):
         for node in (self.one, self.three):
             node.stop()
