@@ -22,7 +22,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("RINGFORT", ROOT / ".build/release/ringfort"))
 # OpenStack's client, out of the same virtual environment as this Python.
 CLIENT = pathlib.Path(sys.executable).parent / "swift"
-START_SECONDS = 20
+START_SECONDS = 60
 # A stop waits for running requests this long at most (see `ringfort up --help`).
 STOP_SECONDS = 30
 

@@ -156,9 +156,9 @@ class ObjectTests(StoreTestCase):
 
     def test_expiry(self):
         # In whole seconds: of one there may be next to nothing left.
-        self.client("PUT", self.path, BODY, {"X-Delete-After": "3"})
+        self.client("PUT", self.path, BODY, {"X-Delete-After": "6"})
         self.assertEqual(self.get().status, 200)
-        time.sleep(4.1)
+        time.sleep(7.1)
         self.assertEqual(self.get().status, 404)
         self.assertEqual(self.client("PUT", self.path, BODY, {"X-Delete-At": "1"}).status, 400)
         self.assertEqual(self.client("PUT", self.path, BODY, {"X-Delete-At": "soon"}).status, 400)

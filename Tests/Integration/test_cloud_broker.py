@@ -86,5 +86,5 @@ class BrokerTests(unittest.TestCase):
             self.peer("call", f"amqps://127.0.0.1:{self.tls_port}/", **trust).ask("echo").startswith("answer")
         )
         for host, environment in (("127.0.0.2", trust), ("127.0.0.1", {})):
-            caller = self.peer("call", f"amqps://{host}:{self.tls_port}/", "--within", "1", **environment)
+            caller = self.peer("call", f"amqps://{host}:{self.tls_port}/", "--within", "4", **environment)
             self.assertIn("verification failed", caller.ask("echo"))

@@ -48,7 +48,7 @@ class CloudNodeTests(JoinTestCase):
         return [bucket["Name"] for bucket in client.list_buckets()["Buckets"]]
 
     def test_all_nodes_let_a_service_go_on_for_a_user(self):
-        own, end = {"X-Auth-Token": self.token}, int(time.time()) + 5
+        own, end = {"X-Auth-Token": self.token}, int(time.time()) + 8
         role = json.loads(self.identity("GET", "/v3/roles?name=service", **own).body)["roles"][0]["id"]
         program = {"name": "p", "expires_at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(end))}
         made = self.identity("POST", f"/v3/users/{self.user}/application_credentials", {"application_credential": program}, **own)

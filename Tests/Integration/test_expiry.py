@@ -33,7 +33,7 @@ class ExpiryTests(unittest.TestCase):
         self.assertTrue(condition(), message)
 
     def test_what_ceases_is_removed(self):
-        soon = {"X-Delete-After": "2"}
+        soon = {"X-Delete-After": "6"}
         gone = [f"gone{number:02}" for number in range(20)]
         for number, name in enumerate(gone):
             body = bytes(400_000) if number % 10 == 0 else b"x"

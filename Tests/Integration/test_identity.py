@@ -359,11 +359,11 @@ class IdentityTests(CloudTestCase):
         self.assertEqual((shown["password_expires_at"], shown["options"]), (None, options["user"]["options"]))
         self.assertEqual(change(user, "first-1", "fourth-4"), 403)
 
-        ringfort(*rules, "--lock-after", 3, "--lock-for", 2)
+        ringfort(*rules, "--lock-after", 3, "--lock-for", 5)
         for _ in range(3):
             self.assertEqual(self.store.token("ruled", "wrong"), 401)
         self.assertEqual(self.store.token("ruled", "first-1"), 401)
-        time.sleep(3)
+        time.sleep(6)
         self.assertIsInstance(self.store.token("ruled", "first-1"), str)
 
     def test_more_than_a_password(self):

@@ -55,7 +55,7 @@ class ImageDetailTests(AdminTestCase):
 
     def test_services_go_on_for_users_whose_tokens_have_expired(self):
         (own, user, project), service = self.user("member"), self.user("service")[0]
-        image, end = self.image(own), int(time.time()) + 5
+        image, end = self.image(own), int(time.time()) + 8
         place, expires = f"users/{user}/", time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(end))
         program = self.make("application_credential", place, own, expires_at=expires)
         proof = {"methods": ["application_credential"], "application_credential": program}

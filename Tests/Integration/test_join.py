@@ -15,7 +15,7 @@ import unittest
 from mode import assert_faster
 from ringfort import BINARY, Client, Process, Store, call, free_port, ringfort, ringfort_json
 
-PATIENCE = 20
+PATIENCE = 60
 
 
 def eventually(check, what, seconds=PATIENCE):

@@ -43,9 +43,9 @@ class LockTests(PolicyTestCase):
         self.assertEqual(self.keys(), ["old"])
 
     def test_what_is_locked_does_not_expire(self):
-        self.assertEqual(self.client("POST", f"{self.container}/old", headers={"X-Delete-After": "3"}).status, 202)
+        self.assertEqual(self.client("POST", f"{self.container}/old", headers={"X-Delete-After": "6"}).status, 202)
         self.lock(Key="old")
-        time.sleep(4)
+        time.sleep(7)
         self.assertEqual(self.get("old"), b"old")
 
     def test_the_version_without_a_name_is_no_other(self):

@@ -136,9 +136,9 @@ class VersionTests(VersionTestCase):
 
     def test_versions_last(self):
         """Also those of objects that ceased to be by themselves, from before and since."""
-        self.assertEqual(self.client("PUT", self.name, b"before", {"X-Delete-After": "2"}).status, 201)
+        self.assertEqual(self.client("PUT", self.name, b"before", {"X-Delete-After": "6"}).status, 201)
         self.enable()
-        self.put(b"since", **{"X-Delete-After": "2"})
+        self.put(b"since", **{"X-Delete-After": "6"})
         self.assertIn("X-Delete-At", self.client("HEAD", self.name).headers)
         until(self, lambda: self.client("GET", self.name).status == 404, "it doesn't end")
         versions = [f"{self.name}?version-id={version['version_id']}" for version in self.versions()]
