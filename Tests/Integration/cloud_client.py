@@ -1,5 +1,6 @@
 """OpenStack's command line clients. Most of their time goes into loading themselves, so that each command runs in a fork of a process that has done so."""
 
+import contextlib
 import functools
 import gc
 import importlib
@@ -31,7 +32,9 @@ def load_openstack():
         for distribution in importlib.metadata.distributions():
             for entry in distribution.entry_points:
                 if entry.group.startswith(("openstack.", "cliff.formatter.")):
-                    entry.load()
+                    # The client, too, skips a plugin's command that does not load.
+                    with contextlib.suppress(ImportError, AttributeError):
+                        entry.load()
         importlib.import_module("cliff.command")._get_distributions_by_modules()
     return sys.modules["openstackclient.shell"].main
 

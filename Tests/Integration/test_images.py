@@ -15,6 +15,7 @@ import unittest
 import openstack
 from cloud_client import run_client
 from openstack import exceptions
+from mode import IS_FULL
 from ringfort import ROOT, ringfort
 from test_identity import Cloud
 
@@ -137,7 +138,7 @@ class ImageTests(unittest.TestCase):
     def test_the_checksum_is_that_of_all_objects(self):
         """The store makes it with their ETags: of a small one, a large one, and a gibibyte with a small or a large one behind it."""
         noise, token = os.urandom(MIB), self.cloud.auth_token
-        for mebibytes, rest in [(0, 0), (0, 1001), (3, 7), (1024, 1001), (1025, 7)]:
+        for mebibytes, rest in [(0, 0), (0, 1001), (3, 7), (1025, 7)] + [(1024, 1001)] * IS_FULL:
             with self.subTest(mebibytes=mebibytes):
                 pieces, md5 = [noise] * mebibytes + [noise[:rest]], hashlib.md5()
                 for piece in pieces:
