@@ -27,9 +27,9 @@ struct GuestDirectory {
 
     func load() throws -> GuestRecord? {
         guard let bytes = try AtomicFile.read(recordPath, limit: 1 << 20) else { return nil }
-        guard let json = try? JSONValue(parsing: bytes), json["version"]?.integer == 1,
-            let record = try? ValueDecoder.decode(GuestRecord.self, from: json, named: "guest")
-        else { throw HypervisorError.failed("\(recordPath) is damaged, or a newer ringfort wrote it.") }
+        guard let json = try? JSONValue(parsing: bytes), let record = GuestRecord(json: json) else {
+            throw HypervisorError.failed("\(recordPath) is damaged, or a newer ringfort wrote it.")
+        }
         return record
     }
 

@@ -4,11 +4,10 @@ import Libvirt
 import PlatformKit
 
 /// What a host remembers about a guest, beyond what libvirt knows. A device is recorded before it is connected.
-struct GuestRecord: Decodable, Equatable, Sendable {
+struct GuestRecord: Equatable, Sendable {
     /// What the host last did with the guest.
     enum Phase: String, StoredValue { case off, running, incoming, outgoing }
 
-    var version = 1
     var phase = Phase.off
     var defaults: DeviceDefaults
     var disks: [GuestDisk] = []
@@ -20,9 +19,30 @@ struct GuestRecord: Decodable, Equatable, Sendable {
     /// For an incoming guest: whether its user had paused it.
     var staysPaused = false
 
+    private static let version = 1
+
     var id: String { defaults.guest }
 
     init(id: String) { defaults = DeviceDefaults(guest: id) }
+
+    /// `nil` if it is damaged or of another version.
+    init?(json: JSONValue) {
+        func decode<Value: Decodable>(_ value: JSONValue?) throws -> Value {
+            try ValueDecoder.decode(Value.self, from: value ?? .null, named: "guest")
+        }
+        guard json["version"]?.integer == Self.version, let disks = json["disks"]?.array,
+            let interfaces = json["interfaces"]?.array
+        else { return nil }
+        do {
+            defaults = try decode(json["defaults"])
+            phase = try decode(json["phase"])
+            self.disks = try disks.map { try decode($0) }
+            self.interfaces = try interfaces.map { try decode($0) }
+            startedAt = try decode(json["started_at"])
+            isQuiesced = try decode(json["is_quiesced"])
+            staysPaused = try decode(json["stays_paused"])
+        } catch { return nil }
+    }
 
     /// Combines this with the state of the domain, which is `nil` if libvirt has none.
     func powerState(domain: Domain.State?, hasSavedMemory: Bool) -> PowerState {
@@ -38,7 +58,7 @@ struct GuestRecord: Decodable, Equatable, Sendable {
         let disks = disks.map { disk -> JSONValue in
             [
                 "volume_id": .string(disk.volumeID), "attachment_id": .string(disk.attachmentID),
-                "device": .string(disk.device), "boot_index": disk.bootIndex.stored, "isCDROM": .bool(disk.isCDROM),
+                "device": .string(disk.device), "boot_index": disk.bootIndex.stored, "is_cdrom": .bool(disk.isCDROM),
                 "is_read_only": .bool(disk.isReadOnly),
             ]
         }
@@ -46,7 +66,8 @@ struct GuestRecord: Decodable, Equatable, Sendable {
             ["port_id": .string(port.portID), "mac_address": .string(port.macAddress), "mtu": .integer(port.mtu)]
         }
         return [
-            "version": .integer(version), "phase": phase.stored, "defaults": defaults.stored, "disks": .array(disks),
+            "version": .integer(Self.version), "phase": phase.stored, "defaults": defaults.stored,
+            "disks": .array(disks),
             "interfaces": .array(interfaces), "started_at": .integer(startedAt), "is_quiesced": .bool(isQuiesced),
             "stays_paused": .bool(staysPaused),
         ]

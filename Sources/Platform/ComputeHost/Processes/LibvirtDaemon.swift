@@ -64,20 +64,22 @@ struct LibvirtDaemon: Sendable {
     /// Starts the private daemons that are not running, and connects.
     func connect(changed: @escaping @Sendable (String) -> Void) throws -> Connection {
         guard kind != .test else { return try Connection(uri: try testURI(), changed: changed) }
-        if needsStart { try start() }
-        let uri = "qemu+unix:///system?socket=\(socket)"
-        var result: Result<Connection, any Error>
         let deadline = ContinuousClock.now + .seconds(kind == .own ? 120 : 0)
-        repeat {
-            result = Result { try Connection(uri: uri, changed: changed) }
-            if case .success = result { break }
-            guard !needsStart else {
-                let daemon = mainDaemon.isRunning ? logDaemon : mainDaemon
-                throw HypervisorError.unavailable("libvirt has ended: \(daemon.lastLine). See \(directory)/log.")
+        var starts = 0
+        while true {
+            // A daemon that has just been killed can look alive for a moment.
+            if needsStart {
+                guard starts < 2 else {
+                    throw HypervisorError.unavailable("libvirt does not start. See the logs in \(directory).")
+                }
+                starts += 1
+                try start()
             }
-            usleep(50_000)
-        } while ContinuousClock.now < deadline
-        return try result.get()
+            do { return try Connection(uri: "qemu+unix:///system?socket=\(socket)", changed: changed) } catch {
+                guard ContinuousClock.now < deadline else { throw error }
+                usleep(50_000)
+            }
+        }
     }
 
     /// Ends the private daemons, or frees the system's for another data directory. The guests must be gone.
