@@ -12,6 +12,7 @@ from test_identity import Cloud
 from test_join import JoinTestCase, eventually
 from test_rebalance import make_builders
 from torture_disks import Disk, disks_work
+from volume_api import VolumeAPI
 from volume_export import Export, Volumes
 
 MIB = 1 << 20
@@ -95,6 +96,31 @@ class SingleNodeTests(Exporting, unittest.TestCase):
         data = [(extent["start"] // MIB, extent["length"] // MIB) for extent in extents if extent["data"]]
         self.assertEqual(data, [(0, 1), (2, 1), (4, 2)])
         self.assertNotEqual(export.io("write 0 512"), "")
+
+    def test_a_standby_export_takes_over_at_its_first_request(self):
+        def export(*options):
+            request = {"volume_uuid": self.volume, "instance_uuid": self.volume, "connector": {"host": "h"}}
+            attachment = api("POST", "attachments", {"attachment": request})["attachment"]["id"]
+            return self.export(self.volume, "--attachment", attachment, *options)
+
+        api = VolumeAPI(self.store, self.store.cloud_port)
+        source, destination = export(), export("--standby")
+        # Neither connecting, flushing nor stopping takes the volume.
+        self.assertEqual(run("nbdinfo", "--size", destination.uri), f"{1 << 30}\n")
+        self.assertEqual(destination.io("flush"), "")
+        self.assertEqual(destination.stop(), 0, destination.tail())
+        destination.start()
+        self.assertEqual(source.io("write -P 7 0 64k", "flush"), "")
+
+        self.assertEqual(destination.io("read -P 7 0 64k", "write -P 8 0 4k", "flush"), "")
+        self.assertNotEqual(source.io("write -P 9 0 4k", "flush"), "")
+        self.assertNotEqual(source.wait(), 0)
+
+        source.arguments.append("--standby")
+        source.start().signal(signal.SIGHUP)
+        eventually(lambda: "active" in source.out.read_text(), "SIGHUP hands the volume back", 60)
+        self.assertNotEqual(destination.wait(), 0)
+        self.assertEqual(source.io("read -P 8 0 4k", "read -P 7 4k 60k"), "")
 
     def test_an_image_survives_a_killed_export_and_a_snapshot(self):
         image = self.store.scratch / "image.raw"
