@@ -39,6 +39,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+        .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
     ],
     targets: [
         // Libraries of the system
@@ -145,6 +146,15 @@ let package = Package(
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "DiskImages", "VirtualDisk", "VolumeBackups",
                 "PlatformKit", "PlatformClients", nioCore, logging,
             ]),
+        .target(
+            name: "DashboardAssets", path: "Sources/Platform/DashboardAssets",
+            exclude: ["panels", "static", "templates"]),
+        target(
+            "Dashboard", "Platform/Dashboard",
+            [
+                "JSON", "Encoding", "Cryptography", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
+                "DashboardAssets", nioCore, logging, .product(name: "Mustache", package: "swift-mustache"),
+            ]),
 
         // Floor 4
         .executableTarget(
@@ -165,7 +175,7 @@ let package = Package(
                 // Stacks
 
                 // The dashboard
-
+                "Dashboard",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],

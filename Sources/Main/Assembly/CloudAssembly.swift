@@ -1,5 +1,6 @@
 import Access
 import Daemon
+import Dashboard
 import Glibc
 import HTTPServer
 import Identity
@@ -22,6 +23,7 @@ final class CloudAssembly: Sendable {
     private let turns: Turns
     private let events: EventPost
     private let listener: HTTPListener
+    private let dashboard: Dashboard
     private let workers: WorkerPool
     private let movers: WorkerPool
     private let encryption: ClientEncryption
@@ -123,14 +125,20 @@ final class CloudAssembly: Sendable {
             workers: workers, movers: movers,
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
             tell: events.tell)
+        var opened: Dashboard?
         do {
             let application = try HypervisorAssembly.addConsoles(
                 to: application, among: started, directory: directory, workers: workers, logger: logger)
+            let dashboard = try Dashboard.open(
+                before: application, beside: proxy, directory: directory, http: configuration, group: group,
+                logger: logger)
+            (self.dashboard, opened) = (dashboard, dashboard)
             listener = try HTTPListener.bind(
-                host: places.listen, port: port, group: group, application: application, configuration: configuration,
+                host: places.listen, port: port, group: group, application: dashboard, configuration: configuration,
                 logger: logger
             ).wait()
         } catch {
+            opened?.close()
             for assembly in started.reversed() { assembly.close() }
             turns.close()
             events.close()
@@ -193,6 +201,8 @@ final class CloudAssembly: Sendable {
 
     /// Where the keys are that secrets are sealed with in the database.
     static func secrets(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/credential-keys" }
+
+    var dashboardURL: String { "\(origin)/dashboard/" }
 
     /// Where clients sign in.
     private var url: String { "\(origin)/identity" }
@@ -284,6 +294,7 @@ final class CloudAssembly: Sendable {
     func close() {
         isClosing.store(true, ordering: .relaxed)
         try? listener.drain(within: .seconds(10)).wait()
+        dashboard.close()
         for assembly in assemblies.reversed() { assembly.close() }
         pages.close()
         turns.close()

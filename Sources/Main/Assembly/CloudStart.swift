@@ -73,6 +73,9 @@ final class CloudStart: Sendable {
         }
     }
 
+    /// `nil` while the services wait for their database.
+    var dashboardURL: String? { state.withLock { $0.cloud }?.dashboardURL }
+
     /// Lets running requests end.
     func close() {
         let cloud = state.withLock { state in

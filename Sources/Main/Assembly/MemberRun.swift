@@ -41,7 +41,8 @@ struct MemberRun {
                 encryption: places.encryption, publicURL: places.frontend.publicURL)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
             cloud = try openCloud(beside: proxy, membership)
-            ready.print(json: json)
+            let dashboard = cloud?.dashboardURL.map { DashboardLine(url: $0, data: data, password: firstKey) }
+            ready.print(json: json, dashboard: dashboard)
         } else {
             member.share(nil)
             ReadyAddress(kind: "storage", address: Quoting.authority(places.host, member.storagePort)).print(json: json)

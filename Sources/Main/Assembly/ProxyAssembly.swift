@@ -18,6 +18,8 @@ final class ProxyAssembly: Sendable {
     let users: UserDirectory
     let buffers: BufferBudget
     let frontend: Frontend
+    let application: SwiftApplication
+    let registry: MetricsRegistry
     private let inUse: RingsInUse
     let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
@@ -36,6 +38,7 @@ final class ProxyAssembly: Sendable {
         self.logger = logger
         self.buffers = buffers
         self.frontend = frontend
+        self.registry = registry
         try certificates?.register(on: registry)
         let settings: SettingsInForce
         do { settings = try SettingsInForce(values) } catch {
@@ -90,6 +93,7 @@ final class ProxyAssembly: Sendable {
             guard path == "/metrics" else { return nil }
             return ("text/plain; version=0.0.4; charset=utf-8", registry.render())
         }
+        self.application = application
         var configuration = frontend.httpConfiguration
         configuration.budget = buffers
         if let certificates { configuration.encryption = { certificates.handler() } }

@@ -268,16 +268,17 @@ struct ReadyLine {
         try AtomicFile.write(Array(text.utf8), to: path, mode: 0o600)
     }
 
-    func print(json: Bool) {
+    func print(json: Bool, dashboard: DashboardLine? = nil) {
         if json {
             let line = JSONValue.object([
                 JSONMember("ready", .bool(true)), JSONMember("url", .string(url)),
                 JSONMember("auth", .string(url + "/auth/v1.0")),
                 JSONMember("credentials", .string(data + "/credentials.env")),
-            ])
+            ] + (dashboard.map { [JSONMember("dashboard", .string($0.url))] } ?? []))
             Swift.print("ready " + String(decoding: line.encoded, as: UTF8.self))
         } else {
-            Swift.print("ready \(url) (credentials in \(data)/credentials.env)")
+            let lines = ["ready \(url) (credentials in \(data)/credentials.env)"] + [dashboard?.text].compactMap { $0 }
+            Swift.print((DashboardLine.isFirst ? lines.reversed() : lines).joined(separator: "\n"))
             Swift.print(
                 """
 

@@ -203,7 +203,7 @@ extension WorkerReport {
         }
     }
 
-    fileprivate func json(of node: String?) -> JSONValue {
+    func json(of node: String?) -> JSONValue {
         func number(_ value: Int64?) -> JSONValue { value.map { .integer(Int($0)) } ?? .null }
         return .object(
             (node.map { [JSONMember("node", .string($0))] } ?? []) + [

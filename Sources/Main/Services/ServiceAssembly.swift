@@ -14,7 +14,7 @@ let serviceAssemblies: [any ServiceAssembly.Type] = [
     // Stacks
 
     // The dashboard
-
+    StoreAdministration.self,
 ]
 
 /// One OpenStack service with its threads and background work.

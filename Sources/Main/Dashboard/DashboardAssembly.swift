@@ -1,0 +1,39 @@
+import Access
+import Dashboard
+import Glibc
+import HTTPServer
+import Logging
+import NIOCore
+
+extension Dashboard {
+    /// The dashboard in front of the cloud's APIs. `http` is the configuration of the cloud port.
+    static func open(
+        before cloud: any HTTPApplication, beside proxy: ProxyAssembly, directory: ClusterDirectory,
+        http: HTTPConfiguration, group: any EventLoopGroup, logger: Logger
+    ) throws -> Dashboard {
+        var configuration = DashboardConfiguration(
+            key: try directory.open().accessKey.derive("dashboard"), http: http, recorder: proxy.frontend.recorder)
+        configuration.publicOrigin = proxy.frontend.settings.cloudOrigin
+        configuration.storeOrigin = proxy.frontend.settings.publicURL
+        #if DEBUG
+            configuration.assetDirectory = getenv("DASHBOARD_ASSETS").map { String(cString: $0) }
+        #endif
+        return try Dashboard(configuration, cloud: cloud, store: proxy.application, group: group, logger: logger)
+    }
+}
+
+/// Tells where the dashboard is and how to sign in.
+struct DashboardLine {
+    let url: String
+    let data: String
+    /// Known on the start that sets it.
+    let password: [UInt8]?
+
+    /// On a terminal it is the first line. Scripts get their `ready` line first, and no password.
+    static var isFirst: Bool { isatty(STDOUT_FILENO) == 1 }
+
+    var text: String {
+        let shown = Self.isFirst ? password.map { "password " + String(decoding: $0, as: UTF8.self) } : nil
+        return "Dashboard \(url) (user admin, \(shown ?? "password in \(data)/openrc"))"
+    }
+}

@@ -1,0 +1,140 @@
+import ClusterMap
+import Daemon
+import JSON
+import PlatformKit
+import StorageWire
+
+/// What `ringfort status`, `doctor`, `rebalance status` and `workers` report, for the cloud's administrators at `/store`.
+final class StoreAdministration: ServiceAssembly {
+    let catalog: [CatalogEntry] = []
+    let tasks: [PeriodicTask] = []
+    private let context: ServiceContext
+    private let traffic: TrafficHistory
+    private let sampler: PeriodicTask
+    /// Its own threads, because a node that is down takes seconds to time out.
+    private let requests = WorkerPool(named: "store status", threads: 2)
+
+    init(_ context: ServiceContext) throws {
+        let traffic = TrafficHistory()
+        self.context = context
+        self.traffic = traffic
+        try requests.start()
+        do {
+            sampler = try PeriodicTask("traffic", everySeconds: TrafficHistory.interval, logger: context.logger) {
+                [registry = context.proxy.registry] _ in traffic.add(metrics: registry.render())
+            }
+        } catch {
+            requests.close()
+            throw error
+        }
+    }
+
+    var services: [Service] {
+        let read = Rule("store:get_status") { caller, _ in caller.mayRead }
+        let routes = [
+            Route("GET", "/v1/status", read) { _ in Reply(200, try self.ask(self.status)) },
+            Route("GET", "/v1/rebalance", read) { _ in Reply(200, try self.ask(self.rebalance)) },
+            Route("GET", "/v1/workers", read) { _ in Reply(200, try self.ask(self.workers)) },
+            Route("GET", "/v1/traffic", read) { _ in Reply(200, self.traffic.json) },
+            Route("PUT", "/v1/workers/{node}/{name}", Rule("store:update_worker"), updateWorker),
+        ]
+        var service = Service(
+            name: "store", routes: routes, caller: context.caller, challenge: { _ in "Keystone" },
+            render: { fault, title in
+                [
+                    "error": [
+                        "code": .integer(Int(fault.status)), "title": .string(title), "message": .string(fault.message),
+                    ]
+                ]
+            })
+        service.workers = requests
+        return [service]
+    }
+
+    func close() {
+        sampler.stop()
+        requests.close()
+    }
+
+    static func moveTables(_ place: (_ database: String) -> (file: String, server: String)) {}
+
+    private func ask<Result>(_ body: (ClusterClient, ClusterMap) throws -> Result) throws -> Result {
+        do {
+            let node = try NodeFile.read(from: context.directory)
+            let client = ClusterClient(client: try NodeClient(identity: try context.directory.open()), node: node)
+            defer { client.client.close() }
+            return try body(client, try client.map())
+        } catch let error as CommandError {
+            throw Fault(503, "The store did not respond.", detail: "\(error)")
+        }
+    }
+
+    private func status(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
+        let directory = context.directory
+        let nodes = try StatusCommand.views(map, client)
+        let findings =
+            ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
+            + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(
+                member: try MemberFile.open(directory), devices: map.devices(of: context.nodeID))
+        let devices = nodes.flatMap { view in
+            map.devices(of: view.node.id).map { device -> JSONValue in
+                let report = view.status?.devices.first { Int($0.device) == device.id }
+                let absent: JSONValue = [
+                    "id": .integer(device.id), "name": .string(device.name),
+                    "state": view.status == nil ? "unreachable" : "missing",
+                ]
+                let used = report.map { JSONValue.integer(Int($0.totalBytes - $0.freeBytes)) } ?? .null
+                return (report?.json ?? absent).with([
+                    JSONMember("node", .string(view.node.name)), JSONMember("used_bytes", used),
+                ])
+            }
+        }
+        let capacity = Capacity(map: map, nodes: nodes, localNode: context.nodeID, directory: directory)
+        let used = [
+            JSONMember("usable_used_bytes", .integer(Int(capacity.usableTotal - capacity.usableFree))),
+            JSONMember("raw_used_bytes", .integer(Int(capacity.rawTotal - capacity.rawFree))),
+        ]
+        let states = nodes.map {
+            $0.json.with([JSONMember("state", .string($0.standing == nil ? "unreachable" : $0.node.state.rawValue))])
+        }
+        return [
+            "health": findings.contains(where: \.isProblem) ? "problem" : "healthy",
+            "map_version": .integer(Int(map.version)),
+            "capacity": capacity.json.with(used), "nodes": .array(states), "devices": .array(devices),
+            "findings": .array((findings.filter(\.isProblem) + findings.filter { !$0.isProblem }).map(\.json)),
+        ]
+    }
+
+    private func rebalance(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
+        let report = RebalanceReport(map, statuses: try client.statuses(map), workers: try client.workers(map))
+        return report.json.with([JSONMember("summary", .string(report.summary))])
+    }
+
+    private func workers(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
+        let reports = try client.workers(map)
+        return [
+            "workers": .array(map.nodes.flatMap { node in (reports[node.id] ?? []).map { $0.json(of: node.name) } })
+        ]
+    }
+
+    @Sendable private func updateWorker(_ call: Call) throws -> Reply {
+        let request: SetWorker
+        switch (call.body.members?.count, call.body["paused"]?.bool, call.body["pace"]?.integer) {
+        case (1, let isPaused?, nil): request = SetWorker(name: call["name"], change: isPaused ? .pause : .resume)
+        case (1, nil, let pace?) where pace >= 0: request = SetWorker(name: call["name"], change: .pace(Int64(pace)))
+        default:
+            throw Fault.invalid("Send either 'paused' (true or false) or 'pace' (units per second; 0 for no limit).")
+        }
+        guard call["name"].utf8.count <= 64 else { throw Fault.missing("worker", call["name"]) }
+        return try ask { client, map in
+            guard let node = map.nodes.first(where: { $0.name == call["node"] }) else {
+                throw Fault.missing("node", call["node"])
+            }
+            switch try client.client.ask(.setWorker(request), host: node.host, port: node.storagePort) {
+            case .workers(let reports): return Reply(200, ["workers": .array(reports.map { $0.json(of: node.name) })])
+            case .failed(let failure) where failure.reason == .malformed: throw Fault(404, failure.detail)
+            default: throw Fault(503, "Node \(node.name) did not respond.")
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+import Daemon
+import JSON
+import PlatformKit
+import Synchronization
+
+/// The last hour of this node's object traffic, from the differences between readings of its metrics.
+final class TrafficHistory: Sendable {
+    /// Seconds between two readings.
+    static let interval: UInt64 = 10
+    private static let maxSamples = 360
+
+    private struct Reading {
+        let nanoseconds = MonotonicClock.system.nanoseconds
+        var totals: [String: Double] = [:]
+    }
+
+    private let state = Mutex<(last: Reading?, samples: [JSONValue])>((nil, []))
+
+    var json: JSONValue {
+        ["interval": .integer(Int(Self.interval)), "samples": .array(state.withLock { $0.samples })]
+    }
+
+    /// `metrics` is in Prometheus' text format.
+    func add(metrics: [UInt8]) {
+        var reading = Reading()
+        let prefix = Array("ringfort_http_".utf8)
+        for bytes in metrics.split(separator: UInt8(ascii: "\n")) where bytes.starts(with: prefix) {
+            let line = String(decoding: bytes.dropFirst(prefix.count), as: UTF8.self)
+            let name = String(line.prefix { $0 != "{" && $0 != " " })
+            guard !name.hasSuffix("bucket"), let value = line.split(separator: " ").last.flatMap({ Double($0) }) else {
+                continue
+            }
+            reading.totals[name, default: 0] += value
+            if line.contains("\"5xx\"") { reading.totals["errors", default: 0] += value }
+        }
+        state.withLock { state in
+            if let last = state.last {
+                state.samples = state.samples.suffix(Self.maxSamples - 1) + [Self.sample(from: last, to: reading)]
+            }
+            state.last = reading
+        }
+    }
+
+    private static func sample(from old: Reading, to new: Reading) -> JSONValue {
+        let seconds = max(Double(new.nanoseconds - old.nanoseconds) / 1e9, 0.001)
+        func change(_ name: String) -> Double { new.totals[name, default: 0] - old.totals[name, default: 0] }
+        func rate(_ name: String) -> JSONValue { .number(change(name) / seconds) }
+        let latency = change("request_seconds_sum") / max(change("request_seconds_count"), 1)
+        return [
+            "requests": rate("requests_total"), "errors": rate("errors"),
+            "received_bytes": rate("received_bytes_total"),
+            "sent_bytes": rate("sent_bytes_total"), "mean_milliseconds": .number(latency * 1000),
+        ]
+    }
+}

@@ -1,0 +1,178 @@
+import Cryptography
+import Encoding
+import HTTPClient
+import HTTPServer
+import JSON
+import NIOCore
+import PlatformKit
+
+/// Calls this node's public APIs with the user's token, for one request to the dashboard.
+///
+/// Paths below `/v1/` are the Swift API, those that begin with `s3:` the S3 API, and all others the cloud port's.
+final class APIClient {
+    typealias Headers = [(name: String, value: String)]
+
+    var session: Session?
+    var token: String?
+    /// Whether this request had to create an access key for the user.
+    private(set) var hasCreatedKey = false
+    private let site: Site
+    private let request: WebRequest
+    /// Responses to GETs, until something is changed.
+    private var cache: [String: JSONValue] = [:]
+
+    private static let timeout = Duration.seconds(60)
+
+    init(site: Site, request: WebRequest) {
+        self.site = site
+        self.request = request
+    }
+
+    /// Makes a call from a panel file. `query` is added to its own.
+    func perform(_ call: APICall, in scope: Scope, query: String? = nil) throws -> JSONValue {
+        var path = try call.path.url(in: scope)
+        if let query { path += (path.contains("?") ? "&" : "?") + query }
+        let headers: Headers = call.headers.compactMap { header in
+            let value = header.template.value(in: scope)
+            return value == .null ? nil : (header.label, value.plain)
+        }
+        do {
+            return try json(call.method, path, body: call.body?.value(in: scope), headers: headers).at(call.key[...])
+        } catch let fault as Fault where Int(fault.status) == call.ignoredStatus {
+            return .null
+        }
+    }
+
+    /// The response as JSON: the headers for HEAD, and a string for a body of another type. A string is sent as it is.
+    @discardableResult
+    func json(_ method: String, _ path: String, body: JSONValue? = nil, headers: Headers = []) throws -> JSONValue {
+        if method != "GET" { cache = [:] }
+        if let known = cache[path] { return known }
+        let response = try send(method, path, body: body, headers: headers)
+        let value: JSONValue
+        if method == "HEAD" {
+            value = .object(
+                response.headers.map {
+                    JSONMember(
+                        String(decoding: $0.name, as: UTF8.self).lowercased(),
+                        .string(String(decoding: $0.value, as: UTF8.self)))
+                })
+        } else if !path.hasPrefix("s3:"), !response.body.isEmpty,
+            response.header("content-type")?.contains("json") == true
+        {
+            value = try JSONValue(parsing: response.body, depthLimit: 64)
+        } else {
+            value = .string(String(decoding: response.body, as: UTF8.self))
+        }
+        if method == "GET" { cache[path] = value }
+        return value
+    }
+
+    /// Throws a `Fault` with the API's message unless the call succeeds.
+    func send(
+        _ method: String, _ path: String, body: JSONValue? = nil, headers: Headers = []
+    ) throws -> HTTPClientResponse {
+        var headers = headers
+        let bytes = body.map { $0.string.map { Array($0.utf8) } ?? $0.encoded }
+        if let bytes, path.hasPrefix("s3:") {
+            let digest = SeriesMD5()
+            bytes.withUnsafeBytes(digest.update)
+            headers.append(("Content-MD5", String(decoding: ByteText.base64(digest.finish()), as: UTF8.self)))
+        } else if bytes != nil, !headers.contains(where: { $0.name == "Content-Type" }) {
+            headers.append(("Content-Type", "application/json"))
+        }
+        var call = try prepare(method, path, headers)
+        call.deadline = .now + Self.timeout
+        return try checked { try site.loopback.client.send(call, body: bytes.map { .bytes($0) } ?? .none) }
+    }
+
+    /// Passes the body of the browser's PUT on.
+    func upload(to path: String, headers: Headers) throws -> HTTPClientResponse {
+        guard let inbox = request.upload, let length = request.head.contentLength else {
+            throw Fault(411, "The upload needs a Content-Length.")
+        }
+        let call = try prepare("PUT", path, headers)
+        let body = HTTPClientBody.stream(length: length) { try inbox.next().map { Array($0.readableBytesView) } }
+        return try checked { try site.loopback.client.send(call, body: body) }
+    }
+
+    /// A successful GET whose body has not been read yet.
+    func open(_ path: String, headers: Headers) throws -> HTTPResponseStream {
+        let stream = try site.loopback.client.open(try prepare("GET", path, headers))
+        _ = try checked { stream.head }
+        return stream
+    }
+
+    private func prepare(_ method: String, _ path: String, _ headers: Headers) throws -> HTTPClientRequest {
+        let isS3 = path.hasPrefix("s3:")
+        var headers = headers + site.loopback.headers(for: request, toStore: isS3 || path.hasPrefix("/v1/"))
+        if !isS3 {
+            headers.append(("Accept", "application/json"))
+            if let token { headers.append(("X-Auth-Token", token)) }
+            let service = String(path.dropFirst().prefix { $0 != "/" })
+            if let version = site.panels.versions[service] { headers.append(("OpenStack-API-Version", version)) }
+        }
+        guard
+            var call = try? HTTPClientRequest(
+                method, url: site.loopback.origin + path.dropFirst(isS3 ? 3 : 0), headers: headers)
+        else { throw Fault.invalid("The name is too long.") }
+        if isS3 { call.signing = try accessKey(createsIfMissing: request.method == "POST") }
+        return call
+    }
+
+    /// The S3 API takes no tokens, so its calls are signed with the user's access key for the project.
+    private func accessKey(createsIfMissing: Bool) throws -> HTTPClientRequest.AWSSigning {
+        guard let session, let project = session.project else { throw Fault(403, "Choose a project first.") }
+        let path = "/identity/v3/users/\(RequestTarget.encoded(session.userID))/credentials/OS-EC2"
+        var key = try json("GET", path)["credentials"]?.elements.first {
+            $0["tenant_id"]?.string == project && $0["trust_id"]?.isEmpty != false
+        }
+        if key == nil, createsIfMissing {
+            key = try json("POST", path, body: ["tenant_id": .string(project)])["credential"]
+            hasCreatedKey = true
+        }
+        guard let access = key?["access"]?.string, let secret = key?["secret"]?.string else {
+            throw Fault(409, "This setting belongs to the S3 API. Create an access key under API access first.")
+        }
+        return HTTPClientRequest.AWSSigning(accessKey: access, secretKey: secret, region: "us-east-1")
+    }
+
+    private func checked(_ send: () throws -> HTTPClientResponse) throws -> HTTPClientResponse {
+        let response: HTTPClientResponse
+        do { response = try send() } catch let error as HTTPClientError {
+            guard error.kind != .invalidRequest else {
+                throw Fault.invalid("A value has a character that is not allowed.")
+            }
+            throw Fault(503, "The service did not respond: \(error.description).")
+        }
+        guard !response.isSuccess else { return response }
+        let status = UInt16(clamping: response.status)
+        throw Fault(status, Self.message(in: response.body) ?? Self.message(for: status))
+    }
+
+    /// Each API has its own error format.
+    private static func message(in body: [UInt8]) -> String? {
+        if let json = try? JSONValue(parsing: body) {
+            let holders = [json] + (json.members ?? []).map(\.value)
+            return holders.compactMap { ($0["message"] ?? $0["faultstring"])?.string }.first
+        }
+        let text = String(decoding: body.prefix(4096), as: UTF8.self)
+        return text.hasPrefix("<") ? xmlText(of: "Message", in: text) : text.isEmpty ? nil : text
+    }
+
+    private static func message(for status: UInt16) -> String {
+        switch status {
+        case 403: "You are not allowed to do this in this project."
+        case 404: "It does not exist, or it has been deleted."
+        case 409: "It is not empty, or it is in use."
+        default: "The request was refused: \(HTTPStatus(rawValue: status).reason)."
+        }
+    }
+
+    /// The content of the first element with this name in a response of the S3 API.
+    static func xmlText(of name: String, in document: String) -> String? {
+        guard let start = document.firstRange(of: "<\(name)>")?.upperBound else { return nil }
+        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")]
+        return entities.reduce(String(document[start...].prefix { $0 != "<" })) { $0.replacing($1.0, with: $1.1) }
+    }
+}

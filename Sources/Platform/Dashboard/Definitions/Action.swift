@@ -1,0 +1,170 @@
+import JSON
+import PlatformKit
+
+/// Something that a user can do: a form, if any, and the calls that carry it out. With `link`, only a link.
+struct Action: Sendable {
+    /// What is too particular to be described as calls.
+    enum Handler: String {
+        case deleteObjects = "delete-objects"
+        case shareObject = "share-object"
+    }
+
+    let id: String
+    let title: String
+    let icon: String?
+    let help: Template?
+    let service: String?
+    /// Whether it belongs to the list and not to one resource.
+    let isForList: Bool
+    /// Whether it is a button of its own on a detail page, and not in the menu.
+    let isProminent: Bool
+    /// Whether it deletes: it is confirmed first, and applies to several resources at once.
+    let removes: Bool
+    /// Who is offered it. The API decides who may.
+    let audience: Condition
+    let condition: Condition
+    let link: Template?
+    /// Its response is `$loaded` for the form's defaults.
+    let load: APICall?
+    let fields: [Field]
+    let calls: [APICall]
+    let handler: Handler?
+    /// Where the form's file goes afterwards, with `$id` for the resource.
+    let upload: APICall?
+    let message: Template
+    /// The page to open afterwards.
+    let destination: Template?
+    /// Values that are shown once afterwards, and the name under which the last one can be saved.
+    let results: [Labeled]
+    let fileName: Template?
+
+    init(_ definition: Definition, service: String?) throws {
+        id = try definition.required("id")
+        title = try definition.required("title")
+        icon = definition.string("icon")
+        help = try definition.template("help")
+        self.service = service
+        isForList = definition.flag("list")
+        isProminent = definition.flag("prominent")
+        removes = definition.flag("removes")
+        audience = try definition.condition("for", or: "$member")
+        condition = try definition.condition("when")
+        link = try definition.template("link")
+        load = try definition.call("load")
+        fields = try definition.list("fields", Field.init)
+        calls = try (definition["do"]?.elements ?? []).map(APICall.init)
+        handler = definition.string("handler").flatMap(Handler.init)
+        upload = try definition.call("upload")
+        message = try definition.template("done", or: removes ? "Deleted {$name}." : "Saved {$name}.")
+        destination = try definition.template("then")
+        results = try definition.labeled("results")
+        fileName = try definition.template("file")
+        guard link != nil || handler != nil || upload != nil || !calls.isEmpty else {
+            throw DefinitionError("the action does nothing")
+        }
+    }
+
+    /// Otherwise one click carries it out.
+    var hasForm: Bool { removes || help != nil || !fields.isEmpty || !results.isEmpty }
+}
+
+/// One input of a form.
+struct Field: Sendable {
+    enum Kind: String {
+        case text, password, number, date, checkbox, select, checks, textarea, file
+        /// Lines of `key=value`, which become an object.
+        case pairs
+    }
+
+    /// Choices that come from an API.
+    struct Source {
+        let call: APICall
+        let key, label: Template
+        let filter: Condition
+        /// Which are chosen at first.
+        let preset: Condition?
+        let order: Template?
+    }
+
+    /// As the API calls it, so that an error that names it is shown beside it.
+    let name: String
+    let label: String
+    let kind: Kind
+    let help: String?
+    let isRequired: Bool
+    /// Whether it is folded away at first.
+    let isAdvanced: Bool
+    let condition: Condition
+    let initial: Template?
+    let example: Template?
+    let range: ClosedRange<Int>
+    /// ASCII characters that the value must not contain.
+    let refused: String
+    let choices: [Labeled]
+    let source: Source?
+    /// The label of choosing nothing; for a required field, what to do if there are no choices.
+    let noneLabel: String?
+
+    init(_ definition: Definition) throws {
+        name = try definition.required("name")
+        label = try definition.required("label")
+        choices = try definition.labeled("choices")
+        source = try definition.call("from").map { call in
+            Source(
+                call: call, key: try definition.template("key", or: "{id}"),
+                label: try definition.template("option", or: "{name??id}"), filter: try definition.condition("where"),
+                preset: try definition.string("preset").map(Condition.init), order: try definition.template("order"))
+        }
+        let usual = source == nil && choices.isEmpty ? "text" : "select"
+        guard let kind = Kind(rawValue: definition.string("type") ?? usual) else {
+            throw DefinitionError("unknown type")
+        }
+        self.kind = kind
+        help = definition.string("help")
+        isRequired = definition.flag("required")
+        isAdvanced = definition.flag("advanced")
+        condition = try definition.condition("when")
+        initial = try definition.template("value")
+        example = try definition.template("example")
+        range = (definition["min"]?.integer ?? 0)...(definition["max"]?.integer ?? Int(Int32.max))
+        noneLabel = definition.string("none")
+        refused = definition.string("refuse") ?? ""
+    }
+
+    /// The value of what was entered; null if nothing was. Throws with a message for the user.
+    func value(of entered: [String]) throws(Fault) -> JSONValue {
+        if kind == .checkbox { return .bool(!entered.isEmpty) }
+        guard let text = entered.first else {
+            guard !isRequired else { throw .invalid("This is required.") }
+            return .null
+        }
+        guard choices.isEmpty || choices.contains(where: { $0.label == text }) else {
+            throw .invalid("Choose one of the options.")
+        }
+        guard !text.utf8.contains(where: refused.utf8.contains) else { throw .invalid("It cannot contain \(refused).") }
+        switch kind {
+        case .text, .password, .select, .file, .checkbox: return .string(text)
+        case .checks: return .array(entered.map { .string($0) })
+        case .textarea: return .string(text.replacing("\r\n", with: "\n"))
+        case .date:
+            guard Moment.seconds(text + "T00:00:00Z") != nil else { throw .invalid("Enter a date as YYYY-MM-DD.") }
+            return .string(text + "T00:00:00Z")
+        case .number:
+            guard let number = Int(text), range.contains(number) else {
+                let (low, high) = (Format.number(Double(range.lowerBound)), Format.number(Double(range.upperBound)))
+                throw .invalid("Enter a whole number from \(low) to \(high).")
+            }
+            return .integer(number)
+        case .pairs:
+            var (members, names): ([JSONMember], Set<Substring>) = ([], [])
+            for line in text.split(whereSeparator: \.isNewline) {
+                let sides = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+                guard sides.count == 2, !sides[0].isEmpty, names.insert(sides[0]).inserted else {
+                    throw .invalid("Write one key=value on each line, and each key once.")
+                }
+                members.append(JSONMember(String(sides[0]), .string(String(sides[1]))))
+            }
+            return .object(members)
+        }
+    }
+}

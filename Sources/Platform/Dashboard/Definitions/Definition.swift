@@ -1,0 +1,100 @@
+import JSON
+import PlatformKit
+
+/// A mistake in a template or a panel file.
+struct DefinitionError: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// Reads one object of a panel file, and refuses members that nobody asked for.
+final class Definition {
+    private let json: JSONValue
+    private var used: Set<String> = []
+
+    private init(_ json: JSONValue) { self.json = json }
+
+    static func read<Value>(_ json: JSONValue, _ make: (Definition) throws -> Value) throws -> Value {
+        guard let members = json.members else { throw DefinitionError("expected an object: \(json.text)") }
+        let definition = Definition(json)
+        do {
+            let value = try make(definition)
+            guard let unknown = members.first(where: { !definition.used.contains($0.name) }) else { return value }
+            throw DefinitionError("unknown member \(unknown.name)")
+        } catch {
+            throw DefinitionError("\((json["id"] ?? json["name"] ?? json["title"])?.plain ?? "-"): \(error)")
+        }
+    }
+
+    subscript(name: String) -> JSONValue? {
+        used.insert(name)
+        return json[name]
+    }
+
+    func string(_ name: String) -> String? { self[name]?.string }
+    func flag(_ name: String) -> Bool { self[name]?.bool ?? false }
+
+    func required(_ name: String) throws -> String {
+        guard let text = string(name) else { throw DefinitionError("\(name) is missing") }
+        return text
+    }
+
+    func template(_ name: String) throws -> Template? { try string(name).map(Template.init) }
+    func template(_ name: String, or fallback: String) throws -> Template { try Template(string(name) ?? fallback) }
+    func condition(_ name: String, or fallback: String = "") throws -> Condition {
+        try Condition(string(name) ?? fallback)
+    }
+    func call(_ name: String) throws -> APICall? { try self[name].map(APICall.init) }
+
+    /// An object whose members are labels and templates.
+    func labeled(_ name: String) throws -> [Labeled] {
+        try (self[name]?.members ?? []).map { Labeled(label: $0.name, template: try Template($0.value.plain)) }
+    }
+
+    func list<Value>(_ name: String, _ make: (Definition) throws -> Value) throws -> [Value] {
+        try (self[name]?.array ?? []).map { try Self.read($0, make) }
+    }
+}
+
+struct Labeled: Sendable {
+    let label: String
+    let template: Template
+}
+
+/// A request to an API, written as `GET /volume/v3/volumes/{$id}#volume`; the part after `#` picks from the response.
+struct APICall: Sendable {
+    let method: String
+    let path: Template
+    let key: [String]
+    var body: BodyTemplate?
+    var headers: [Labeled] = []
+    var condition: Condition?
+    /// The variable that gets the response.
+    var variable = "$result"
+    /// A status that means an empty response, and not a failure.
+    var ignoredStatus: Int?
+    /// Made if a later call of the same action fails.
+    var undo: [APICall] = []
+
+    /// The request line alone, or an object that has it as `request`.
+    init(_ json: JSONValue) throws {
+        guard let line = json.string else {
+            self = try Definition.read(json) { definition in
+                var call = try APICall(.string(try definition.required("request")))
+                call.body = try definition["body"].map(BodyTemplate.init)
+                call.headers = try definition.labeled("headers")
+                call.condition = try definition.condition("when")
+                call.variable = definition.string("as") ?? call.variable
+                call.ignoredStatus = definition["ignore"]?.integer
+                call.undo = try definition.call("undo").map { [$0] } ?? []
+                return call
+            }
+            return
+        }
+        method = String(line.prefix { $0 != " " })
+        let target = line.dropFirst(method.count + 1).split(separator: "#")
+        path = try Template(String(target.first ?? ""))
+        key = target.dropFirst().flatMap { $0.split(separator: ".") }.map(String.init)
+    }
+}

@@ -1,0 +1,126 @@
+import Encoding
+import JSON
+import PlatformKit
+
+/// What expressions can name: the members of a resource, and variables such as `$project`.
+struct Scope {
+    var item = JSONValue.null
+    var variables: [String: JSONValue] = [:]
+
+    subscript(name: String) -> JSONValue {
+        get { (name.hasPrefix("$") ? variables[name] : item[name]) ?? .null }
+        set { variables[name] = newValue }
+    }
+
+    func with(_ item: JSONValue) -> Scope { Scope(item: item, variables: variables) }
+}
+
+/// A path with fallbacks and filters, such as `name??id|short` or `addresses.*.addr|code`.
+struct Expression: Sendable {
+    enum Filter: String {
+        case text, first, count, not, yesno, bytes, mebibytes, number, duration, short, pairs, lines, wrap, base64, xml
+        case `where`, get, integer, or
+        // These leave the value alone and say how it is shown, or put into a URL.
+        case status, time, code, link, meter, path
+    }
+
+    private enum Source {
+        case path([String])
+        case literal(String)
+    }
+
+    private let sources: [Source]
+    let filters: [(filter: Filter, argument: String)]
+
+    init(_ text: Substring) throws {
+        let parts = text.split(separator: "|")
+        sources = (parts.first ?? "").split(separator: "??").map { source in
+            source.hasPrefix("'")
+                ? .literal(String(source.dropFirst().dropLast())) : .path(source.split(separator: ".").map(String.init))
+        }
+        filters = try parts.dropFirst().map { part in
+            let name = part.prefix { $0 != ":" }
+            guard let filter = Filter(rawValue: String(name)) else { throw DefinitionError("unknown filter \(name)") }
+            return (filter, String(part.dropFirst(name.count + 1)))
+        }
+    }
+
+    func value(in scope: Scope) -> JSONValue {
+        var value = JSONValue.null
+        for source in sources where value.isEmpty {
+            switch source {
+            case .path(let path): value = scope[path.first ?? ""].at(path.dropFirst())
+            case .literal(let text): value = .string(text)
+            }
+        }
+        return filters.reduce(value) { Self.apply($1.filter, $1.argument, to: $0) }
+    }
+
+    private static func apply(_ filter: Filter, _ argument: String, to value: JSONValue) -> JSONValue {
+        let pairs = { (value.members ?? []).map { "\($0.name)=\($0.value.plain)" } }
+        switch filter {
+        case .status, .time, .code, .link, .meter, .path: return value
+        case .text: return .string(value.plain)
+        case .first: return value.elements.first ?? .null
+        case .count: return .integer(value.elements.count)
+        case .not: return .bool(!value.isTrue)
+        case .yesno: return value.isTrue ? "Yes" : "No"
+        case .bytes: return JSONValue(value.quantity.map(Format.bytes))
+        case .mebibytes: return JSONValue(value.quantity.map { Format.bytes($0 * 1_048_576) })
+        case .number: return JSONValue(value.quantity.map(Format.number))
+        case .duration: return JSONValue(value.quantity.map(Format.duration))
+        case .short: return .string(String(value.plain.prefix(8)))
+        case .pairs: return .array(pairs().map { .string($0) })
+        case .lines: return .string(pairs().joined(separator: "\n"))
+        case .wrap: return .array(value.elements.map { .object([JSONMember(argument, $0)]) })
+        case .base64:
+            return value.isEmpty ? .null : .string(String(decoding: ByteText.base64(value.plain.utf8), as: UTF8.self))
+        case .xml: return value.isEmpty ? .null : .string(Format.indented(xml: value.plain))
+        case .get: return value.at([argument])
+        case .integer: return Int(value.plain).map { .integer($0) } ?? .null
+        case .or: return value.isEmpty ? .string(argument) : value
+        case .where:
+            let name = argument.prefix { $0 != "=" }
+            let wanted = String(argument.dropFirst(name.count + 1))
+            return .array(value.elements.filter { $0[String(name)]?.plain == wanted })
+        }
+    }
+}
+
+extension JSONValue {
+    /// Follows a path. A name applies to each element of an array, and `*` gives the values of an object.
+    func at(_ path: ArraySlice<String>) -> JSONValue {
+        guard let name = path.first else { return self }
+        if let array { return .array(array.flatMap { $0.at(path).elements }) }
+        let next = name == "*" ? .array((members ?? []).flatMap(\.value.elements)) : self[name] ?? .null
+        return next.at(path.dropFirst())
+    }
+
+    /// The elements of an array, none for an empty value, and otherwise the value alone.
+    var elements: [JSONValue] { array ?? (isEmpty ? [] : [self]) }
+
+    var isEmpty: Bool {
+        switch self {
+        case .null: true
+        case .string(let text): text.isEmpty
+        case .array(let values): values.isEmpty
+        case .object(let members): members.isEmpty
+        case .bool, .integer, .number: false
+        }
+    }
+
+    /// Some APIs send flags as strings.
+    var isTrue: Bool { !isEmpty && !["false", "False", "0"].contains(plain) }
+
+    var quantity: Double? { (double ?? string.flatMap { Double($0) }).flatMap { $0.isFinite ? $0 : nil } }
+
+    /// The value as people read it.
+    var plain: String {
+        switch self {
+        case .null: ""
+        case .string(let text): text
+        case .array(let values): values.map(\.plain).joined(separator: ", ")
+        case .bool, .integer, .number, .object: text
+        }
+    }
+}

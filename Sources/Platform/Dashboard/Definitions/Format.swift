@@ -1,0 +1,43 @@
+/// Numbers and documents as people read them.
+enum Format {
+    /// With thousands separators, and a decimal place below 100 where there is one.
+    static func number(_ value: Double) -> String {
+        let scale: Double = abs(value) < 1 ? 100 : abs(value) < 100 ? 10 : 1
+        let rounded = (value * scale).rounded() / scale
+        guard let whole = Int(exactly: rounded) else { return "\(rounded)" }
+        var digits = Array(String(whole.magnitude))
+        for index in stride(from: digits.count - 3, to: 0, by: -3) { digits.insert(",", at: index) }
+        return (whole < 0 ? "-" : "") + String(digits)
+    }
+
+    static func bytes(_ count: Double) -> String {
+        var value = count
+        for unit in ["B", "KiB", "MiB", "GiB", "TiB"] {
+            if value < 1024 { return "\(number(value)) \(unit)" }
+            value /= 1024
+        }
+        return "\(number(value)) PiB"
+    }
+
+    static func duration(_ seconds: Double) -> String {
+        let units: [(seconds: Double, name: String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
+        let unit = units.first { seconds >= $0.seconds } ?? (1, "s")
+        return "\(number((seconds / unit.seconds).rounded(.down))) \(unit.name)"
+    }
+
+    /// One element on each line. Elements without children keep their content as it is.
+    static func indented(xml: String) -> String {
+        var (lines, depth): ([String], Int) = ([], 0)
+        for piece in xml.split(separator: "<") {
+            let isEnd = piece.hasPrefix("/")
+            if isEnd { depth = max(depth - 1, 0) }
+            if isEnd, let last = lines.last, !last.contains("</"), !last.hasSuffix("/>") {
+                lines[lines.count - 1] += "<" + piece
+            } else if !piece.hasPrefix("?") {
+                lines.append(String(repeating: "  ", count: depth) + "<" + piece)
+                if !isEnd, !piece.hasSuffix("/>") { depth += 1 }
+            }
+        }
+        return lines.joined(separator: "\n")
+    }
+}

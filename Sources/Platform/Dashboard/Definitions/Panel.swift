@@ -1,0 +1,162 @@
+import JSON
+import PlatformKit
+
+/// The panels of all services. Documentation/dashboard-panels.md describes their files.
+struct Panels: Sendable {
+    private(set) var all: [Panel] = []
+    /// The `OpenStack-API-Version` header for each first segment of a path.
+    private(set) var versions: [String: String] = [:]
+
+    init(_ files: [(path: String, text: String)]) throws {
+        var additions: [(Panel) -> Panel] = []
+        for file in files {
+            do {
+                try Definition.read(try JSONValue(parsing: Array(file.text.utf8), depthLimit: 24)) { definition in
+                    let service = definition.string("service")
+                    for member in definition["versions"]?.members ?? [] { versions[member.name] = member.value.plain }
+                    all += try definition.list("panels") { try Panel($0, service: service) }
+                    additions += try definition.list("additions") { try Self.addition($0, service: service) }
+                }
+            } catch { throw DefinitionError("\(file.path): \(error)") }
+        }
+        all = all.map { panel in additions.reduce(panel) { $1($0) } }
+    }
+
+    subscript(id: String) -> Panel? { all.first { $0.id == id } }
+
+    /// What a service adds to the panel of another.
+    private static func addition(_ definition: Definition, service: String?) throws -> (Panel) -> Panel {
+        let id = try definition.required("to")
+        let actions = try definition.list("actions") { try Action($0, service: service) }
+        let shortcuts = try definition.list("shortcuts") { try Action($0, service: service) }
+        let sections = try definition.list("sections") { try Section($0, service: service) }
+        return { panel in
+            guard panel.id == id else { return panel }
+            var panel = panel
+            panel.actions.insert(contentsOf: actions, at: panel.actions.firstIndex(where: \.removes) ?? 0)
+            panel.shortcuts += shortcuts
+            panel.sections += sections
+            return panel
+        }
+    }
+}
+
+/// One kind of resource with its list, its detail page and its actions; without `list`, a single page.
+struct Panel: Sendable {
+    let id: String
+    let title: String
+    /// The heading in the navigation; without one the panel is reached only from others.
+    let group: String?
+    let icon: String
+    let help: String?
+    let emptyHelp: String?
+    /// The type that the catalog must have.
+    let service: String?
+    let condition: Condition
+    let list, show: APICall?
+    /// Whether the API takes `limit` and `marker`.
+    let isPaged: Bool
+    let filter: Condition
+    let key, name: Template
+    /// Where a row leads, if not to its detail page.
+    let link: Template?
+    let status: Template?
+    /// The project of a resource. With it, administrators can list those of all projects.
+    let owner: Template?
+    /// The label and address of the page above a detail page, if that is not the list.
+    let up: [Template]
+    let columns, facts: [Labeled]
+    let isLive: Bool
+    var actions, shortcuts: [Action]
+    var sections: [Section]
+
+    init(_ definition: Definition, service: String?) throws {
+        id = try definition.required("id")
+        title = try definition.required("title")
+        group = definition.string("group")
+        icon = definition.string("icon") ?? "list"
+        help = definition.string("help")
+        emptyHelp = definition.string("empty")
+        self.service = service
+        condition = try definition.condition("when", or: "$project")
+        list = try definition.call("list")
+        show = try definition.call("show")
+        isPaged = definition.flag("paged")
+        filter = try definition.condition("where")
+        key = try definition.template("key", or: "{id}")
+        name = try definition.template("name", or: "{name??id}")
+        link = try definition.template("link")
+        status = try definition.template("status")
+        owner = try definition.template("owner")
+        up = try (definition["up"]?.array ?? []).map { try Template($0.plain) }
+        columns = try definition.labeled("columns")
+        facts = try definition.labeled("facts")
+        isLive = definition["live"]?.bool ?? true
+        actions = try definition.list("actions") { try Action($0, service: nil) }
+        shortcuts = try definition.list("shortcuts") { try Action($0, service: nil) }
+        sections = try definition.list("sections") { try Section($0, service: nil) }
+    }
+
+    var hasDetails: Bool { !facts.isEmpty || !sections.isEmpty }
+}
+
+/// A part of a detail page.
+struct Section: Sendable {
+    enum Content {
+        /// The rows of another panel, which sees this page's resource as `$parent`.
+        case table(panel: String)
+        case meters([Meter])
+        case text(Template)
+        case facts([Labeled])
+        case plots([(title: String, unit: String, series: [Labeled])])
+        case custom(CustomView)
+    }
+
+    struct Meter {
+        let label: String
+        let used, limit: Template
+        let unit: String
+    }
+
+    /// What is too particular to be described as data.
+    enum CustomView: String {
+        case folder, preview, topology, console
+    }
+
+    let title: String?
+    let service: String?
+    let condition: Condition
+    /// Its response replaces the page's resource.
+    let call: APICall?
+    let content: Content
+
+    init(_ definition: Definition, service: String?) throws {
+        title = definition.string("title")
+        self.service = service
+        condition = try definition.condition("when")
+        call = try definition.call("request")
+        if let panel = definition.string("table") {
+            content = .table(panel: panel)
+        } else if let text = try definition.template("text") {
+            content = .text(text)
+        } else if definition["facts"] != nil {
+            content = .facts(try definition.labeled("facts"))
+        } else if let meters = definition["meters"]?.members {
+            content = .meters(
+                try meters.map { meter in
+                    let parts = meter.value.elements.map(\.plain) + ["", "", ""]
+                    return Meter(
+                        label: meter.name, used: try Template(parts[0]), limit: try Template(parts[1]), unit: parts[2])
+                })
+        } else if let view = definition.string("view").flatMap(CustomView.init) {
+            content = .custom(view)
+        } else if definition["plots"] != nil {
+            content = .plots(
+                try definition.list("plots") {
+                    (title: try $0.required("title"), unit: try $0.required("unit"), series: try $0.labeled("series"))
+                })
+        } else {
+            throw DefinitionError("the section has no content")
+        }
+    }
+}

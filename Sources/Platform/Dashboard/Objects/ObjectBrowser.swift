@@ -1,0 +1,163 @@
+import Cryptography
+import Daemon
+import HTTPClient
+import JSON
+import PlatformKit
+
+/// Objects and the folders that their names suggest. The id of either is `bucket/key`; a folder's ends with a slash.
+struct ObjectBrowser {
+    let page: Page
+
+    static let panel = "objects"
+    /// Types that a browser shows without running anything. SVG is not one of them.
+    static let mediaTypes: Set = [
+        "image/png", "image/jpeg", "image/gif", "image/webp", "image/avif", "video/mp4", "video/webm", "audio/mpeg",
+        "audio/ogg", "audio/wav",
+    ]
+    private static let maxPreviewBytes = 64 << 10
+    /// Of a folder, in one request.
+    private static let maxDeleted = 10_000
+    private static let slash = UInt8(ascii: "/")
+
+    /// The path in the Swift API of a bucket, or of an object in it.
+    func path(_ bucket: String, _ key: String = "") throws -> String {
+        guard let account = page.scope["$account"].string, !bucket.isEmpty else {
+            throw Fault(404, "There is no such bucket.")
+        }
+        return "/v1/\(account)" + Self.encoded(bucket, key)
+    }
+
+    static func encoded(_ bucket: String, _ key: String) -> String {
+        "/" + RequestTarget.encoded(bucket)
+            + (key.isEmpty ? "" : "/" + RequestTarget.encoded(key).replacing("%2F", with: "/"))
+    }
+
+    func item(_ id: String) throws -> JSONValue {
+        let (bucket, key) = id.splitAtFirstSlash
+        let item = Self.entry(bucket, key)
+        guard item["is_folder"] == false else { return item }
+        let headers = try page.api.json("HEAD", try path(bucket, key)).members ?? []
+        let prefix = "x-object-meta-"
+        let metadata = headers.filter { $0.name.hasPrefix(prefix) }.map {
+            JSONMember(String($0.name.dropFirst(prefix.count)), $0.value)
+        }
+        let modified = JSONValue.object(headers)["x-timestamp"]?.string?.prefix { $0 != "." }
+        return JSONValue.object(headers).with(
+            (item.members ?? []) + [
+                JSONMember("metadata", .object(metadata)),
+                JSONMember("last_modified", modified.flatMap { Int($0) }.map { .integer($0) } ?? .null),
+            ])
+    }
+
+    private static func entry(_ bucket: String, _ key: String) -> JSONValue {
+        let isFolder = key.isEmpty || key.utf8.last == slash
+        let last =
+            Array(key.utf8).dropLast(isFolder ? 1 : 0).split(separator: slash, omittingEmptySubsequences: false).last
+            ?? []
+        let name = key.isEmpty ? bucket : last.isEmpty ? "/" : String(decoding: last, as: UTF8.self)
+        return [
+            "id": .string("\(bucket)/\(key)"), "bucket": .string(bucket), "key": .string(key), "name": .string(name),
+            "is_folder": .bool(isFolder), "$icon": isFolder ? "folder" : "file",
+        ]
+    }
+
+    /// The list of buckets and the folders above an object.
+    static func crumbs(_ id: String) -> [(title: String, href: String)] {
+        var (crumbs, prefix) = ([(title: "Buckets", href: Address.of("buckets"))], "")
+        for part in Array(id.utf8).dropLast().split(separator: slash, omittingEmptySubsequences: false).dropLast() {
+            let name = String(decoding: part, as: UTF8.self)
+            prefix += name + "/"
+            crumbs.append((name.isEmpty ? "/" : name, Address.of(panel, [("id", prefix)])))
+        }
+        return crumbs
+    }
+
+    /// One page of a folder, or of the names in it that begin with the search.
+    func folder(_ item: JSONValue) throws -> View {
+        let (id, query) = (item["id"]?.plain ?? "", page.request.query)
+        let (bucket, prefix) = id.splitAtFirstSlash
+        let (search, size) = (query["q"], Resources.pageSize)
+        let listing = try list(
+            bucket, prefix: prefix + (search ?? ""), "delimiter=/&limit=\(size + 2)", after: query["marker"])
+        let all = listing.compactMap { row -> JSONValue? in
+            let key = (row["subdir"] ?? row["name"])?.plain ?? ""
+            // An empty folder exists as an object with its name.
+            return key.utf8.count == prefix.utf8.count ? nil : row.with(Self.entry(bucket, key).members ?? [])
+        }
+        let kept = [("id", id), ("q", search)]
+        let resources = Resources(page: page, panel: try page.panel(Self.panel), scope: page.scope)
+        var table = resources.table(Array(all.prefix(size)))
+        let filter: View = ["text": search, "id": id, "hint": "Search by prefix"]
+        table.set("search", all.isEmpty && search == nil ? nil : filter)
+        table.set("isSearch", search != nil)
+        table.set("first", query["marker"] == nil ? nil : Address.of(Self.panel, kept))
+        table.set(
+            "next", all.count > size ? Address.of(Self.panel, kept + [("marker", all[size - 1]["key"]?.string)]) : nil)
+        return [
+            "template": "folder", "id": "\(bucket)/\(prefix)", "table": table,
+            "canUpload": page.scope["$member"].isTrue,
+        ]
+    }
+
+    private func list(_ bucket: String, prefix: String, _ options: String, after marker: String?) throws -> [JSONValue]
+    {
+        let start = marker.map { "&marker=\(RequestTarget.encoded($0))" } ?? ""
+        let query = "?format=json&\(options)&prefix=\(RequestTarget.encoded(prefix))\(start)"
+        return try page.api.json("GET", try path(bucket) + query).elements
+    }
+
+    /// Pictures, sound and video are played; anything that is text, such as HTML, is shown as text.
+    func preview(_ item: JSONValue) throws -> View? {
+        let (id, type) = (item["id"]?.plain ?? "", item["content-type"]?.plain ?? "")
+        if Self.mediaTypes.contains(type) {
+            var view: View = [
+                "template": "preview", "href": Address.of("download", [("id", id)]), "name": item["name"]?.string,
+            ]
+            view.set(String(type.prefix { $0 != "/" }), true)
+            return view
+        }
+        guard let size = item["content-length"]?.quantity, size > 0 else { return nil }
+        let (bucket, key) = id.splitAtFirstSlash
+        let bytes = try page.api.send(
+            "GET", try path(bucket, key), headers: [("Range", "bytes=0-\(Self.maxPreviewBytes - 1)")]
+        ).body
+        guard !bytes.contains(0) else { return nil }
+        return [
+            "template": "preview", "text": String(decoding: bytes, as: UTF8.self), "isCut": size > Double(bytes.count),
+        ]
+    }
+
+    /// Deletes an object, or a folder with everything in it.
+    func delete(_ item: JSONValue) throws {
+        let (bucket, key) = (item["id"]?.plain ?? "").splitAtFirstSlash
+        var keys = [key]
+        if item["is_folder"] == true {
+            keys = try list(bucket, prefix: key, "limit=\(Self.maxDeleted)", after: nil).compactMap {
+                $0["name"]?.string
+            }
+        }
+        for key in keys {
+            do { try page.api.json("DELETE", try path(bucket, key)) } catch let fault as Fault where fault.status == 404
+            {}
+        }
+        guard keys.count < Self.maxDeleted else {
+            throw Fault.conflict("The first 10,000 objects were deleted. Repeat this to delete the rest.")
+        }
+    }
+
+    /// A temporary URL, signed with the bucket's key, which the first link creates.
+    func share(_ item: JSONValue, seconds: JSONValue?) throws -> JSONValue {
+        let (bucket, key) = (item["id"]?.plain ?? "").splitAtFirstSlash
+        let header = "x-container-meta-temp-url-key"
+        var secret = try page.api.json("HEAD", try path(bucket))[header]?.plain ?? ""
+        if secret.isEmpty {
+            secret = String(hex: try RandomBytes.make(32))
+            try page.api.json("POST", try path(bucket), headers: [(header, secret)])
+        }
+        let expiry = WallClock.system.seconds + (Int64(seconds?.plain ?? "") ?? 0)
+        let signed = "GET\n\(expiry)\n/v1/\(page.scope["$account"].plain)/\(bucket)/\(key)"
+        let signature = String(hex: KeyedDigest.sha256.code(of: Array(signed.utf8), key: Array(secret.utf8)))
+        let url = page.scope["$store"].plain + Self.encoded(bucket, key)
+        return .string("\(url)?temp_url_sig=\(signature)&temp_url_expires=\(expiry)")
+    }
+}

@@ -1,0 +1,184 @@
+import JSON
+import PlatformKit
+
+/// Shows the form of an action, and carries the action out.
+struct ActionPages {
+    private let page: Page
+    private let resources: Resources
+    private let action: Action
+
+    private static let maxTargets = 100
+    private var request: WebRequest { page.request }
+    private var panel: Panel { resources.panel }
+
+    init(page: Page, panel: Panel) throws {
+        let id = page.request.query["action"]
+        guard let action = panel.actions.first(where: { $0.id == id && $0.link == nil }), page.has(action.service)
+        else { throw Fault(404, "There is no such action.") }
+        self.page = page
+        self.action = action
+        resources = try Resources(page: page, panel: panel)
+    }
+
+    func respond() throws -> WebResponse {
+        if request.method == "PUT" { return try upload() }
+        let targets = try targets()
+        guard request.method == "POST" else { return try form(targets) }
+        var (values, errors): ([JSONMember], [String: String]) = ([], [:])
+        for field in action.fields where field.condition.holds(in: targets[0]) {
+            do throws(Fault) {
+                values.append(JSONMember(field.name, try field.value(of: request.form.values(field.name))))
+            } catch { errors[field.name] = error.message }
+        }
+        guard errors.isEmpty else { return try form(targets, errors: errors, status: 400) }
+        var (done, failed): ([Scope], [(scope: Scope, fault: Fault)]) = ([], [])
+        for var scope in targets {
+            scope["$form"] = .object(values)
+            if action.isForList { scope["$name"] = scope["$form"]["name"] ?? .null }
+            do { done.append(try perform(in: scope)) } catch let fault as Fault { failed.append((scope, fault)) }
+        }
+        guard let fault = failed.first?.fault else { return try finish(done) }
+        guard action.hasForm else { throw fault }
+        let text = failed.map { (targets.count > 1 ? "\($0.scope["$name"].plain): " : "") + $0.fault.message }
+        let note = done.isEmpty ? [] : ["\(done.count) of \(targets.count) were deleted. These were not:"]
+        let refusal = [culprit(of: fault.message, among: values): (note + text).joined(separator: "\n")]
+        return try form(failed.map(\.scope), errors: refusal, status: fault.status == 401 ? 403 : fault.status)
+    }
+
+    /// The scope of each resource that the action applies to; never none.
+    private func targets() throws -> [Scope] {
+        guard !action.isForList else { return [resources.scope] }
+        let isSingle = panel.list == nil && !action.removes
+        let ids = isSingle ? [request.query["id"] ?? ""] : request.query.values("id")
+        guard 1...(action.removes ? Self.maxTargets : 1) ~= ids.count else {
+            throw Fault.invalid(action.removes ? "Select 1 to \(Self.maxTargets) rows first." : "Select one row first.")
+        }
+        return try ids.map { id in
+            var scope = resources.scope.with(try resources.item(id))
+            scope["$item"] = scope.item
+            scope["$id"] = .string(id)
+            scope["$name"] = .string(resources.name(of: scope.item))
+            guard action.condition.holds(in: scope) else {
+                throw Fault.conflict(
+                    "\(action.title) is not possible for \(scope["$name"].plain) in its current state.")
+            }
+            return scope
+        }
+    }
+
+    /// Makes the calls. If one fails, those before it are undone.
+    private func perform(in scope: Scope) throws -> Scope {
+        var (scope, undo): (Scope, [(call: APICall, scope: Scope)]) = (scope, [])
+        switch action.handler {
+        case .deleteObjects: try ObjectBrowser(page: page).delete(scope.item)
+        case .shareObject:
+            scope["$result"] = try ObjectBrowser(page: page).share(scope.item, seconds: scope["$form"]["seconds"])
+        case nil: break
+        }
+        for call in action.calls where call.condition?.holds(in: scope) ?? true {
+            do { scope[call.variable] = try page.api.perform(call, in: scope) } catch {
+                for step in undo.reversed() { _ = try? page.api.perform(step.call, in: step.scope) }
+                throw error
+            }
+            undo += call.undo.map { (call: $0, scope: scope) }
+        }
+        return scope
+    }
+
+    private func finish(_ done: [Scope]) throws -> WebResponse {
+        var scope = done[0]
+        if done.count > 1 { scope["$name"] = .string("\(done.count) items") }
+        let note = page.api.hasCreatedKey ? " An access key was created for the S3 API." : ""
+        let message = action.message.text(in: scope) + note
+        guard action.results.isEmpty else { return try results(in: scope, message: message) }
+        var address = try action.destination?.url(in: scope) ?? back
+        if action.removes, done.contains(where: { isPage(of: $0["$id"].plain, address) }) {
+            address =
+                PanelPages(page: page, panel: panel).crumbs(in: scope, id: scope["$id"].plain).last?.href
+                ?? Address.root
+        }
+        guard action.upload != nil, scope["$form"]["file"]?.isEmpty == false else {
+            return try page.visit.proceed(to: address, message: message)
+        }
+        let id = action.isForList ? resources.key(of: scope["$result"]) : scope["$id"].plain
+        var response = try page.visit.proceed(to: address)
+        response.headers.append(("X-Upload", Address.of(panel.id, [("action", action.id), ("id", id)])))
+        return response
+    }
+
+    /// The second request of a form with a file.
+    private func upload() throws -> WebResponse {
+        guard let call = action.upload else { throw Fault(405, "This action takes no file.") }
+        var scope = resources.scope
+        scope["$id"] = JSONValue(request.query["id"])
+        _ = try page.api.upload(
+            to: try call.path.url(in: scope), headers: [("Content-Type", "application/octet-stream")])
+        return try page.visit.proceed(to: back, message: "The file has been uploaded.")
+    }
+
+    /// The page on which the user chose the action.
+    private var back: String {
+        let address = Address.local(request.form["back"]) ?? request.referrer
+        return address.flatMap { $0.contains("action=") || $0.contains("sign-in") ? nil : $0 }
+            ?? (panel.group == nil ? Address.root : Address.of(panel.id))
+    }
+
+    private func isPage(of id: String, _ address: String) -> Bool {
+        let start = Address.of(panel.id) + "?"
+        return address.hasPrefix(start) && Fields(Array(address.utf8.dropFirst(start.utf8.count)))["id"] == id
+    }
+
+    /// The field that an API's message is about, by its name or by what was entered; empty for the form as a whole.
+    private func culprit(of message: String, among values: [JSONMember]) -> String {
+        if values.count == 1 { return values[0].name }
+        let words = Set(message.lowercased().split { !$0.isLetter && !$0.isNumber && $0 != "_" })
+        let entered = values.filter { !$0.value.isEmpty && $0.value.bool == nil }
+        let field =
+            entered.first { words.contains($0.name.lowercased()[...]) }
+            ?? entered.first { ($0.value.string?.count ?? 0) > 3 && message.contains($0.value.plain) }
+        return field?.name ?? ""
+    }
+
+    private func form(_ targets: [Scope], errors: [String: String] = [:], status: UInt16 = 200) throws -> WebResponse {
+        var scope = targets[0]
+        if let load = action.load, request.method == "GET" { scope["$loaded"] = try page.api.perform(load, in: scope) }
+        let fields = action.fields.filter { $0.condition.holds(in: scope) }
+        func views(isAdvanced: Bool) -> [View] {
+            fields.filter { $0.isAdvanced == isAdvanced }.map {
+                FieldView(field: $0, page: page, scope: scope).view(error: errors[$0.name])
+            }
+        }
+        let names = action.isForList ? [] : targets.map { $0["$name"].plain }
+        let ids: [(String, String?)] = targets.map { ("id", $0["$id"].string) }
+        let groups: [View] = [
+            ["fields": views(isAdvanced: false)],
+            [
+                "fields": views(isAdvanced: true), "isFolded": true,
+                "isOpen": fields.contains { $0.isAdvanced && errors[$0.name] != nil },
+            ],
+        ]
+        let form: View = [
+            "template": "form", "title": action.title, "subject": action.removes ? nil : names.first,
+            "help": action.help?.text(in: scope), "error": errors[""], "removes": action.removes,
+            "names": names.map { name -> View in ["name": name] }, "csrf": page.csrfToken, "back": back,
+            "href": Address.of(panel.id, [("action", action.id), ("parent", resources.parent)] + ids),
+            "groups": Array(groups.prefix(fields.contains(where: \.isAdvanced) ? 2 : 1)),
+            "submit": action.title.hasPrefix("Edit") ? "Save" : action.title,
+        ]
+        return try page.render(["title": panel.title], [form], panel: panel, status: status)
+    }
+
+    private func results(in scope: Scope, message: String) throws -> WebResponse {
+        let results = action.results.enumerated().map { index, result -> View in
+            let text = result.template.text(in: scope)
+            return [
+                "label": result.label, "text": text, "isLong": text.contains("\n"),
+                "file": index == action.results.count - 1 ? action.fileName?.text(in: scope) : nil,
+            ]
+        }
+        let view: View = [
+            "template": "result", "title": action.title, "help": message, "results": results, "back": back,
+        ]
+        return try page.render(["title": panel.title], [view], panel: panel)
+    }
+}

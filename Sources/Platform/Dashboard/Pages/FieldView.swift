@@ -1,0 +1,68 @@
+import JSON
+import PlatformKit
+
+/// A form's input, with its default or with what the user entered before.
+struct FieldView {
+    let field: Field
+    let page: Page
+    let scope: Scope
+
+    private typealias Choice = (value: String, label: String, isPreset: Bool)
+
+    /// A link can fill in a field through its query.
+    private var entered: [String] {
+        let request = page.request
+        if field.kind == .password { return [] }
+        if request.method == "POST" { return request.form.values(field.name) }
+        let given = field.name == "id" ? [] : request.query.values(field.name)
+        guard given.isEmpty, let initial = field.initial?.value(in: scope) else { return given }
+        return field.kind == .checkbox && !initial.isTrue ? [] : initial.elements.map(\.plain)
+    }
+
+    func view(error: String?) -> View {
+        var view: View = [
+            "name": field.name, "label": field.label, "help": field.help, "error": error,
+            "isRequired": field.isRequired, "value": entered.first, "example": field.example?.text(in: scope),
+        ]
+        switch field.kind {
+        case .text, .password, .date, .file: view.set("input", field.kind.rawValue)
+        case .number:
+            view.set("input", "number")
+            view.set("min", "\(field.range.lowerBound)")
+            view.set("max", "\(field.range.upperBound)")
+        case .checkbox: view.set("isCheckbox", true)
+        case .textarea, .pairs: view.set("isTextarea", true)
+        case .select, .checks:
+            view.set(field.kind == .select ? "isSelect" : "isChecks", true)
+            do {
+                let options = try options()
+                view.set("options", options)
+                if options.isEmpty { view.set("help", field.noneLabel ?? "There is nothing to choose from yet.") }
+            } catch { view.set("error", page.visit.dashboard.fault(of: error).message) }
+        }
+        return view
+    }
+
+    private func options() throws -> [View] {
+        var choices = try choices()
+        var chosen = entered
+        if chosen.isEmpty, page.request.method == "GET" {
+            chosen = choices.first(where: \.isPreset).map { [$0.value] } ?? []
+        }
+        if field.kind == .select, !field.isRequired { choices.insert(("", field.noneLabel ?? "None", false), at: 0) }
+        return choices.map { ["value": $0.value, "label": $0.label, "isChosen": chosen.contains($0.value)] }
+    }
+
+    private func choices() throws -> [Choice] {
+        guard let source = field.source else {
+            return field.choices.map { ($0.label, $0.template.text(in: scope), false) }
+        }
+        var scopes = try page.api.perform(source.call, in: scope).elements.map(scope.with).filter(source.filter.holds)
+        if let order = source.order {
+            scopes.sort { order.value(in: $0).quantity ?? 0 < order.value(in: $1).quantity ?? 0 }
+        }
+        return scopes.map {
+            (source.key.text(in: $0), source.label.text(in: $0), source.preset?.holds(in: $0) ?? false)
+        }
+    }
+}

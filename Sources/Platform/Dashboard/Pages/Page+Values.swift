@@ -1,0 +1,118 @@
+import Daemon
+import JSON
+import PlatformKit
+
+/// How values and actions are shown.
+extension Page {
+    private static let goodStates: Set = [
+        "active", "available", "in-use", "online", "up", "ok", "enabled", "running", "healthy",
+    ]
+    private static let badStates: Set = [
+        "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded",
+    ]
+    private static let busyStates: Set = [
+        "build", "reboot", "hard_reboot", "resize", "revert_resize", "rebuild", "backing-up", "restoring-backup",
+        "reserved", "behind",
+    ]
+
+    /// The pieces of a table cell or a fact: one for each element of an array.
+    func parts(of template: Template, in scope: Scope) -> [View] {
+        let display = template.only?.filters.last
+        return template.value(in: scope).elements.map { value in
+            let text = value.plain
+            switch display?.filter {
+            case .status: return badge(value.bool.map { $0 ? "enabled" : "disabled" } ?? text)
+            case .code: return ["text": text, "class": "code"]
+            case .link: return link(to: text, in: display?.argument ?? "")
+            case .time:
+                guard let seconds = value.integer.map(Int64.init) ?? Moment.seconds(text), 0..<1 << 37 ~= seconds else {
+                    break
+                }
+                let age = Double(WallClock.system.seconds - seconds)
+                let span = Format.duration(abs(age))
+                return [
+                    "text": abs(age) < 60 ? "just now" : age > 0 ? "\(span) ago" : "in \(span)",
+                    "hint": Moment.text(seconds),
+                ]
+            case .meter:
+                guard let limit = scope[display?.argument ?? ""].quantity, limit > 0 else { return ["text": ""] }
+                let percent = (min(max((value.quantity ?? 0) / limit, 0), 1) * 100).rounded()
+                return ["text": "\(Int(percent))%", "percent": "\(Int(percent))"]
+            default: break
+            }
+            return ["text": text]
+        }
+    }
+
+    func tone(of state: String) -> String {
+        let state = state.lowercased()
+        if state.hasPrefix("error") || state.hasSuffix("failed") || Self.badStates.contains(state) { return "bad" }
+        if state.hasSuffix("complete") || Self.goodStates.contains(state) { return "good" }
+        let isPassing = state.hasPrefix("pending") || state.hasSuffix("progress") || state.contains("ing")
+        guard isPassing || Self.busyStates.contains(state) else { return "neutral" }
+        isBusy = true
+        return "busy"
+    }
+
+    private func badge(_ state: String) -> View {
+        let words = String(state.lowercased().map { $0 == "_" || $0 == "-" ? " " : $0 })
+        return [
+            "text": words == "ok" ? "OK" : words.prefix(1).uppercased() + words.dropFirst(),
+            "class": "badge " + tone(of: state),
+        ]
+    }
+
+    /// The name of another resource, linked to its page if the user can see it.
+    private func link(to id: String, in panelID: String) -> View {
+        let panel = try? panel(panelID)
+        if linkedNames[[panelID, id]] == nil {
+            let name = panel.flatMap { panel in
+                (try? Resources(page: self, panel: panel, scope: scope).item(id)).map {
+                    panel.name.text(in: scope.with($0))
+                }
+            }
+            linkedNames[[panelID, id]] = .some(name)
+        }
+        guard let name = linkedNames[[panelID, id]] ?? nil else {
+            return ["text": id.count > 20 ? String(id.prefix(8)) : id, "class": "code", "hint": id]
+        }
+        return ["text": name, "href": panel?.hasDetails == true ? Address.of(panelID, [("id", id)]) : nil]
+    }
+
+    func facts(_ facts: [Labeled], in scope: Scope) -> [View] {
+        facts.compactMap { fact in
+            let parts = parts(of: fact.template, in: scope)
+            return parts.isEmpty ? nil : ["label": fact.label, "parts": parts]
+        }
+    }
+
+    func offered(_ actions: [Action], in scope: Scope) -> [Action] {
+        actions.filter { has($0.service) && $0.audience.holds(in: scope) && $0.condition.holds(in: scope) }
+    }
+
+    /// The link or button of an action. `query` names the resource and its parent.
+    func view(of action: Action, _ panel: Panel, in scope: Scope, query: [(String, String?)], style: String = "")
+        -> View
+    {
+        let link = try? action.link?.url(in: scope)
+        return [
+            "title": action.title, "icon": action.icon, "class": action.removes ? style + " danger" : style,
+            "href": link ?? Address.of(panel.id, [("action", action.id)] + query),
+            "isPost": link == nil && !action.hasForm, "isDialog": link?.contains("action=") ?? action.hasForm,
+        ]
+    }
+
+    /// Buttons, of which the first stands out, and a menu for the rest.
+    func toolbar(
+        buttons: [Action], menu: [Action], _ panel: Panel, in scope: Scope, query: [(String, String?)],
+        isPrimary: Bool = false
+    ) -> View {
+        let buttons = buttons.enumerated().map { index, action in
+            view(
+                of: action, panel, in: scope, query: query, style: index == 0 && isPrimary ? "button primary" : "button"
+            )
+        }
+        let items = menu.map { view(of: $0, panel, in: scope, query: query) }
+        return ["buttons": buttons, "items": items, "menu": items.isEmpty ? nil : menuID()]
+    }
+}

@@ -1,0 +1,101 @@
+import JSON
+import PlatformKit
+
+/// A page for a signed-in user while it is put together, and the layout around it.
+final class Page {
+    let visit: Visit
+    let session: Session
+    /// The session's variables.
+    let scope: Scope
+    /// Whether something on the page is in a passing state, so that the browser looks again soon.
+    var isBusy = false
+    /// The names of linked resources by panel and id; `nil` for one that the user cannot see.
+    var linkedNames: [[String]: String?] = [:]
+    private var menuCount = 0
+
+    var request: WebRequest { visit.request }
+    var api: APIClient { visit.api }
+    var csrfToken: String { visit.dashboard.cookies.csrfToken(for: session.token) }
+
+    init(visit: Visit, session: Session) {
+        self.visit = visit
+        self.session = session
+        scope = session.scope
+    }
+
+    func has(_ service: String?) -> Bool { service.map { scope["$has"][$0] != nil } ?? true }
+
+    func isOffered(_ panel: Panel) -> Bool { has(panel.service) && panel.condition.holds(in: scope) }
+
+    func panel(_ id: String) throws -> Panel {
+        guard let panel = visit.site.panels[id], has(panel.service) else { throw Fault(404, "There is no such page.") }
+        guard isOffered(panel) else { throw Fault(403, "Your roles here do not give access to this page.") }
+        return panel
+    }
+
+    /// A new id for a popup menu.
+    func menuID() -> String {
+        menuCount += 1
+        return "menu-\(menuCount)"
+    }
+
+    func failure(_ fault: Fault) throws -> WebResponse {
+        let title = fault.status == 404 ? "Not found" : fault.status == 403 ? "Not allowed" : "That did not work"
+        let status = fault.status == 401 ? 403 : fault.status
+        return try render(["title": title], [["template": "notice", "text": fault.message]], status: status)
+    }
+
+    /// `heading` has the title, crumbs and actions; `blocks` each name their template.
+    func render(_ heading: View, _ blocks: [View], panel: Panel? = nil, isLive: Bool = false, status: UInt16 = 200)
+        throws -> WebResponse
+    {
+        let cookies = visit.dashboard.cookies
+        let message = request.isScripted ? nil : cookies.read(.message, in: request)
+        var view = heading
+        view.set("blocks", blocks)
+        view.set("groups", navigation(current: panel))
+        view.set("scopes", scopes())
+        view.set("scope", session.text(session.project == nil ? "domain" : "project", "name"))
+        view.set("scopeKind", session.details["domain"] == nil ? "Project" : "Domain")
+        view.set("user", session.userName)
+        view.set("csrf", csrfToken)
+        view.set("message", message)
+        view.set("refresh", isLive ? (isBusy ? "2" : "10") : nil)
+        var response = try visit.site.assets.render("page", view, status: status)
+        if message != nil { response.headers.append(try cookies.header(.message, nil, for: request)) }
+        return response
+    }
+
+    private func navigation(current: Panel?) -> [View] {
+        // A panel without an entry belongs to the one that its pages lead up to.
+        let above = (try? current?.up.last?.url(in: scope))?.dropFirst(Address.root.count).prefix { $0 != "?" }
+        var groups: [(title: String, links: [View])] = []
+        for panel in visit.site.panels.all {
+            guard let group = panel.group, isOffered(panel) else { continue }
+            let link: View = [
+                "title": panel.title, "icon": panel.icon, "href": Address.of(panel.id == "overview" ? "" : panel.id),
+                "isCurrent": panel.id == current?.id || panel.id[...] == above,
+            ]
+            if let index = groups.firstIndex(where: { $0.title == group }) {
+                groups[index].links.append(link)
+            } else {
+                groups.append((group, [link]))
+            }
+        }
+        return groups.map { ["title": $0.title, "links": $0.links] }
+    }
+
+    /// The projects and domains that the user can switch to.
+    private func scopes() -> [View] {
+        ["project", "domain"].flatMap { kind -> [View] in
+            let choices = (try? api.json("GET", "/identity/v3/auth/\(kind)s"))?["\(kind)s"]?.elements ?? []
+            return choices.map { choice in
+                let id = choice["id"]?.string
+                return [
+                    "name": choice["name"]?.string, "isDomain": kind == "domain",
+                    "href": Address.of("switch", [(kind, id)]), "isCurrent": id == session.text(kind, "id"),
+                ]
+            }
+        }
+    }
+}

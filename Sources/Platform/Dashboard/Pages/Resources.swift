@@ -1,0 +1,92 @@
+import JSON
+import PlatformKit
+
+/// Fetches the resources of a panel.
+struct Resources {
+    let page: Page
+    let panel: Panel
+    var scope: Scope
+    /// The panel and id of the resource that these belong to, as addresses carry it: `routers/ID`.
+    private(set) var parent: String?
+
+    static let pageSize = 50
+    /// A search looks at so many resources in one request.
+    private static let maxScanned = 5000
+    private static let scanSize = 1000
+
+    init(page: Page, panel: Panel, scope: Scope) {
+        self.page = page
+        self.panel = panel
+        self.scope = scope
+    }
+
+    /// With the parent that the request names, if any.
+    init(page: Page, panel: Panel) throws {
+        self.init(page: page, panel: panel, scope: page.scope)
+        guard let reference = page.request.query["parent"] else { return }
+        let (name, id) = reference.splitAtFirstSlash
+        belong(to: try Resources(page: page, panel: try page.panel(name), scope: scope).item(id), reference)
+    }
+
+    mutating func belong(to item: JSONValue, _ reference: String) {
+        scope["$parent"] = item
+        parent = reference
+    }
+
+    func key(of item: JSONValue) -> String { panel.key.text(in: scope.with(item)) }
+    func name(of item: JSONValue) -> String { panel.name.text(in: scope.with(item)) }
+
+    func item(_ id: String) throws -> JSONValue {
+        if panel.id == ObjectBrowser.panel { return try ObjectBrowser(page: page).item(id) }
+        var scope = scope
+        scope["$id"] = .string(id)
+        if let show = panel.show {
+            let item = try page.api.perform(show, in: scope)
+            // Headers do not say what they are about.
+            return show.method == "HEAD" ? item.with([JSONMember("name", .string(id))]) : item
+        }
+        guard let list = panel.list else { return .null }
+        let items = try page.api.perform(list, in: scope).elements
+        guard let item = items.first(where: { panel.filter.holds(in: scope.with($0)) && key(of: $0) == id }) else {
+            throw Fault(404, "It does not exist, or it has been deleted.")
+        }
+        return item
+    }
+
+    /// Up to `limit` resources after `marker` whose name contains `search` or whose id is it, and the next marker.
+    func list(after marker: String? = nil, search: String? = nil, limit: Int = pageSize) throws -> (
+        items: [JSONValue], next: String?
+    ) {
+        guard let call = panel.list else { return ([], nil) }
+        let wanted = search?.lowercased()
+        func matches(_ item: JSONValue) -> Bool {
+            panel.filter.holds(in: scope.with(item))
+                && wanted.map { name(of: item).lowercased().contains($0) || key(of: item) == search } ?? true
+        }
+        var (found, marker, scanned): ([JSONValue], String?, Int) = ([], marker, 0)
+        if !panel.isPaged {
+            let all = try page.api.perform(call, in: scope).elements.filter(matches)
+            found = Array(all.dropFirst(all.firstIndex { marker != nil && key(of: $0) == marker }.map { $0 + 1 } ?? 0))
+        }
+        while panel.isPaged, found.count <= limit {
+            guard scanned < max(Self.maxScanned, limit) else { return (found, marker) }
+            let size = search == nil && scanned == 0 ? min(limit + 1, Self.scanSize) : Self.scanSize
+            let query = "limit=\(size)" + (marker.map { "&marker=\(RequestTarget.encoded($0))" } ?? "")
+            let batch = try page.api.perform(call, in: scope, query: query).elements
+            found += batch.filter(matches)
+            guard batch.count >= size, let last = batch.last else { break }
+            (marker, scanned) = (key(of: last), scanned + size)
+        }
+        return (Array(found.prefix(limit)), found.count > limit ? key(of: found[limit - 1]) : nil)
+    }
+}
+
+extension String {
+    /// By bytes: a slash that a combining mark follows is a slash too.
+    var splitAtFirstSlash: (String, String) {
+        let first = utf8.prefix { $0 != UInt8(ascii: "/") }
+        return (
+            String(decoding: first, as: UTF8.self), String(decoding: utf8.dropFirst(first.count + 1), as: UTF8.self)
+        )
+    }
+}

@@ -1,0 +1,93 @@
+import HTTPServer
+import JSON
+import PlatformKit
+
+/// One request on its worker thread: checks who sends it, finds its page and wraps that in the layout.
+final class Visit {
+    let request: WebRequest
+    let site: Site
+    let dashboard: Dashboard
+    let api: APIClient
+
+    init(_ request: WebRequest, site: Site, dashboard: Dashboard) {
+        self.request = request
+        self.site = site
+        self.dashboard = dashboard
+        api = APIClient(site: site, request: request)
+    }
+
+    func respond() throws -> WebResponse {
+        if request.method == "GET", let file = site.assets.file(for: request) { return file }
+        try checkOrigin()
+        let signIn = SignIn(visit: self)
+        if request.name == "sign-in" { return try signIn.respond() }
+        guard let session = try signIn.resume() else { return signIn.required() }
+        api.session = session
+        let page = Page(visit: self, session: session)
+        var response: WebResponse
+        do {
+            response = try route(page, session)
+            let name = site.panels[request.name] == nil ? request.name : "{panel}"
+            response.operation = "\(request.method) /\(name)"
+        } catch {
+            let fault = dashboard.fault(of: error)
+            let isTransfer = request.name == "upload" || request.method == "PUT"
+            response = isTransfer ? .text(fault) : try page.failure(fault)
+        }
+        response.user = session.userName
+        return response
+    }
+
+    private func route(_ page: Page, _ session: Session) throws -> WebResponse {
+        if request.method != "GET" {
+            let given = request.head.string("x-csrf-token") ?? request.form["csrf"] ?? ""
+            guard dashboard.cookies.isCSRFToken(given, for: session.token) else {
+                throw Fault(403, "This page is from an earlier session or another project. Reload it and try again.")
+            }
+        }
+        switch (request.method, request.name) {
+        case ("GET", ""): return try PanelPages(page: page, panel: try page.panel("overview")).respond()
+        case ("POST", "sign-out"): return try SignIn(visit: self).signOut(session)
+        case ("POST", "switch"): return try SignIn(visit: self).switchScope(session)
+        case ("GET", "openrc"): return ClientSettings(session: session).openrc
+        case ("GET", "clouds.yaml"): return ClientSettings(session: session).cloudsYAML
+        case ("GET", "download"): return try ObjectTransfers(page: page).download()
+        case ("PUT", "upload"): return try ObjectTransfers(page: page).upload()
+        case ("POST", "upload"): return try ObjectTransfers(page: page).changeMultipartUpload()
+        case ("GET", _), ("POST", _), ("PUT", _):
+            let panel = try page.panel(request.name)
+            if request.query["action"] != nil { return try ActionPages(page: page, panel: panel).respond() }
+            if request.method == "GET" { return try PanelPages(page: page, panel: panel).respond() }
+        default: break
+        }
+        throw Fault(405, "This page does not take \(request.method) requests.")
+    }
+
+    private func checkOrigin() throws {
+        let configuration = dashboard.configuration
+        if configuration.storeOrigin?.lowercased().hasSuffix("://" + request.host.lowercased()) == true {
+            throw Fault(
+                403,
+                "The dashboard is not served at the object store's address, where uploaded pages could take over a "
+                    + "session. Give the cloud port an address of its own with --cloud-public-url.")
+        }
+        guard request.method != "GET" else { return }
+        // SameSite cookies are also sent from other ports of this host, such as the store's.
+        let own = ["http://" + request.host, "https://" + request.host, configuration.publicOrigin]
+        let isOwn = request.head.string("sec-fetch-site").map { $0 == "same-origin" }
+        guard isOwn ?? request.head.string("origin").map({ own.contains($0) }) ?? true else {
+            throw Fault(403, "The request came from another site.")
+        }
+    }
+
+    /// Sends the browser to another page, on which it sees `message`.
+    func proceed(to address: String, message: String? = nil) throws -> WebResponse {
+        var response =
+            request.isScripted ? WebResponse(status: 204, headers: [("Location", address)]) : .redirect(address)
+        if let message {
+            let short = String(String.UnicodeScalarView(message.unicodeScalars.prefix(300)))
+            response.headers.append(try dashboard.cookies.header(.message, short, for: request))
+        }
+        return response
+    }
+}

@@ -1,0 +1,71 @@
+import Cryptography
+import Daemon
+import DashboardAssets
+import Mustache
+import PlatformKit
+
+/// The templates, panel definitions and browser files inside the program.
+struct Assets: Sendable {
+    private(set) var panelFiles: [(path: String, text: String)] = []
+    private var templates = MustacheLibrary()
+    private var files = Self.noVNC()
+    /// Changes with the browser files. Addresses that carry it are cached for good.
+    private let version: String
+
+    private static let types = ["css": "text/css", "js": "text/javascript", "svg": "image/svg+xml"]
+
+    init(directory: String?) throws {
+        var count = 0
+        let start = dashboard_assets(&count)
+        let all: [(path: String, text: String)] = try UnsafeBufferPointer(start: start, count: count).map { asset in
+            let path = String(cString: asset.path)
+            let edited = try directory.flatMap { try AtomicFile.read("\($0)/\(path)", limit: 1 << 20) }
+            return (path, edited.map { String(decoding: $0, as: UTF8.self) } ?? String(cString: asset.text))
+        }
+        let digest = KeyedDigest.sha256.code(of: all.flatMap { $0.text.utf8 }, key: [0])
+        version = String(hex: Array(digest.prefix(6)))
+        for (path, text) in all {
+            if path.hasPrefix("templates/") {
+                // Mustache would repeat the indentation inside users' text. `View` does the escaping.
+                let lines = text.split(separator: "\n").map { $0.drop { $0 == " " } }.joined(separator: "\n")
+                let linked = lines.replacing("@icons", with: "\(Address.root)static/icons.svg?v=@version")
+                let source = "{{%CONTENT_TYPE:TEXT}}" + linked.replacing("@version", with: version)
+                try templates.register(source, named: String(path.dropFirst("templates/".count).prefix { $0 != "." }))
+            } else if path.hasPrefix("panels/") {
+                panelFiles.append((path, text))
+            } else {
+                files[path] = Array(text.utf8)
+            }
+        }
+    }
+
+    func render(_ template: String, _ view: View, status: UInt16 = 200) throws -> WebResponse {
+        guard let html = templates.render(view, withTemplate: template) else {
+            throw DefinitionError("there is no template \(template)")
+        }
+        return WebResponse(status: status, body: Array(html.utf8))
+    }
+
+    func file(for request: WebRequest) -> WebResponse? {
+        guard let bytes = files[request.name] else { return nil }
+        let type = request.name.split(separator: ".").last.flatMap { Self.types[String($0)] } ?? "text/plain"
+        let caching = request.query["v"] == version ? "max-age=31536000, immutable" : "max-age=300"
+        return WebResponse(type: "\(type); charset=utf-8", body: bytes, caching: caching, operation: "GET file")
+    }
+
+    /// The regular files of the embedded ustar archive, below `novnc/`.
+    private static func noVNC() -> [String: [UInt8]] {
+        var size = 0
+        let start = dashboard_novnc_archive(&size)
+        var rest = Array(UnsafeBufferPointer(start: start, count: size))[...]
+        var files: [String: [UInt8]] = [:]
+        func field(_ offset: Int, _ length: Int) -> String {
+            String(decoding: rest.dropFirst(offset).prefix(length).prefix { $0 != 0 }, as: UTF8.self)
+        }
+        while let length = Int(field(124, 11), radix: 8), length >= 0 {
+            if field(156, 1) == "0" { files["novnc/" + field(0, 100)] = Array(rest.dropFirst(512).prefix(length)) }
+            rest = rest.dropFirst(512 + (length + 511) / 512 * 512)
+        }
+        return files
+    }
+}
