@@ -116,7 +116,7 @@ final class APIClient {
             var call = try? HTTPClientRequest(
                 method, url: site.loopback.origin + path.dropFirst(isS3 ? 3 : 0), headers: headers)
         else { throw Fault.invalid("The name is too long.") }
-        if isS3 { call.signing = try accessKey(createsIfMissing: request.method == "POST") }
+        if isS3 { call.signing = try accessKey(createsIfMissing: request.method == "POST" || request.isScripted) }
         return call
     }
 

@@ -86,6 +86,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/overview.json", (const unsigned char[]){
 #embed "panels/overview.json" suffix(,)
     0}},
+    {"panels/store.json", (const unsigned char[]){
+#embed "panels/store.json" suffix(,)
+    0}},
     {"panels/objects.json", (const unsigned char[]){
 #embed "panels/objects.json" suffix(,)
     0}},
@@ -109,9 +112,6 @@ static const struct dashboard_asset assets[] = {
     0}},
     {"panels/identity.json", (const unsigned char[]){
 #embed "panels/identity.json" suffix(,)
-    0}},
-    {"panels/store.json", (const unsigned char[]){
-#embed "panels/store.json" suffix(,)
     0}},
 };
 

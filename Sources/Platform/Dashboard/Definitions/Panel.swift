@@ -4,6 +4,8 @@ import PlatformKit
 /// The panels of all services. Documentation/dashboard-panels.md describes their files.
 struct Panels: Sendable {
     private(set) var all: [Panel] = []
+    /// The headings of the navigation, in order.
+    private(set) var groups: [String] = []
     /// The `OpenStack-API-Version` header for each first segment of a path.
     private(set) var versions: [String: String] = [:]
 
@@ -14,10 +16,14 @@ struct Panels: Sendable {
                 try Definition.read(try JSONValue(parsing: Array(file.text.utf8), depthLimit: 24)) { definition in
                     let service = definition.string("service")
                     for member in definition["versions"]?.members ?? [] { versions[member.name] = member.value.plain }
+                    groups += (definition["groups"]?.elements ?? []).map(\.plain)
                     all += try definition.list("panels") { try Panel($0, service: service) }
                     additions += try definition.list("additions") { try Self.addition($0, service: service) }
                 }
             } catch { throw DefinitionError("\(file.path): \(error)") }
+        }
+        if let panel = all.first(where: { $0.group.map { !groups.contains($0) } ?? false }) {
+            throw DefinitionError("\(panel.id): unknown group")
         }
         all = all.map { panel in additions.reduce(panel) { $1($0) } }
     }
@@ -35,7 +41,7 @@ struct Panels: Sendable {
             var panel = panel
             panel.actions.insert(contentsOf: actions, at: panel.actions.firstIndex(where: \.removes) ?? 0)
             panel.shortcuts += shortcuts
-            panel.sections += sections
+            panel.sections.insert(contentsOf: sections, at: panel.sections.prefix { $0.service != nil }.count)
             return panel
         }
     }

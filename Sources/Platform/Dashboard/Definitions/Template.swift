@@ -119,21 +119,21 @@ indirect enum BodyTemplate: Sendable {
         }
     }
 
-    /// The body and its envelope stay even if they are empty.
+    /// The body and its envelope stay even if they are empty. Here a plain `nil` would be JSON's null.
     func value(in scope: Scope, depth: Int = 0) -> JSONValue? {
         switch self {
         case .constant(let value): return value
         case .template(let template):
             let value = template.value(in: scope)
-            return value == .null || value == .array([]) ? nil : value
+            return value == .null || value == .array([]) ? .none : value
         case .array(let elements):
             let values = elements.compactMap { $0.value(in: scope, depth: depth + 1) }
-            return values.isEmpty ? nil : .array(values)
+            return values.isEmpty ? .none : .array(values)
         case .object(let members):
             let values = members.compactMap { name, value in
                 value.value(in: scope, depth: depth + 1).map { JSONMember(name, $0) }
             }
-            return values.isEmpty && depth > 1 ? nil : .object(values)
+            return values.isEmpty && depth > 1 ? .none : .object(values)
         }
     }
 }

@@ -35,7 +35,10 @@ struct ObjectBrowser {
     func item(_ id: String) throws -> JSONValue {
         let (bucket, key) = id.splitAtFirstSlash
         let item = Self.entry(bucket, key)
-        guard item["is_folder"] == false else { return item }
+        guard item["is_folder"] == false else {
+            try page.api.json("HEAD", try path(bucket))
+            return item
+        }
         let headers = try page.api.json("HEAD", try path(bucket, key)).members ?? []
         let prefix = "x-object-meta-"
         let metadata = headers.filter { $0.name.hasPrefix(prefix) }.map {
@@ -82,7 +85,7 @@ struct ObjectBrowser {
         let all = listing.compactMap { row -> JSONValue? in
             let key = (row["subdir"] ?? row["name"])?.plain ?? ""
             // An empty folder exists as an object with its name.
-            return key.utf8.count == prefix.utf8.count ? nil : row.with(Self.entry(bucket, key).members ?? [])
+            return key.utf8.count == prefix.utf8.count ? .none : row.with(Self.entry(bucket, key).members ?? [])
         }
         let kept = [("id", id), ("q", search)]
         let resources = Resources(page: page, panel: try page.panel(Self.panel), scope: page.scope)

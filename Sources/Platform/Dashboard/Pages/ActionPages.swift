@@ -27,7 +27,8 @@ struct ActionPages {
         var (values, errors): ([JSONMember], [String: String]) = ([], [:])
         for field in action.fields where field.condition.holds(in: targets[0]) {
             do throws(Fault) {
-                values.append(JSONMember(field.name, try field.value(of: request.form.values(field.name))))
+                let value = try field.value(of: request.form.values(field.name))
+                if value != .null { values.append(JSONMember(field.name, value)) }
             } catch { errors[field.name] = error.message }
         }
         guard errors.isEmpty else { return try form(targets, errors: errors, status: 400) }
@@ -88,8 +89,7 @@ struct ActionPages {
     private func finish(_ done: [Scope]) throws -> WebResponse {
         var scope = done[0]
         if done.count > 1 { scope["$name"] = .string("\(done.count) items") }
-        let note = page.api.hasCreatedKey ? " An access key was created for the S3 API." : ""
-        let message = action.message.text(in: scope) + note
+        let message = action.message.text(in: scope) + keyNote
         guard action.results.isEmpty else { return try results(in: scope, message: message) }
         var address = try action.destination?.url(in: scope) ?? back
         if action.removes, done.contains(where: { isPage(of: $0["$id"].plain, address) }) {
@@ -116,6 +116,8 @@ struct ActionPages {
         return try page.visit.proceed(to: back, message: "The file has been uploaded.")
     }
 
+    private var keyNote: String { page.api.hasCreatedKey ? " An S3 access key has been created for you." : "" }
+
     /// The page on which the user chose the action.
     private var back: String {
         let address = Address.local(request.form["back"]) ?? request.referrer
@@ -130,7 +132,7 @@ struct ActionPages {
 
     /// The field that an API's message is about, by its name or by what was entered; empty for the form as a whole.
     private func culprit(of message: String, among values: [JSONMember]) -> String {
-        if values.count == 1 { return values[0].name }
+        if action.fields.count == 1 { return action.fields[0].name }
         let words = Set(message.lowercased().split { !$0.isLetter && !$0.isNumber && $0 != "_" })
         let entered = values.filter { !$0.value.isEmpty && $0.value.bool == nil }
         let field =
@@ -159,7 +161,7 @@ struct ActionPages {
         ]
         let form: View = [
             "template": "form", "title": action.title, "subject": action.removes ? nil : names.first,
-            "help": action.help?.text(in: scope), "error": errors[""], "removes": action.removes,
+            "help": action.help.map { $0.text(in: scope) + keyNote }, "error": errors[""], "removes": action.removes,
             "names": names.map { name -> View in ["name": name] }, "csrf": page.csrfToken, "back": back,
             "href": Address.of(panel.id, [("action", action.id), ("parent", resources.parent)] + ids),
             "groups": Array(groups.prefix(fields.contains(where: \.isAdvanced) ? 2 : 1)),

@@ -69,20 +69,16 @@ final class Page {
     private func navigation(current: Panel?) -> [View] {
         // A panel without an entry belongs to the one that its pages lead up to.
         let above = (try? current?.up.last?.url(in: scope))?.dropFirst(Address.root.count).prefix { $0 != "?" }
-        var groups: [(title: String, links: [View])] = []
-        for panel in visit.site.panels.all {
-            guard let group = panel.group, isOffered(panel) else { continue }
-            let link: View = [
-                "title": panel.title, "icon": panel.icon, "href": Address.of(panel.id == "overview" ? "" : panel.id),
-                "isCurrent": panel.id == current?.id || panel.id[...] == above,
-            ]
-            if let index = groups.firstIndex(where: { $0.title == group }) {
-                groups[index].links.append(link)
-            } else {
-                groups.append((group, [link]))
+        return visit.site.panels.groups.compactMap { group in
+            let links = visit.site.panels.all.filter { $0.group == group && isOffered($0) }.map { panel -> View in
+                [
+                    "title": panel.title, "icon": panel.icon,
+                    "href": Address.of(panel.id == "overview" ? "" : panel.id),
+                    "isCurrent": panel.id == current?.id || panel.id[...] == above,
+                ]
             }
+            return links.isEmpty ? nil : ["title": group, "links": links]
         }
-        return groups.map { ["title": $0.title, "links": $0.links] }
     }
 
     /// The projects and domains that the user can switch to.

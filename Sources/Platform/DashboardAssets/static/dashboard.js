@@ -61,7 +61,9 @@ async function keepFresh() {
 function showDialog(page) {
   dialog.replaceChildren(page.querySelector("[data-content]"));
   if (!dialog.open) dialog.showModal();
-  dialog.querySelector("[aria-invalid], .field :is(input, select, textarea), [data-cancel]")?.focus();
+  const first = dialog.querySelector("[aria-invalid]") ?? dialog.querySelector(".field :is(input, select, textarea), [data-cancel]");
+  first?.focus();
+  if (first?.type === "text") first.select();
 }
 
 async function openDialog(url) {

@@ -1,0 +1,327 @@
+"""The dashboard over plain HTTP: sessions, objects, images, volumes, identity and the store's pages."""
+
+import csv
+import io
+import json
+import random
+import subprocess
+import unittest
+import urllib.parse
+
+from dashboard_client import MARKUP, Cloud, Visitor, check_pages
+from ringfort import call, ringfort_json
+from test_join import eventually
+from volume_api import VolumeAPI
+
+CLOUD = None
+
+
+def setUpModule():
+    global CLOUD
+    CLOUD = Cloud()
+    unittest.addModuleCleanup(CLOUD.remove)
+    CLOUD.start()
+
+
+class DashboardTestCase(unittest.TestCase):
+    """Each test works as a member of a project of its own."""
+
+    def setUp(self):
+        self.name = self.id().rsplit(".", 1)[1].replace("_", "-")[:50].strip("-")
+        self.admin = CLOUD.visitor()
+        self.project_page = self.admin.do(self.admin.get("projects"), "Create project", name=self.name)
+        self.user = self.add_user("member")
+
+    def add_user(self, role, name=None):
+        name = name or f"{role}-{self.name}"
+        self.admin.do(self.admin.get("users"), "Create user", name=name, password="pw", project=self.name, role=role)
+        return CLOUD.visitor(name, "pw")
+
+    def make_bucket(self, **fields):
+        return self.user.do(self.user.get("buckets"), "Create bucket", name=self.name, **fields)
+
+    def wait_for(self, panel, name, state):
+        def row():
+            row = self.user.get(panel).row(name)
+            return row if row and state in row.text else None
+
+        return eventually(row, f"{name} is {state}", 120)
+
+
+class SessionTests(DashboardTestCase):
+    def test_the_address_is_printed_and_asks_to_sign_in(self):
+        ready, line = CLOUD.out.read_text().splitlines()[:2]
+        self.assertTrue(ready.startswith("ready "))
+        self.assertTrue(line.startswith(f"Dashboard http://127.0.0.1:{CLOUD.cloud_port}/dashboard/ "), line)
+        self.assertNotIn(CLOUD.credentials()["ST_KEY"], CLOUD.out.read_text())
+        stranger = Visitor(CLOUD.cloud_port)
+        for url in ("/dashboard", "volumes", "store", "download?id=a/b", "openrc"):
+            self.assertIn("Sign in to Ringfort", stranger.get(url).text, url)
+        self.assertEqual(stranger.send("PUT", "upload?id=a/b", b"x", {"X-Requested-With": "test"}).status, 401)
+
+    def test_signing_in(self):
+        visitor = Visitor(CLOUD.cloud_port)
+        refused = visitor.submit(visitor.get("volumes"), user=MARKUP, password="wrong")
+        self.assertEqual(refused.errors, ["The user name or password is wrong."])
+        self.assertIn(MARKUP, [field["value"] for field in refused.all("input")])
+        self.assertEqual(visitor.submit(refused, user=f"member-{self.name}", password="pw").url, "/dashboard/volumes")
+        for target in ("//example.com/", "/dashboard/../identity", "/dashboard/\\example.com"):
+            form = urllib.parse.urlencode({"user": f"member-{self.name}", "password": "pw", "next": target})
+            response = visitor.send("POST", "sign-in", form)
+            self.assertEqual(response.headers["Location"], "/dashboard/")
+            self.assertRegex(response.headers["Set-Cookie"], "; HttpOnly; SameSite=Lax")
+
+    def test_a_session_ends_with_its_token(self):
+        copy = Visitor(CLOUD.cloud_port)
+        copy.cookies = dict(self.user.cookies)
+        self.assertEqual(copy.get("").url, "/dashboard/")
+        self.user.click(self.user.get(""), "Sign out")
+        self.assertEqual(copy.get("").url, "/dashboard/sign-in")
+        other = CLOUD.visitor(f"member-{self.name}", "pw")
+        self.admin.do(self.admin.get("users").row(f"member-{self.name}"), "Edit", enabled=[])
+        self.assertEqual(other.get("").url, "/dashboard/sign-in")
+
+    def test_changes_need_the_csrf_token_and_the_own_origin(self):
+        url = "buckets?action=create"
+        for token in ("", "0" * 64, self.admin.csrf):
+            self.assertEqual(self.user.send("POST", url, f"name=forged&csrf={token}").status, 403)
+        body = f"name=forged&csrf={self.user.csrf}"
+        for headers in ({"Origin": f"http://127.0.0.1:{CLOUD.port}"}, {"Sec-Fetch-Site": "same-site"}):
+            self.assertEqual(self.user.send("POST", url, body, headers).status, 403)
+            self.assertEqual(self.user.send("POST", "sign-in", "user=a&password=b", headers).headers["Set-Cookie"], None)
+        self.user.get(url, name="forged")
+        self.assertIn("No buckets", self.user.get("buckets").text)
+
+    def test_switching_projects(self):
+        self.admin.do(self.project_page, "Add user", user="admin", role="reader")
+        old_token = self.admin.csrf
+        page = self.admin.click(self.admin.get(""), self.name)
+        self.assertIn(self.name, page.with_class("scope")[0].text)
+        self.assertEqual(self.admin.get("users").status, 403)
+        self.assertEqual(self.admin.post("sign-out", csrf=old_token).status, 403)
+
+    def test_malformed_requests_get_an_error(self):
+        for url, status in (
+            ("nothing", 404), ("volumes?id=%00", 400), ("volumes?id=missing", 404), ("volumes?action=nothing", 404),
+            ("volumes?action=delete", 400), ("volumes?marker=%ff", 404), ("objects", 404), ("objects?id=/", 404),
+            ("download?id=bucket", 400), ("versions?parent=x", 404), ("static/../panels/store.json", 404),
+        ):  # fmt: skip
+            self.assertEqual(self.user.send("GET", url).status, status, url)
+        self.assertEqual(self.user.send("POST", "volumes", b"x" * (1 << 20) + b"x").status, 413)
+
+
+class ObjectTests(DashboardTestCase):
+    def test_upload_browse_download_and_delete(self):
+        bucket = self.make_bucket()
+        self.user.do(bucket, "Create folder", name="empty")
+        names = ["a b+c?#%41.txt", "..", MARKUP]
+        for name in names:
+            self.user.upload(f"{self.name}/docs/{name}", name.encode(), type="text/plain")
+        self.assertIn("No objects", self.user.click(self.user.get(bucket.url), "empty").text)
+        folder = self.user.click(self.user.get(bucket.url), "docs")
+        for name in names:
+            self.assertEqual(self.user.click(folder.row(name), "Download").body, name.encode())
+            self.assertEqual(next(self.user.click(folder, name).main.all("pre")).raw_text, name)
+        self.assertEqual(self.user.do(self.user.click(folder, ".."), "Delete").url, folder.url)
+        self.assertIn("not empty", self.user.post(f"buckets?action=delete&id={self.name}").errors[0])
+        confirmation = self.user.get("objects", action="delete", id=[f"{self.name}/docs/", f"{self.name}/empty/"])
+        self.assertEqual([name.text for name in confirmation.main.all("li")], ["docs", "empty"])
+        self.user.submit(confirmation)
+        self.assertIn("No buckets", self.user.do(self.user.get("buckets"), "Delete").text)
+
+    def test_paging_and_search(self):
+        bucket = self.make_bucket()
+        for number in range(53):
+            self.user.upload(f"{self.name}/{number:02}" + ("/inner" if number >= 49 else ""), b"")
+        pages = [self.user.get(bucket.url)]
+        pages.append(self.user.click(pages[0], "Next page"))
+        names = [list(row.all("td"))[1].text for page in pages for row in page.all("tr") if row["data-key"]]
+        self.assertEqual(names, [f"{number:02}" for number in range(53)])
+        self.assertIsNone(pages[1].control("Next page"))
+        self.assertEqual(len(list(self.user.get(bucket.url + "&q=5").all("tr"))), 1 + 3)
+
+    def test_uploaded_pages_never_run(self):
+        self.make_bucket()
+        for name, kind in (("a.html", "text/html"), ("a.svg", "image/svg+xml"), ("a.js", "text/javascript")):
+            self.user.upload(f"{self.name}/{name}", b"<script>alert(1)</script>", type=kind)
+            headers = self.user.get("download", id=f"{self.name}/{name}").headers
+            self.assertEqual(headers["Content-Type"], "application/octet-stream")
+            self.assertEqual(headers["X-Content-Type-Options"], "nosniff")
+            self.assertRegex(headers["Content-Disposition"], "^attachment")
+            self.assertRegex(headers["Content-Security-Policy"], "^sandbox")
+            self.assertFalse(list(self.user.get("objects", id=f"{self.name}/{name}").main.all("script", "img")))
+
+    def test_multipart_upload_and_ranges(self):
+        self.make_bucket()
+        name, data = f"{self.name}/big file+é", random.Random(1).randbytes((5 << 20) + 1000)
+        url = "upload?" + urllib.parse.urlencode({"id": name})
+        upload = json.loads(self.user.post(f"{url}&step=begin").body)["upload"]
+        parts = [data[: 5 << 20], data[5 << 20 :]]
+        etags = [self.user.upload(name, part, upload=upload, part=1 + n)["etag"] for n, part in enumerate(parts)]
+        complete = f"{url}&step=complete&upload={urllib.parse.quote(upload)}"
+        self.assertEqual(self.user.post(complete, etags=",".join(reversed(etags))).status, 400)
+        self.assertEqual(self.user.post(complete, etags=",".join(etags)).status, 200)
+        download = self.user.get("download", id=name)
+        self.assertEqual(download.body, data)
+        piece = self.user.send("GET", download.url, headers={"Range": "bytes=10-19"})
+        self.assertEqual((piece.status, piece.body), (206, data[10:20]))
+
+    def test_share_links(self):
+        bucket = self.make_bucket()
+        self.user.upload(f"{self.name}/é ?.txt", b"shared")
+        link = urllib.parse.urlsplit(self.user.do(self.user.get(bucket.url).row("é ?.txt"), "Share").result)
+        self.assertEqual(call(link.port, "GET", f"{link.path}?{link.query}").body, b"shared")
+        self.user.do(self.user.click(bucket, "Bucket settings"), "Revoke share links")
+        self.assertEqual(call(link.port, "GET", f"{link.path}?{link.query}").status, 401)
+
+    def test_versions(self):
+        bucket = self.make_bucket(versions="on")
+        for text in (b"old", b"newer"):
+            self.user.upload(f"{self.name}/note", text)
+        page = self.user.get("objects", id=f"{self.name}/note")
+        self.assertEqual(self.user.click(page.row("3 B"), "Download").body, b"old")
+        self.user.do(page, "Delete")
+        self.assertIn("No objects", self.user.get(bucket.url).text)
+        self.user.do(self.user.click(bucket, "Versions and deleted objects").row("3 B"), "Make current")
+        self.assertEqual(self.user.get("download", id=f"{self.name}/note").body, b"old")
+
+    def test_policy_lifecycle_and_cors(self):
+        settings = self.user.click(self.make_bucket(), "Bucket settings")
+        self.user.upload(f"{self.name}/page", b"public")
+        self.assertIn("Create an access key", self.user.click(settings, "Edit policy").errors[0])
+        scripted = self.user.send("GET", settings.control("Edit policy")["href"], headers={"X-Requested-With": "test"})
+        self.assertIn("access key has been created", scripted.text)
+        for title in ("Edit policy", "Edit lifecycle rules", "Edit CORS rules"):
+            form = self.user.click(settings, title)
+            refused = self.user.submit(form, document="<nonsense")
+            self.assertEqual((refused.status, refused.result), (400, "<nonsense"))
+            self.assertTrue(refused.with_class("error"))
+            example = next(form.all("textarea"))["placeholder"]
+            self.user.do(settings, title, document=example)
+            stored = self.user.click(settings, title).result
+            self.assertIn(example.splitlines()[-3].strip(), stored)
+            self.user.do(settings, title, document=stored)
+        self.assertEqual(call(CLOUD.port, "GET", f"/{self.name}/page").body, b"public")
+        self.user.do(settings, "Edit policy", document="")
+        self.assertEqual(call(CLOUD.port, "GET", f"/{self.name}/page").status, 403)
+
+
+class ProjectTests(DashboardTestCase):
+    def test_images_volumes_snapshots_and_backups(self):
+        user = self.user
+        user.do(user.get("images"), "Upload image", name="disk", disk_format="raw", file=b"\1" * 4096)
+        user.do(self.wait_for("images", "disk", "Active"), "Create volume", name="data", size="1")
+        volume = user.click(self.wait_for("volumes", "data", "Available"), "data")
+        self.assertIsNotNone(volume.main.control("disk"))
+        for title, fields in (("Extend", {"new_size": "2"}), ("Create backup", {"name": "kept"})):
+            user.do(self.wait_for("volumes", "data", "Available"), title, **fields)
+        self.assertIn("2 GiB", self.wait_for("backups", "kept", "Available").text)
+        user.do(self.wait_for("volumes", "data", "Available"), "Create snapshot", name="before")
+        user.do(self.wait_for("snapshots", "before", "Available"), "Create volume", name="copy")
+        user.do(self.wait_for("volumes", "copy", "Available"), "Delete")
+        eventually(lambda: not user.get("volumes").row("copy"), "the volume is gone", 120)
+        user.do(user.get("images").row("disk"), "Edit", name="renamed", protected="on")
+        self.assertIsNone(user.get("images").row("renamed").control("Delete"))
+
+    def test_an_error_stands_beside_its_field(self):
+        self.admin.do(self.project_page, "Edit volume quotas", volumes="0")
+        form = self.user.click(self.user.get("volumes"), "Create volume")
+        refused = self.user.submit(form, name=MARKUP, size="1.5")
+        inputs = {field["name"]: field for field in refused.form.all("input")}
+        self.assertEqual((inputs["name"]["value"], inputs["size"]["value"]), (MARKUP, "1.5"))
+        self.assertEqual([name for name, field in inputs.items() if field["aria-invalid"]], ["size"])
+        self.assertRegex(self.user.submit(refused, size="1").errors[0], "(?i)exceed")
+
+    def test_readers_and_other_projects(self):
+        self.user.do(self.user.get("volumes"), "Create volume", name="private", size="1")
+        key = self.wait_for("volumes", "private", "Available")["data-key"]
+        reader = self.add_user("reader")
+        self.assertNotIn("?action=create", " ".join(check_pages(self, reader)).replace("credentials?action", ""))
+        self.assertIsNone(reader.get("volumes", id=key).main.control("Delete"))
+        self.assertEqual(reader.post(f"volumes?action=delete&id={key}").status, 403)
+        self.admin.do(self.admin.get("projects"), "Create project", name="elsewhere")
+        self.admin.do(self.admin.get("users"), "Create user", name="outsider", password="pw", project="elsewhere")
+        outsider = CLOUD.visitor("outsider", "pw")
+        self.assertEqual(outsider.get("volumes", id=key).status, 404)
+        self.assertEqual(outsider.post(f"volumes?action=delete&id={key}").status, 404)
+        self.assertIsNone(outsider.get("volumes", all=1).row("private"))
+        self.assertIn(self.name, self.admin.get("volumes", all=1).row("private").text)
+        self.admin.do(self.admin.get("users"), "Create user", name="homeless", password="pw")
+        check_pages(self, CLOUD.visitor("homeless", "pw"))
+
+    def test_exports_start_no_formula(self):
+        self.user.do(self.user.get("volumes"), "Create volume", name='=1+"1",2', size="1")
+        rows = list(csv.DictReader(io.StringIO(self.user.click(self.user.get("volumes"), "CSV").body.decode())))
+        self.assertEqual([(row["Name"], row["Size"]) for row in rows], [("'=1+\"1\",2", "1 GiB")])
+
+    def test_client_settings_and_keys(self):
+        user = self.add_user("member", "o'hara $(x)")
+        page = user.get("account")
+        script = user.click(page, "openrc").body.decode() + 'echo "$OS_USERNAME/$OS_PASSWORD"'
+        shell = subprocess.run(["bash", "-c", script], input="pw\n", capture_output=True, text=True)
+        self.assertEqual(shell.stdout, "o'hara $(x)/pw\n")
+        self.assertIn('username: "o\'hara $(x)"', user.click(page, "clouds.yaml").body.decode())
+        settings = user.do(page, "Create access key").result
+        self.assertIn(f"AWS_ENDPOINT_URL=http://127.0.0.1:{CLOUD.port}\n", settings)
+        self.assertIn(user.do(user.get("account"), "Show secret key").result, settings)
+        self.assertRegex(user.do(page, "Create credential", name="ci").result, r"SECRET=\S{20}")
+        wrong = user.submit(user.click(page, "Change password"), original_password="no", password="new")
+        self.assertEqual(wrong.status, 403)
+        user.do(page, "Change password", original_password="pw", password="new")
+        self.assertEqual(CLOUD.visitor("o'hara $(x)", "new").get("").url, "/dashboard/")
+
+
+class AdministratorTests(DashboardTestCase):
+    def test_every_page_with_names_full_of_markup(self):
+        admin = self.admin
+        name = "!" + MARKUP[:60]
+        for panel in ("project", "group", "domain", "role"):
+            admin.do(admin.get(f"{panel}s"), f"Create {panel}", name=name, description=MARKUP)
+        admin.do(admin.get("users"), "Create user", name=name, password="pw", project=name)
+        admin.do(admin.click(admin.get("groups"), name), "Add user", user=name)
+        admin.do(admin.get("images"), "Upload image", name=MARKUP, disk_format="raw", file=b"\1" * 512)
+        admin.do(admin.get("account"), "Create access key")
+        for bucket in ("bucket", "~" + MARKUP):
+            admin.do(admin.get("buckets"), "Create bucket", name=bucket, versions="on")
+        admin.upload(f"bucket/{MARKUP}/inner", b"")
+        admin.upload(f"bucket/{MARKUP}", MARKUP.encode(), type="text/html")
+        admin.do(admin.get("volumes"), "Create volume", name=MARKUP, size="1", metadata=f"{name[:9]}={MARKUP}")
+        self.user = admin
+        for title in ("Create snapshot", "Create backup"):
+            admin.do(self.wait_for("volumes", MARKUP, "Available"), title, name=MARKUP)
+        self.assertGreater(len(check_pages(self, admin)), 60)
+
+    def test_the_store(self):
+        page = self.admin.get("store")
+        self.assertIn("With 1 storage node", page.text)
+        self.assertEqual(sum(row.text.count("/d") > 0 and any(row.all("progress")) for row in page.all("tr")), 4)
+
+        def auditor():
+            workers = ringfort_json("workers", "list", "--data", CLOUD.data)["workers"]
+            return next(worker for worker in workers if worker["name"] == "auditor")
+
+        self.admin.do(self.admin.get("workers").row("auditor"), "Set pace", pace="12345")
+        self.admin.do(self.admin.get("workers").row("auditor"), "Pause")
+        eventually(lambda: (auditor()["state"], auditor()["pace"]) == ("paused", 12345), "the auditor pauses", 60)
+        self.assertEqual(self.user.get("workers").status, 403)
+        token = self.token_of(f"member-{self.name}")
+        for method, path in (("GET", "status"), ("GET", "traffic"), ("PUT", "workers/any/auditor")):
+            for headers, status in (({}, 401), ({"X-Auth-Token": token}, 403)):
+                self.assertEqual(call(CLOUD.cloud_port, method, f"/store/v1/{path}", None, headers).status, status)
+
+    def token_of(self, user):
+        return VolumeAPI(CLOUD, CLOUD.cloud_port, user, "pw", self.name).token
+
+
+class DeploymentTests(unittest.TestCase):
+    def test_public_addresses_and_restarts(self):
+        cloud = Cloud("--public-url", "https://s3.example.com", "--cloud-public-url", "https://cloud.example.com")
+        self.addCleanup(cloud.remove)
+        visitor = cloud.start().visitor()
+        self.assertEqual(visitor.send("GET", "", headers={"Host": "s3.example.com"}).status, 403)
+        form = urllib.parse.urlencode({"user": "admin", "password": cloud.credentials()["ST_KEY"]})
+        proxied = {"Host": "cloud.example.com", "Origin": "https://cloud.example.com"}
+        self.assertIn("; Secure", visitor.send("POST", "sign-in", form, proxied).headers["Set-Cookie"])
+        self.assertEqual(cloud.stop(), 0)
+        cloud.start()
+        self.assertEqual(visitor.get("buckets").url, "/dashboard/buckets")
