@@ -88,7 +88,9 @@ class SessionTests(DashboardTestCase):
         body = f"name=forged&csrf={self.user.csrf}"
         for headers in ({"Origin": f"http://127.0.0.1:{CLOUD.port}"}, {"Sec-Fetch-Site": "same-site"}):
             self.assertEqual(self.user.send("POST", url, body, headers).status, 403)
-            self.assertEqual(self.user.send("POST", "sign-in", "user=a&password=b", headers).headers["Set-Cookie"], None)
+            self.assertEqual(
+                self.user.send("POST", "sign-in", "user=a&password=b", headers).headers["Set-Cookie"], None
+            )
         self.user.get(url, name="forged")
         self.assertIn("No buckets", self.user.get("buckets").text)
 
@@ -196,10 +198,10 @@ class ObjectTests(DashboardTestCase):
             refused = self.user.submit(form, document="<nonsense")
             self.assertEqual((refused.status, refused.result), (400, "<nonsense"))
             self.assertTrue(refused.with_class("error"))
-            example = next(form.all("textarea"))["placeholder"]
+            example = form.control("Use the example")["data-example"]
             self.user.do(settings, title, document=example)
             stored = self.user.click(settings, title).result
-            self.assertIn(example.splitlines()[-3].strip(), stored)
+            self.assertIn("".join(example.splitlines()[-3].split()), "".join(stored.split()))
             self.user.do(settings, title, document=stored)
         self.assertEqual(call(CLOUD.port, "GET", f"/{self.name}/page").body, b"public")
         self.user.do(settings, "Edit policy", document="")
@@ -252,7 +254,7 @@ class ProjectTests(DashboardTestCase):
     def test_exports_start_no_formula(self):
         self.user.do(self.user.get("volumes"), "Create volume", name='=1+"1",2', size="1")
         rows = list(csv.DictReader(io.StringIO(self.user.click(self.user.get("volumes"), "CSV").body.decode())))
-        self.assertEqual([(row["Name"], row["Size"]) for row in rows], [("'=1+\"1\",2", "1 GiB")])
+        self.assertEqual([(row["Name"], row["Size"]) for row in rows], [('\'=1+"1",2', "1 GiB")])
 
     def test_client_settings_and_keys(self):
         user = self.add_user("member", "o'hara $(x)")

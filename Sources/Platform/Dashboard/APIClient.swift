@@ -83,7 +83,14 @@ final class APIClient {
         }
         var call = try prepare(method, path, headers)
         call.deadline = .now + Self.timeout
-        return try checked { try site.loopback.client.send(call, body: bytes.map { .bytes($0) } ?? .none) }
+        return try checked {
+            let response = try site.loopback.client.send(call, body: bytes.map { .bytes($0) } ?? .none)
+            // Orchestration redirects from a stack's id to its full path. The host in it is the public one.
+            guard method == "GET", response.status == 302,
+                let target = response.header("location").flatMap({ HTTPURL($0) })
+            else { return response }
+            return try site.loopback.client.send(try prepare(method, target.path, headers))
+        }
     }
 
     /// Passes the body of the browser's PUT on.

@@ -15,10 +15,10 @@ struct Scope {
     func with(_ item: JSONValue) -> Scope { Scope(item: item, variables: variables) }
 }
 
-/// A path with fallbacks and filters, such as `name??id|short` or `addresses.*.addr|code`.
+/// A path with fallbacks and filters, such as `name??id` or `addresses.*.addr|code`.
 struct Expression: Sendable {
     enum Filter: String {
-        case text, first, count, not, yesno, bytes, mebibytes, number, duration, short, pairs, lines, wrap, base64, xml
+        case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
         case `where`, get, integer, or
         // These leave the value alone and say how it is shown, or put into a URL.
         case status, time, code, link, meter, path
@@ -57,25 +57,22 @@ struct Expression: Sendable {
     }
 
     private static func apply(_ filter: Filter, _ argument: String, to value: JSONValue) -> JSONValue {
-        let pairs = { (value.members ?? []).map { "\($0.name)=\($0.value.plain)" } }
         switch filter {
         case .status, .time, .code, .link, .meter, .path: return value
         case .text: return .string(value.plain)
         case .first: return value.elements.first ?? .null
         case .count: return .integer(value.elements.count)
-        case .not: return .bool(!value.isTrue)
         case .yesno: return value.isTrue ? "Yes" : "No"
         case .bytes: return JSONValue(value.quantity.map(Format.bytes))
         case .mebibytes: return JSONValue(value.quantity.map { Format.bytes($0 * 1_048_576) })
         case .number: return JSONValue(value.quantity.map(Format.number))
         case .duration: return JSONValue(value.quantity.map(Format.duration))
-        case .short: return .string(String(value.plain.prefix(8)))
-        case .pairs: return .array(pairs().map { .string($0) })
-        case .lines: return .string(pairs().joined(separator: "\n"))
+        case .pairs: return .array((value.members ?? []).map { .string("\($0.name)=\($0.value.plain)") })
         case .wrap: return .array(value.elements.map { .object([JSONMember(argument, $0)]) })
         case .base64:
             return value.isEmpty ? .null : .string(String(decoding: ByteText.base64(value.plain.utf8), as: UTF8.self))
         case .xml: return value.isEmpty ? .null : .string(Format.indented(xml: value.plain))
+        case .json: return value.isEmpty ? .null : .string(Format.indented(value))
         case .get: return value.at([argument])
         case .integer: return Int(value.plain).map { .integer($0) } ?? .null
         case .or: return value.isEmpty ? .string(argument) : value

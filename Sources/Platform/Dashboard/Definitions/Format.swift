@@ -1,3 +1,5 @@
+import JSON
+
 /// Numbers and documents as people read them.
 enum Format {
     /// With thousands separators, and a decimal place below 100 where there is one.
@@ -23,6 +25,13 @@ enum Format {
         let units: [(seconds: Double, name: String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
         let unit = units.first { seconds >= $0.seconds } ?? (1, "s")
         return "\(number((seconds / unit.seconds).rounded(.down))) \(unit.name)"
+    }
+
+    static func indented(_ json: JSONValue, by indent: String = "") -> String {
+        let inner = indent + "  "
+        guard case .object(let members) = json, !members.isEmpty else { return json.text }
+        let lines = members.map { "\(inner)\(JSONValue.string($0.name).text): \(indented($0.value, by: inner))" }
+        return "{\n\(lines.joined(separator: ",\n"))\n\(indent)}"
     }
 
     /// One element on each line. Elements without children keep their content as it is.

@@ -107,8 +107,7 @@ const clickHandlers = {
   },
   "dialog [data-cancel]": () => dialog.close(),
   "[data-example]"(button) {
-    const field = document.getElementById(button.dataset.example);
-    field.value = field.placeholder;
+    button.closest(".field").querySelector("textarea").value = button.dataset.example;
   },
   "[data-copy]"(button) {
     button.closest(".field").querySelector("textarea").select();
