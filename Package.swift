@@ -130,6 +130,12 @@ let package = Package(
             ]),
 
         target("Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit"]),
+        target(
+            "Compute", "Platform/Compute",
+            [
+                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "PlatformClients",
+                "Hypervisor", "HostNetwork", "CCrypto", nioCore, logging,
+            ]),
 
         target(
             "Identity", "Platform/Identity",
@@ -171,7 +177,7 @@ let package = Package(
                 // Placement
                 "Placement",
                 // Servers
-
+                "Compute",
                 // Stacks
 
                 // The dashboard

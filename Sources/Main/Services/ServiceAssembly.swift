@@ -10,7 +10,7 @@ let serviceAssemblies: [any ServiceAssembly.Type] = [
     // Placement
     PlacementAssembly.self,
     // Servers
-
+    ComputeAssembly.self,
     // Stacks
 
     // The dashboard

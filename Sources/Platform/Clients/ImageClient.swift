@@ -56,14 +56,22 @@ package struct ImageClient: Sendable {
         }
     }
 
+    /// The images with these values of fields or properties, newest first, and at most 1,000.
+    package func list(_ filters: [(name: String, value: String)]) throws -> [Image] {
+        let query = filters + [("limit", "1000")]
+        let body = try service.send("GET", ["v2", "images"], query: query, as: caller, requestID: requestID).body
+        return (body?["images"]?.array ?? []).map(Image.init)
+    }
+
     /// Creates an image that waits for its bytes.
     package func create(
         name: String, diskFormat: String, containerFormat: String, visibility: String, isProtected: Bool,
-        properties: [String: String]
+        properties: [String: String], minDisk: Int = 0, minRAM: Int = 0
     ) throws -> Image {
         let fields: JSONValue = [
             "name": .string(name), "disk_format": .string(diskFormat), "container_format": .string(containerFormat),
-            "visibility": .string(visibility), "protected": .bool(isProtected),
+            "visibility": .string(visibility), "protected": .bool(isProtected), "min_disk": .integer(minDisk),
+            "min_ram": .integer(minRAM),
         ]
         let body = fields.with(properties.sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) })
         return Image(try send("POST", [], body: body).body ?? .null)

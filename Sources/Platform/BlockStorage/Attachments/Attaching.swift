@@ -42,17 +42,18 @@ struct Attaching: Sendable {
     func create(_ call: Call) throws -> Reply {
         struct Request: Decodable {
             let volumeUUID: String
-            let instanceUUID: String?
+            let id, instanceUUID: String?
             let connector: JSONValue?
             let mode: VolumeAttachment.Mode?
         }
         let request: Request = try call.decode("attachment")
+        guard request.id == nil || call.isByService else { throw Fault.chosenID }
         let connector = try Connector.read(request.connector)
         return try context.write { change in
             var volume = try call.find(Volume.self, request.volumeUUID, in: change.rows)
             let attachment = try volume.attach(
                 instance: request.instanceUUID.nonEmpty, host: connector?.host, device: connector?.mountpoint,
-                mode: request.mode, as: connector == nil ? .reserved : .attaching, change)
+                mode: request.mode, as: connector == nil ? .reserved : .attaching, id: call.newID(request.id), change)
             return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
         }
     }

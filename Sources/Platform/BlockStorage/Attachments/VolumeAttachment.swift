@@ -69,7 +69,7 @@ extension Volume {
     mutating func attach(
         instance: String?, host: String?, device: String?, mode: VolumeAttachment.Mode?,
         as status: VolumeAttachment.Status,
-        isExport: Bool = false, _ change: Change
+        isExport: Bool = false, id attachmentID: String = UUIDText.make(), _ change: Change
     ) throws -> VolumeAttachment {
         try require(.available, .reserved, .attaching, .inUse, to: "attach it")
         _ = try existingDisk()
@@ -81,7 +81,7 @@ extension Volume {
             throw Fault.invalid("Invalid attaching mode 'rw' for volume \(id), which is read-only.")
         }
         let attachment = VolumeAttachment(
-            id: UUIDText.make(), projectID: projectID, volumeID: id,
+            id: attachmentID, projectID: projectID, volumeID: id,
             instanceID: try instance.map { try Validation.uuid($0, "instance_uuid") },
             hostName: try Validation.text(host, "host_name"), device: try Validation.text(device, "mountpoint"),
             mode: mode ?? (isReadonly == true ? .ro : .rw), status: status, isExport: isExport, isServed: isExport,

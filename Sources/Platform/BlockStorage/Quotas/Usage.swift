@@ -1,3 +1,4 @@
+import PlatformClients
 import PlatformKit
 import SQL
 
@@ -60,6 +61,8 @@ enum Usage {
     static func require(
         _ requested: [String: Int], in project: String, _ rows: SQLConnection, name: (String) -> String = { $0 }
     ) throws {
+        // The compute service's quotas limit the disks of servers.
+        guard project != VolumeClient.serverDiskProject else { return }
         let (quotas, used) = (try Quotas(of: project, builtIn: builtInLimits, in: rows), try of(project, in: rows))
         do { try quotas.require(requested, used: used) } catch {
             throw Fault(

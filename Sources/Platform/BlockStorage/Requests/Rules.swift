@@ -39,6 +39,12 @@ extension Call {
         return item
     }
 
+    /// The id for a new resource. Another service may choose it, so that it can repeat a request after a crash.
+    func newID(_ chosen: String?) throws -> String {
+        guard let chosen, isByService else { return UUIDText.make() }
+        return try Validation.uuid(chosen, "id")
+    }
+
     /// A query parameter that is true or false.
     func flag(_ name: String) throws -> Bool {
         guard let text = query(name) else { return false }
@@ -58,6 +64,8 @@ extension Call {
 }
 
 extension Fault {
+    static let chosenID = Fault.invalid("Additional properties are not allowed ('id' was unexpected).")
+
     static func notFound(_ kind: String, _ id: String) -> Fault {
         Fault(404, "\(kind) \(id.prefix(255)) could not be found.")
     }

@@ -40,11 +40,12 @@ struct SnapshotHandlers: Sendable {
         struct Request: Decodable {
             /// Cinder takes `null` for a volume that does not exist.
             let volumeID: JSONValue
-            let name, displayName, description: String?
+            let id, name, displayName, description: String?
             let force: Bool?
             let metadata: [String: String]?
         }
         let request: Request = try call.decode("snapshot")
+        guard request.id == nil || call.isByService else { throw Fault.chosenID }
         // Cinder allows it from 3.66. The openstack client then leaves `force` out, but its SDK still sends 3.65.
         let allowsAttached = request.force ?? call.speaks(65)
         return try context.start { change in
@@ -52,7 +53,7 @@ struct SnapshotHandlers: Sendable {
             try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
             let disk = try volume.diskToCopy(in: change.rows)
             var snapshot = Snapshot(
-                id: UUIDText.make(), projectID: volume.projectID, userID: call.userID,
+                id: try call.newID(request.id), projectID: volume.projectID, userID: call.userID,
                 name: try Validation.text(request.name ?? request.displayName, "name"),
                 description: try Validation.text(request.description, "description"), volumeID: volume.id,
                 typeID: volume.typeID, size: volume.size, metadata: try Validation.metadata(request.metadata),

@@ -131,6 +131,8 @@ struct VolumeActions: Sendable {
         struct Request: Decodable {
             let imageName: String
             let diskFormat, containerFormat, visibility: String?
+            /// An image that the compute service has created for the volume's bytes.
+            let imageID: String?
             let force, protected: Bool?
         }
         let request: Request = try call.decode("os-volume_upload_image")
@@ -149,10 +151,18 @@ struct VolumeActions: Sendable {
         }
         let images = try context.images(for: call)
         let visibility = request.visibility.nonEmpty ?? "private"
-        let image = try images.create(
-            name: Validation.requiredText(request.imageName, "image_name"), diskFormat: format,
-            containerFormat: container,
-            visibility: visibility, isProtected: request.protected ?? false, properties: properties)
+        let existing = try request.imageID.map { id in
+            guard call.isByService, call.caller?.isService == true, let image = try images.find(id) else {
+                throw Fault.invalid("Only a service can upload to an existing image.")
+            }
+            return image
+        }
+        let image =
+            try existing
+            ?? images.create(
+                name: Validation.requiredText(request.imageName, "image_name"), diskFormat: format,
+                containerFormat: container, visibility: visibility, isProtected: request.protected ?? false,
+                properties: properties)
         do {
             return try context.start { change in
                 var (volume, disk) = try uploadable(change.rows)
@@ -172,7 +182,7 @@ struct VolumeActions: Sendable {
                 return (job, Reply(202, ["os-volume_upload_image": view]))
             }
         } catch let fault as Fault {
-            try? images.delete(image.id)
+            if existing == nil { try? images.delete(image.id) }
             throw fault
         }
     }

@@ -6,6 +6,7 @@ import SQL
 
 /// The body of `POST /volumes`.
 struct CreateVolumeRequest: Decodable {
+    var id: String?
     var size: Int?
     var name, displayName, description, displayDescription, volumeType, availabilityZone: String?
     var snapshotID, sourceVolid, imageRef, imageID, backupID, consistencygroupID, groupID: String?
@@ -18,6 +19,7 @@ struct CreateVolumeRequest: Decodable {
         guard [snapshotID.nonEmpty, sourceVolid.nonEmpty, image, backupID.nonEmpty].compactMap({ $0 }).count <= 1 else {
             throw Fault.invalid("Invalid input received: May specify only one of snapshot, image, volume or backup.")
         }
+        guard id == nil || call.isByService || !call.speaks(53) else { throw Fault.chosenID }
         guard backupID.nonEmpty == nil || call.speaks(47) else {
             throw Fault.invalid("backup_id needs microversion 3.47 or later.")
         }
@@ -44,7 +46,7 @@ struct VolumeCreation {
     /// `image` has been looked up with the caller's token. There is no job if no backend suits the volume.
     func prepare(_ request: CreateVolumeRequest, image: ImageClient.Image?) throws -> (Volume, Job?) {
         var volume = Volume(
-            id: UUIDText.make(), projectID: try call.projectID, userID: call.userID,
+            id: try call.newID(request.id), projectID: try call.projectID, userID: call.userID,
             name: try Validation.text(request.name ?? request.displayName, "name"),
             description: try Validation.text(request.description ?? request.displayDescription, "description"),
             size: 0, status: .creating, typeID: "", metadata: try Validation.metadata(request.metadata),

@@ -1,0 +1,166 @@
+import Daemon
+import Hypervisor
+import JSON
+import Logging
+import Messaging
+import PlatformClients
+import PlatformKit
+import SQL
+import Synchronization
+
+/// The compute agent of this host: registers it, reports that it is alive, and runs commands on its guests.
+final class Agent: Sendable {
+    /// A command that is running, or whose response nobody has fetched yet.
+    private struct Operation {
+        let command: AgentCommand
+        var response: JSONValue?
+    }
+
+    /// Commands that can run at once. Most of the time they wait for a guest.
+    private static let threads = 24
+    private static let cpuAllocationRatio = 4.0
+
+    let context: Context
+    let driver: any HypervisorDriver
+    private let pool = WorkerPool(named: "compute agent", threads: Agent.threads)
+    /// By server.
+    private let operations = Mutex<[String: Operation]>([:])
+    /// Whether the driver has reported a change that the reconciler has not looked at.
+    let hasNews = Mutex(true)
+
+    init(context: Context, driver: any HypervisorDriver) {
+        self.context = context
+        self.driver = driver
+    }
+
+    var name: String { context.configuration.hostName }
+
+    /// MiB that are left for the host itself.
+    static func reservedMemory(of total: Int) -> Int { min(512, total / 2) }
+
+    func open() throws {
+        try pool.start()
+        driver.observe { [weak self] _ in self?.hasNews.withLock { $0 = true } }
+        try register()
+    }
+
+    func close() {
+        pool.close()
+        driver.close()
+    }
+
+    // MARK: The host
+
+    func heartbeat() throws {
+        let changed = try context.write { change in
+            try change.rows.run(
+                "UPDATE compute_host SET updated_at = ? WHERE name = ? AND node_id = ?",
+                [.integer(change.now), .text(name), .text(context.configuration.nodeID)])
+        }
+        if changed == 0 { try register() }
+    }
+
+    private func register() throws {
+        let (resources, configuration) = (try driver.resources(), context.configuration)
+        var host = try context.write { change in
+            let known = try Host.find(named: name, in: change.rows)
+            guard known == nil || known?.nodeID == configuration.nodeID || known?.isUp == false else {
+                throw Fault.conflict("Another node is running as compute host \(name). Choose another --host-name.")
+            }
+            if let known { return known }
+            let host = Host(id: UUIDText.make(), number: try change.nextNumber(of: Host.table), name: name)
+            try host.insert(in: change.rows)
+            return host
+        }
+        // The inventory is written only when the hardware has changed, so that an operator's ratios stay.
+        if (host.vcpus, host.ram) != (resources.vcpus, resources.memoryMiB) {
+            let inventories: [String: PlacementClient.Inventory] = [
+                "VCPU": .init(total: resources.vcpus, allocationRatio: Self.cpuAllocationRatio),
+                "MEMORY_MB": .init(total: resources.memoryMiB, reserved: Self.reservedMemory(of: resources.memoryMiB)),
+            ]
+            try context.placement("").ensureProvider(host.id, name: name, inventories: inventories)
+        }
+        try context.write { change in
+            host = try Host.find(host.id, in: change.rows) ?? host
+            (host.nodeID, host.ipAddress, host.address) = (
+                configuration.nodeID, configuration.address, resources.address
+            )
+            (host.vcpus, host.ram, host.virtType) = (resources.vcpus, resources.memoryMiB, resources.virtType)
+            (host.architecture, host.cpuModel) = (resources.architecture, resources.cpuModel)
+            (host.hypervisorVersion, host.updatedAt) = (resources.hypervisorVersion, change.now)
+            try host.update(in: change.rows)
+        }
+    }
+
+    // MARK: Commands
+
+    /// The response has a `result`, or the `status` and `message` of a failure, or nothing while the command runs.
+    func handle(_ call: MethodCall) -> JSONValue {
+        guard let command = try? ValueDecoder.decode(AgentCommand.self, from: call["command"], named: "command") else {
+            return ["status": 501, "message": "The compute host runs another version of Ringfort."]
+        }
+        guard command.job != nil else { return respond(to: command) }
+        var response: JSONValue = [:]
+        _ = Timestamp.poll(seconds: 4) {
+            begin(command)
+            return operations.withLock { operations in
+                guard let operation = operations[command.server], operation.command == command,
+                    let result = operation.response
+                else { return false }
+                (response, operations[command.server]) = (result, nil)
+                return true
+            }
+        }
+        return response
+    }
+
+    /// Starts a command, unless another one is running on the guest or the same one has a response waiting.
+    func begin(_ command: AgentCommand) {
+        let isFree = operations.withLock { operations in
+            if let last = operations[command.server], last.response == .none || last.command == command { return false }
+            operations[command.server] = Operation(command: command)
+            return true
+        }
+        guard isFree else { return }
+        pool.submit { [self] activity in
+            guard case .active = activity else { return }
+            let response = respond(to: command)
+            operations.withLock {
+                $0[command.server] = command.job == nil ? nil : Operation(command: command, response: response)
+            }
+        }
+    }
+
+    /// Forgets responses that no job is going to fetch.
+    func dropResponses(keeping busy: Set<String>) {
+        operations.withLock { $0 = $0.filter { $0.value.response == .none || busy.contains($0.key) } }
+    }
+
+    private func respond(to command: AgentCommand) -> JSONValue {
+        do { return ["result": try GuestOperation(agent: self, command: command).run()] } catch {
+            let fault = Self.fault(error)
+            if fault.status == 500 || command.method == .reconcile {
+                context.logger.warning(
+                    "A command on a guest has failed",
+                    metadata: ["server": "\(command.server)", "command": "\(command.method)", "reason": "\(error)"])
+            }
+            return ["status": .integer(Int(fault.status)), "message": fault.message.stored]
+        }
+    }
+
+    private static func fault(_ error: any Error) -> Fault {
+        if Workflow.isInterruption(error) {
+            return Fault(503, "The compute host is busy or cannot reach the database.")
+        }
+        guard let failure = error as? HypervisorError else {
+            return error as? Fault ?? Fault(500, "An unexpected error occurred.")
+        }
+        switch failure {
+        case .noSuchGuest, .wrongState: return Fault(409, failure.description)
+        case .invalid: return Fault(400, failure.description)
+        case .unsupported: return Fault(501, failure.description)
+        case .unavailable: return Fault(503, failure.description)
+        case .failed: return Fault(500, failure.description)
+        }
+    }
+}

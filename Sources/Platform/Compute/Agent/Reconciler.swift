@@ -1,0 +1,131 @@
+import Hypervisor
+import JSON
+import Logging
+import PlatformKit
+import SQL
+import Synchronization
+
+/// Compares this host's guests with the servers that should be here. Servers with a job are left to it.
+final class Reconciler: Sendable {
+    /// Seconds between passes when the driver reports nothing, and between attempts to start one guest.
+    private static let interval = 15 * Timestamp.second
+
+    private struct State {
+        var lastPass: Int64 = 0
+        var passes = 0
+        /// When each guest was last handed to the agent.
+        var attempts: [String: Int64] = [:]
+    }
+
+    private let agent: Agent
+    private let state = Mutex(State())
+
+    init(agent: Agent) { self.agent = agent }
+
+    func runIfDue() throws {
+        let (now, context) = (Timestamp.now, agent.context)
+        let hasNews = agent.hasNews.withLock { news in
+            defer { news = false }
+            return news
+        }
+        guard hasNews || state.withLock({ abs(now - $0.lastPass) >= Self.interval }) else { return }
+        state.withLock { state in
+            state.lastPass = now
+            state.attempts = state.attempts.filter { abs(now - $0.value) < Self.interval }
+        }
+        let select = """
+            SELECT \(NetworkCache.columns), host, vm_state, power_state FROM server
+            WHERE deleted_at IS NULL AND (host = ?1 OR other_host = ?1)
+            """
+        let rows = try context.read { try $0.rows(select, [.text(agent.name)]) }
+        var guests = try agent.driver.guests()
+        var differing: [String] = []
+        for row in rows {
+            let id = row.text("id") ?? ""
+            let guest = guests.removeValue(forKey: id)
+            guard row.text("last_job_id") == nil else { continue }
+            let ports = try (row.json("interfaces").array ?? []).map { $0.field("port_id") }
+            let hasStalePort =
+                guest?.state == .running && guest?.interfaces.contains { !ports.contains($0.portID) } == true
+            let power = Self.power(guest?.state)
+            let isExpected =
+                power == row.number("power_state") && power != Server.Power.crashed && !hasStalePort
+                && (row.text("vm_state") != "active" || power == Server.Power.running)
+            if row.text("host") == agent.name ? !isExpected : guest != nil { differing.append(id) }
+        }
+        for id in differing + guests.keys where state.withLock({ $0.attempts[id] == nil }) {
+            state.withLock { $0.attempts[id] = now }
+            agent.begin(AgentCommand(.reconcile, server: id))
+        }
+        agent.dropResponses(keeping: Set(rows.filter { $0.text("last_job_id") != nil }.compactMap { $0.text("id") }))
+        let refreshes = state.withLock { state in
+            state.passes += hasNews ? 0 : 1
+            return !hasNews && state.passes % 4 == 0
+        }
+        if refreshes { try NetworkCache(context: context).refresh(rows) }
+    }
+
+    private static func power(_ state: PowerState?) -> Int {
+        switch state {
+        case .running?: Server.Power.running
+        case .paused?: Server.Power.paused
+        case .suspended?: Server.Power.suspended
+        case .crashed?: Server.Power.crashed
+        case .shutOff?, .incoming?, .migrated?, nil: Server.Power.shutDown
+        }
+    }
+
+    /// Brings one guest in line with its server, or the other way round. No other command runs on it meanwhile.
+    static func reconcile(_ id: String, _ agent: Agent) throws {
+        let (context, driver) = (agent.context, agent.driver)
+        let found = try context.read { try Server.find(id, in: $0) }
+        if let found, found.lastJobID != nil, [found.host, found.otherHost].contains(agent.name) { return }
+        guard let server = found, server.deletedAt == nil, server.host == agent.name else {
+            guard try driver.status(of: id) != nil else { return }
+            context.logger.info("Removing a guest that no longer belongs on this host", metadata: ["server": "\(id)"])
+            return try driver.remove(id)
+        }
+        var guest = try driver.status(of: id)
+        let wasOn = [Server.Power.running, Server.Power.paused, Server.Power.crashed].contains(server.powerState)
+        let shouldRun = [.active, .paused, .rescued].contains(server.vmState) || server.vmState == .resized && wasOn
+        var failure: (any Error)?
+        if shouldRun, guest?.state ?? .crashed == .crashed {
+            context.logger.info(
+                "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
+            do { try driver.start(GuestPlan(context: context, server: server).specification()) } catch {
+                failure = error
+            }
+        } else if server.vmState == .stopped, guest?.state ?? .shutOff != .shutOff {
+            try driver.stop(id, grace: .zero)
+        } else if guest?.state == .running {
+            for port in guest?.interfaces.map(\.portID) ?? [] where !server.portIDs.contains(port) {
+                try driver.detach(port: port, from: id)
+            }
+        }
+        guest = try driver.status(of: id)
+        // A start that has failed can leave the guest shut off, which must not pass for the guest's own decision.
+        let hasFailed =
+            failure != nil || server.powerState == Server.Power.crashed && shouldRun && guest?.state == .shutOff
+        try record(hasFailed ? Server.Power.crashed : power(guest?.state), of: server, context)
+        if let failure { throw failure }
+    }
+
+    private static func record(_ power: Int, of seen: Server, _ context: Context) throws {
+        let states: [Int: Server.State] = [
+            Server.Power.running: .active, Server.Power.paused: .paused, Server.Power.shutDown: .stopped,
+            Server.Power.suspended: .suspended,
+        ]
+        try context.write { change in
+            guard var server = try Server.find(seen.id, in: change.rows), server.updatedAt == seen.updatedAt else {
+                return
+            }
+            if [.active, .paused, .suspended].contains(server.vmState) {
+                server.vmState = states[power] ?? server.vmState
+            }
+            guard (power, server.vmState) != (seen.powerState, seen.vmState) else { return }
+            server.powerState = power
+            try change.save(
+                &server, event: server.vmState == .stopped && seen.vmState != .stopped ? "power_off.end" : "update")
+        }
+    }
+}

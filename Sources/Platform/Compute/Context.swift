@@ -1,0 +1,197 @@
+import Daemon
+import JSON
+import Logging
+import PlatformClients
+import PlatformKit
+import SQL
+import Synchronization
+
+/// What handlers, jobs and the agent share: the tables, the workflows and the other services.
+final class Context: Sendable {
+    let configuration: ComputeConfiguration
+    let database: Database
+    let leases: Leases
+    let workflows: Workflows
+    let logger: Logger
+    private let ownAgent = Mutex<Agent?>(nil)
+
+    init(_ configuration: ComputeConfiguration, logger: Logger) throws {
+        self.configuration = configuration
+        self.logger = logger
+        database = try Database(path: configuration.database, migrations: Schema.migrations)
+        leases = try Leases(database: database, node: configuration.nodeID)
+        workflows = Workflows(database: database, work: configuration.work, leases: leases, logger: logger)
+        let agent = configuration.driver.map { Agent(context: self, driver: $0) }
+        ownAgent.withLock { $0 = agent }
+    }
+
+    /// The agent of this host, if it runs guests.
+    var agent: Agent? { ownAgent.withLock { $0 } }
+
+    func close() {
+        agent?.close()
+        ownAgent.withLock { $0 = nil }
+        leases.close()
+    }
+
+    func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.read(body) }
+
+    @discardableResult
+    func write<Result: Sendable>(_ body: (Change) throws -> Result) throws -> Result {
+        try database.write { try body(change(in: $0)) }
+    }
+
+    func change(in rows: SQLConnection) -> Change { Change(rows: rows, publisher: "compute.\(configuration.hostName)") }
+
+    /// The server in the path of a request.
+    func server(_ call: Call) throws -> Server { try read { try call.server(in: $0) } }
+
+    /// Changes the server in the path of a request, and starts the job that `prepare` returns.
+    /// `then` runs at the end of the same transaction.
+    @discardableResult
+    func start(
+        _ call: Call, _ prepare: (inout Server, Change) throws -> Job, then: (SQLConnection) throws -> Void = { _ in }
+    ) throws -> String {
+        var id = ""
+        try workflows.begin { rows in
+            var server = try call.server(in: rows)
+            let change = change(in: rows)
+            var job = try prepare(&server, change)
+            try server.enqueue(&job, call, change)
+            try then(rows)
+            id = job.id
+            return JobRunner(context: self, job: job).workflow
+        }
+        return id
+    }
+
+    /// Records several jobs in one transaction, and starts them.
+    func startAll(_ prepare: (SQLConnection) throws -> [Job]) throws {
+        try workflows.begin { rows in
+            let jobs = try prepare(rows)
+            for job in jobs.dropFirst() {
+                let insert = "INSERT INTO workflow (id, input, step, attempts) VALUES (?, ?, 'queue', 0)"
+                try rows.run(insert, [.text(job.id), .text(job.stored.text)])
+            }
+            return jobs.first.map { JobRunner(context: self, job: $0).workflow }
+        }
+    }
+
+    // MARK: Other services
+
+    func images(as caller: Caller, _ request: String) throws -> ImageClient {
+        ImageClient(try service("image"), as: caller, requestID: request)
+    }
+
+    func volumes(as caller: Caller, _ request: String) throws -> VolumeClient {
+        VolumeClient(try service("volume"), as: caller, requestID: request)
+    }
+
+    /// Without a networking service, its lists are empty and nothing is found.
+    func networks(as caller: Caller = .nova, _ request: String) -> NetworkClient {
+        NetworkClient(configuration.service("networking"), as: caller, requestID: request)
+    }
+
+    func placement(_ request: String) throws -> PlacementClient {
+        PlacementClient(try service("placement"), requestID: request)
+    }
+
+    private func service(_ name: String) throws -> LocalService {
+        guard let service = configuration.service(name) else { throw Fault(503, "The \(name) service is not running.") }
+        return service
+    }
+}
+
+extension Caller {
+    /// This service, in the project that owns the local disks of all servers.
+    static let nova = Caller.service("nova", in: VolumeClient.serverDiskProject)
+}
+
+/// One write transaction, with its time and the publisher of the events that it records.
+struct Change {
+    let rows: SQLConnection
+    let publisher: String
+    let now = Timestamp.now
+
+    /// Stores a changed server. `event` is the end of a notification's type, such as `create.end`.
+    func save(_ server: inout Server, event: String? = nil) throws {
+        (server.updatedAt, server.status) = (max(now, server.updatedAt + 1), server.impliedStatus)
+        try server.update(in: rows)
+        if let event { try notify(event, of: server) }
+    }
+
+    func notify(_ event: String, of server: Server) throws {
+        let event = Event("compute.instance.\(event)", server.notification, isError: event.hasSuffix(".error"))
+        try Outbox.add(event, from: publisher, in: rows)
+    }
+
+    /// The next of a series of integer ids, which older microversions show. None is used twice.
+    func nextNumber(of series: String) throws -> Int {
+        let name = [SQLValue.text(series)]
+        try rows.run("INSERT INTO counter VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET n = counter.n + 1", name)
+        return Int(try rows.row("SELECT n FROM counter WHERE name = ?", name)?.integer("n") ?? 0)
+    }
+}
+
+/// Times are microseconds since 1970.
+enum Timestamp {
+    static let second: Int64 = 1_000_000
+
+    static var now: Int64 { Int64(WallClock.system.ticks) * (second / Int64(WallClock.ticksPerSecond)) }
+
+    /// With microseconds and without a zone, as most of Nova's resources have it.
+    static func view(_ time: Int64?) -> JSONValue {
+        guard let time else { return .null }
+        let fraction = (time % second + second) % second
+        return .string(Moment.textWithoutZone((time - fraction) / second, microseconds: Int(fraction)))
+    }
+
+    /// In whole seconds and with a zone, as servers have it.
+    static func brief(_ time: Int64?) -> JSONValue { .string(Moment.text((time ?? 0) / second)) }
+
+    /// Checks `condition` until it holds, for a few seconds at most. Returns whether it does.
+    static func poll(seconds: Int64, until condition: () throws -> Bool) rethrows -> Bool {
+        let (timer, clock) = (Wakeup(), MonotonicClock.system)
+        let deadline = clock.nanoseconds + UInt64(seconds) * 1_000_000_000
+        var pause: UInt64 = 5_000_000
+        while try !condition() {
+            guard clock.nanoseconds < deadline else { return false }
+            timer.wait(after: timer.changes, nanoseconds: pause)
+            pause = min(pause * 3 / 2, 200_000_000)
+        }
+        return true
+    }
+}
+
+/// An array that can be a column or a part of a job.
+struct StoredList<Element: StoredValue>: StoredValue, RandomAccessCollection, MutableCollection,
+    RangeReplaceableCollection
+{
+    private var elements: [Element]
+
+    init() { elements = [] }
+
+    init(from decoder: any Decoder) throws {
+        elements = try (JSONValue(from: decoder).array ?? []).map {
+            try ValueDecoder.decode(Element.self, from: $0, named: "list", source: .lenientRequest)
+        }
+    }
+
+    var stored: JSONValue { .array(elements.map(\.stored)) }
+    var startIndex: Int { 0 }
+    var endIndex: Int { elements.count }
+
+    subscript(index: Int) -> Element {
+        get { elements[index] }
+        set { elements[index] = newValue }
+    }
+
+    mutating func replaceSubrange<New: Collection>(_ range: Range<Int>, with new: New) where New.Element == Element {
+        elements.replaceSubrange(range, with: new)
+    }
+
+    /// Changes the elements that meet a condition.
+    mutating func update(where isChosen: (Element) -> Bool, _ change: (inout Element) -> Void) {
+        for index in elements.indices where isChosen(elements[index]) { change(&elements[index]) }
+    }
+}

@@ -1,0 +1,94 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// A node that runs guests. The API shows it as a service and as a hypervisor; its id is also its resource provider's.
+struct Host: Record {
+    static let table = "compute_host"
+    /// A host is down when its last heartbeat is older.
+    static let timeout = 60 * Timestamp.second
+
+    let id: String
+    let number: Int
+    let name: String
+    var nodeID = ""
+    var ipAddress = ""
+    /// For live migration and consoles.
+    var address = ""
+    var vcpus = 0
+    var ram = 0
+    var virtType = ""
+    var hypervisorVersion = 0
+    var architecture = ""
+    var cpuModel = ""
+    var isDisabled = false
+    var disabledReason: String?
+    var isForcedDown = false
+    var updatedAt: Int64 = 0
+
+    var isUp: Bool { !isForcedDown && Timestamp.now - updatedAt < Self.timeout }
+
+    static func find(named name: String?, in rows: SQLConnection) throws -> Host? {
+        try all(where: "name = ?", [.text(name ?? "")], in: rows).first
+    }
+
+    /// The host that a request names, which must exist.
+    static func requested(_ name: String?, in rows: SQLConnection) throws -> Host? {
+        try name.map { name in
+            guard let host = try find(named: name, in: rows) else {
+                throw Fault.invalid("Compute host \(name.prefix(255)) could not be found.")
+            }
+            return host
+        }
+    }
+}
+
+/// Hosts with shared metadata. The key `availability_zone` puts them in a zone.
+struct Aggregate: Record {
+    static let table = "host_aggregate"
+    static let zoneKey = "availability_zone"
+
+    let id: String
+    let number: Int
+    var name: String
+    var hosts = StoredList<String>()
+    var metadata: [String: String] = [:]
+    let createdAt: Int64
+    var updatedAt: Int64?
+
+    var zone: String? { metadata[Self.zoneKey] }
+
+    func view(_ call: Call, isNew: Bool = false) -> JSONValue {
+        let view: JSONValue = [
+            "id": number.stored, "uuid": id.stored, "name": name.stored, "availability_zone": zone.stored,
+            "created_at": Timestamp.view(createdAt), "updated_at": Timestamp.view(updatedAt), "deleted": false,
+            "deleted_at": .null,
+        ]
+        let contents: JSONValue = isNew ? [:] : ["hosts": hosts.stored, "metadata": metadata.stored]
+        return call.versioned(view + contents, ["uuid": 41...latest])
+    }
+}
+
+/// The availability zone of each host.
+struct Zones: Sendable {
+    /// Of the hosts that no aggregate puts elsewhere.
+    static let standard = "nova"
+
+    private var byHost: [String: String] = [:]
+
+    init(_ aggregates: [Aggregate]) {
+        for aggregate in aggregates {
+            for host in aggregate.hosts { byHost[host] = aggregate.zone ?? byHost[host] }
+        }
+    }
+
+    init(in rows: SQLConnection) throws { self.init(try Aggregate.all(in: rows)) }
+
+    subscript(host: String) -> String { byHost[host] ?? Self.standard }
+
+    func require(_ zone: String) throws {
+        guard zone == Self.standard || byHost.values.contains(zone) else {
+            throw Fault.invalid("The requested availability zone is not available")
+        }
+    }
+}

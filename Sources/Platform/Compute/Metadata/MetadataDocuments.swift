@@ -1,0 +1,149 @@
+import Encoding
+import JSON
+import PlatformClients
+import PlatformKit
+
+/// What a guest learns about its server, from the metadata service or its config drive.
+struct MetadataDocuments {
+    /// All versions have the same documents. cloud-init takes the newest that it knows.
+    static let versions = [
+        "2012-08-10", "2013-04-04", "2013-10-17", "2015-10-15", "2016-06-30", "2016-10-06", "2017-02-22", "2018-08-27",
+        "latest",
+    ]
+    static let ec2Versions = ["1.0", "2007-01-19", "2008-02-01", "2008-09-01", "2009-04-04", "latest"]
+
+    let context: Context
+    let server: Server
+
+    var userData: [UInt8]? { server.userData.flatMap(Validation.base64) }
+
+    /// The names of the files below `openstack/VERSION`.
+    var names: [String] {
+        ["meta_data.json", "network_data.json", "vendor_data.json", "vendor_data2.json"]
+            + (userData == nil ? [] : ["user_data"])
+    }
+
+    func file(_ name: String, isForDrive: Bool = false) throws -> [UInt8]? {
+        switch name {
+        case "meta_data.json": try metaData(isForDrive: isForDrive).encoded
+        case "network_data.json": try networkData().encoded
+        case "vendor_data.json", "vendor_data2.json": Array("{}".utf8)
+        case "user_data": userData
+        default: nil
+        }
+    }
+
+    func configDrive() throws -> [String: [UInt8]] {
+        var files = ["ec2/latest/meta-data.json": try ec2().encoded]
+        files["ec2/latest/user-data"] = userData
+        for name in names {
+            let bytes = try file(name, isForDrive: true)
+            for version in ["2012-08-10", "2018-08-27", "latest"] { files["openstack/\(version)/\(name)"] = bytes }
+        }
+        return files
+    }
+
+    private func zone() throws -> String { try context.read { try Zones(in: $0)[server.host ?? ""] } }
+
+    private func metaData(isForDrive: Bool) throws -> JSONValue {
+        let seed = ByteText.base64((0..<512).map { _ in UInt8.random(in: .min ... .max) })
+        let interfaces: [JSONValue] = server.interfaces.filter { $0.tag != nil }.map {
+            ["type": "nic", "bus": "none", "mac": $0.macAddress.stored, "tags": [$0.tag.stored]]
+        }
+        let disks: [JSONValue] = server.disks.filter { $0.tag != nil && $0.isInGuest }.map {
+            ["type": "disk", "bus": "none", "serial": $0.volumeID.stored, "tags": [$0.tag.stored]]
+        }
+        var document: JSONValue = [
+            "uuid": server.id.stored, "name": server.name.stored, "hostname": server.hostname.stored,
+            "project_id": server.projectID.stored, "launch_index": server.launchIndex.stored,
+            "availability_zone": try zone().stored, "meta": server.metadata.stored,
+            "devices": .array(interfaces + disks),
+            "random_seed": String(decoding: seed, as: UTF8.self).stored,
+        ]
+        if let name = server.keyName {
+            let key: JSONValue = ["name": name.stored, "type": server.keyType.stored, "data": server.publicKey.stored]
+            document = document + ["public_keys": [name: server.publicKey.stored], "keys": [key]]
+        }
+        return isForDrive && server.adminPass != nil ? document + ["admin_pass": server.adminPass.stored] : document
+    }
+
+    /// The tree below `VERSION/meta-data`.
+    func ec2() throws -> JSONValue {
+        let addresses = (server.addresses.members ?? []).flatMap { $0.value.array ?? [] }.filter {
+            $0["version"]?.integer == 4
+        }
+        func address(_ type: String) -> JSONValue {
+            (addresses.first { $0.field("OS-EXT-IPS:type") == type }?.field("addr") ?? "").stored
+        }
+        let groups = (server.securityGroups.array ?? []).map { $0.field("name") }.joined(separator: "\n")
+        let tree: JSONValue = [
+            "ami-launch-index": .string("\(server.launchIndex)"), "instance-type": server.flavor.name.stored,
+            "instance-id": .string("i-\(Server.instanceName(server.number).suffix(8))"), "instance-action": "none",
+            "hostname": server.hostname.stored, "local-hostname": server.hostname.stored,
+            "public-hostname": server.hostname.stored, "local-ipv4": address("fixed"),
+            "public-ipv4": address("floating"),
+            "reservation-id": server.reservationID.stored, "security-groups": groups.stored,
+            "placement": ["availability-zone": try zone().stored],
+            "block-device-mapping": ["ami": "vda", "root": DiskPlan.rootDevice.stored],
+        ]
+        return server.keyName == nil ? tree : tree + ["public-keys": ["0": ["openssh-key": server.publicKey.stored]]]
+    }
+
+    private func networkData() throws -> JSONValue {
+        let client = context.networks("")
+        let ports = try client.list(.port, where: "id", in: server.portIDs)
+        let subnets = try client.list(
+            .subnet, where: "id", in: ports.flatMap { $0.items("fixed_ips") }.map { $0.field("subnet_id") })
+        var (links, networks, services) = ([JSONValue](), [JSONValue](), [JSONValue]())
+        for interface in server.interfaces {
+            guard let port = ports.first(where: { $0.field("id") == interface.portID }) else { continue }
+            let link = "tap\(port.field("id").prefix(11))"
+            links.append([
+                "id": link.stored, "vif_id": interface.portID.stored, "type": "ovs", "mtu": interface.mtu.stored,
+                "ethernet_mac_address": interface.macAddress.stored,
+            ])
+            for fixed in port.items("fixed_ips") {
+                guard let subnet = subnets.first(where: { $0.field("id") == fixed.field("subnet_id") }) else {
+                    continue
+                }
+                let servers: [JSONValue] = subnet.items("dns_nameservers").map { ["type": "dns", "address": $0] }
+                services += servers.filter { !services.contains($0) }
+                let names: JSONValue = [
+                    "id": .string("network\(networks.count)"), "link": link.stored,
+                    "network_id": interface.networkID.stored,
+                ]
+                networks.append(names + Self.configuration(fixed.field("ip_address"), in: subnet, servers: servers))
+            }
+        }
+        return ["links": .array(links), "networks": .array(networks), "services": .array(services)]
+    }
+
+    private static func configuration(_ address: String, in subnet: JSONValue, servers: [JSONValue]) -> JSONValue {
+        let isV6 = address.contains(":")
+        if subnet["enable_dhcp"]?.bool == true {
+            return ["type": .string(isV6 ? "ipv6_\(subnet["ipv6_address_mode"]?.string ?? "dhcp")" : "ipv4_dhcp")]
+        }
+        let gateway = subnet["gateway_ip"]?.string.map { [(isV6 ? "::/0" : "0.0.0.0/0", $0)] } ?? []
+        let routes = (gateway + subnet.items("host_routes").map { ($0.field("destination"), $0.field("nexthop")) })
+            .map { range, hop -> JSONValue in
+                [
+                    "network": String(range.prefix { $0 != "/" }).stored, "netmask": netmask(range).stored,
+                    "gateway": hop.stored,
+                ]
+            }
+        return [
+            "type": .string(isV6 ? "ipv6" : "ipv4"), "ip_address": address.stored,
+            "netmask": netmask(subnet.field("cidr")).stored, "routes": .array(routes), "services": .array(servers),
+        ]
+    }
+
+    private static func netmask(_ cidr: String) -> String {
+        let length = Int(cidr.split(separator: "/").last ?? "") ?? 0
+        let (width, count, radix, separator) = cidr.contains(":") ? (16, 8, 16, ":") : (8, 4, 10, ".")
+        let parts = (0..<count).map { index -> String in
+            let ones: Int = min(width, max(0, length - index * width))
+            return String(((1 << ones) - 1) << (width - ones), radix: radix)
+        }
+        return parts.joined(separator: separator)
+    }
+}

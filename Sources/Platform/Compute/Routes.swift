@@ -1,0 +1,40 @@
+import PlatformKit
+
+/// The whole API. Paths are below `/v2.1` and also below `/v2.1/{project}`.
+struct Routes {
+    let context: Context
+
+    var all: [Route] {
+        let groups: [[Route]] = [
+            Versions.extensionRoutes, ServerHandlers(context: context).routes, ServerDetails(context: context).routes,
+            DeviceHandlers(context: context).routes, ConsoleHandlers(context: context).routes,
+            ActionHistory(context: context).routes, MigrationHandlers(context: context).routes,
+            FlavorHandlers(context: context).routes, KeyPairHandlers(context: context).routes,
+            GroupHandlers(context: context).routes, HostHandlers(context: context).routes,
+            AggregateHandlers(context: context).routes, QuotaHandlers(context: context).routes,
+            UsageReports(context: context).routes,
+            [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
+        ]
+        let below = groups.flatMap { $0 }
+        return Versions.routes + below.map { $0.prefixed("/v2.1", $0.handler) }
+            + below.map { route in
+                route.prefixed("/v2.1/{project}") { call in
+                    guard call["project"] == call.caller?.project?.id else {
+                        // What cannot be a project id is a path that this API does not have.
+                        let isID = call["project"].allSatisfy { $0.isHexDigit || $0 == "-" }
+                        throw isID ? Fault.invalid("Malformed request URL") : Fault.notFound("Path", call["project"])
+                    }
+                    return try route.handler(call)
+                }
+            }
+    }
+
+    private var serverActions: [Action] {
+        let groups: [[Action]] = [
+            PowerActions(context: context).all, ImageActions(context: context).all,
+            MigrationActions(context: context).all, ConsoleHandlers(context: context).actions,
+            ServerDetails(context: context).actions,
+        ]
+        return groups.flatMap { $0 }
+    }
+}

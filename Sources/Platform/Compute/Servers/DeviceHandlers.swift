@@ -1,0 +1,188 @@
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// Attaches and detaches volumes and ports. These jobs set no task state; they queue behind each other.
+struct DeviceHandlers: Sendable {
+    let context: Context
+
+    private static let volumeStates: [Server.State] = [.active, .paused, .stopped, .resized]
+    private static let portStates: [Server.State] = [.active, .paused, .stopped]
+
+    var routes: [Route] {
+        let (volumes, ports) = ("/servers/{id}/os-volume_attachments", "/servers/{id}/os-interface")
+        return [
+            Route("GET", volumes, .reader("os-volumes-attachments:index")) { call in
+                let disks = try call.slice(Array(context.server(call).disks.filter { !$0.isLocal }))
+                return call.list("volumeAttachments", disks.map { view($0, call) })
+            },
+            Route("POST", volumes, .writer("os-volumes-attachments:create"), attachVolume),
+            Route("GET", volumes + "/{volume}", .reader("os-volumes-attachments:show")) { call in
+                Reply(200, ["volumeAttachment": view(try disk(of: context.server(call), call), call)])
+            },
+            Route("PUT", volumes + "/{volume}", .admin("os-volumes-attachments:swap")) { call in
+                _ = try disk(of: context.server(call), call)
+                throw Fault(501, "Swapping volumes is not supported.")
+            },
+            Route("DELETE", volumes + "/{volume}", .writer("os-volumes-attachments:delete"), detachVolume),
+            Route("GET", ports, .reader("os-attach-interfaces:list")) {
+                $0.list("interfaceAttachments", try portViews($0))
+            },
+            Route("POST", ports, .writer("os-attach-interfaces:create"), attachPort),
+            Route("GET", ports + "/{port}", .reader("os-attach-interfaces:show")) { try showPort($0["port"], $0) },
+            Route("DELETE", ports + "/{port}", .writer("os-attach-interfaces:delete"), detachPort),
+        ]
+    }
+
+    // MARK: Volumes
+
+    private func disk(of server: Server, _ call: Call) throws -> ServerDisk {
+        guard let disk = server.disks.first(where: { !$0.isLocal && $0.volumeID == call["volume"] }) else {
+            throw Fault.notFound("Attachment of volume", call["volume"])
+        }
+        return disk
+    }
+
+    private func view(_ disk: ServerDisk, _ call: Call) -> JSONValue {
+        let view: JSONValue = [
+            "id": disk.volumeID.stored, "volumeId": disk.volumeID.stored, "serverId": call["id"].stored,
+            "device": disk.device.stored, "tag": disk.tag.stored,
+            "delete_on_termination": disk.deletesWithServer.stored,
+        ]
+        return call.versioned(view, ["tag": 70...latest, "delete_on_termination": 79...latest])
+    }
+
+    private func attachVolume(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let volumeId: String
+            /// As with Nova's libvirt driver, the response says which device the volume has got instead.
+            let device, tag: String?
+            let deleteOnTermination: Bool?
+        }
+        let request: Request = try call.request(
+            "volumeAttachment", ["tag": 49...latest, "delete_on_termination": 79...latest])
+        let (id, known) = (try Validation.uuid(request.volumeId, "volumeId"), try context.server(call))
+        let states = Self.volumeStates + (call.minor >= 20 ? [.shelved] : [])
+        try known.require(states, to: "attach_volume", call)
+        let volume = try DiskPlan(context: context, call: call).find(volume: id, for: known, missing: 404)
+        // A volume that has just been detached shows as available a moment before its server forgets it.
+        _ = try Timestamp.poll(seconds: 2) {
+            try context.read { (try? Server.requireUnused(id, column: "disks", in: known.projectID, $0)) != nil }
+        }
+        var disk = ServerDisk(
+            volumeID: id, role: .data, source: .existing, isLocal: false,
+            deletesWithServer: request.deleteOnTermination ?? false, tag: try Validation.tag(request.tag),
+            isReadOnly: volume["metadata"]?.field("readonly") == "True")
+        try context.start(call) { server, change in
+            try server.require(states, to: "attach_volume", call)
+            try Server.requireUnused(id, column: "disks", in: server.projectID, change.rows)
+            disk.device = try DiskPlan.freeDevice(among: server.disks)
+            var job = Job(.attachVolume, for: server, call)
+            job.stage([disk], in: &server)
+            return job
+        }
+        return Reply(200, ["volumeAttachment": view(disk, call)])
+    }
+
+    private func detachVolume(_ call: Call) throws -> Reply {
+        try context.start(call) { server, _ in
+            let disk = try disk(of: server, call)
+            guard disk.device != DiskPlan.rootDevice else { throw Fault.invalid("Cannot detach a root device volume") }
+            try server.require(Self.volumeStates + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
+            guard disk.state == .attached else {
+                throw Fault.invalid("Invalid volume: It is being attached or detached.")
+            }
+            server.disks.update(where: { $0.volumeID == disk.volumeID }) { $0.state = .detaching }
+            var job = Job(.detachVolume, for: server, call)
+            job.replaced.append(disk.volumeID)
+            return job
+        }
+        return .accepted
+    }
+
+    // MARK: Ports
+
+    private func portViews(_ call: Call) throws -> [JSONValue] {
+        let server = try context.server(call)
+        let ports = try context.networks(call.id).list(.port, where: "id", in: server.portIDs)
+        return server.interfaces.compactMap { interface -> JSONValue? in
+            guard let port = ports.first(where: { $0.field("id") == interface.portID }) else { return .none }
+            let view: JSONValue = [
+                "port_id": interface.portID.stored, "net_id": interface.networkID.stored, "tag": interface.tag.stored,
+                "mac_addr": port.field("mac_address").stored, "port_state": port.field("status").stored,
+                "fixed_ips": .array(port.items("fixed_ips")),
+            ]
+            return call.versioned(view, ["tag": 70...latest])
+        }
+    }
+
+    private func showPort(_ id: String, _ call: Call) throws -> Reply {
+        guard let view = try portViews(call).first(where: { $0.field("port_id") == id }) else {
+            throw Fault.notFound("Port", id)
+        }
+        return Reply(200, ["interfaceAttachment": view])
+    }
+
+    private func attachPort(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let portID, netID, tag: String?
+            let fixedIps: JSONValue?
+        }
+        let request: Request = try call.request(
+            call.body["interfaceAttachment"] ?? [:], named: "interfaceAttachment", ["tag": 49...latest])
+        let address = request.fixedIps?.array?.first?["ip_address"]?.string
+        guard request.portID == nil || request.netID == nil else {
+            throw Fault.invalid("Name a network or a port, not both.")
+        }
+        guard request.fixedIps?.array?.count ?? 1 == 1,
+            request.fixedIps?.text == nil || address != nil && request.netID != nil
+        else { throw Fault.invalid("fixed_ips", "It must have one ip_address, and needs net_id.") }
+        let known = try context.server(call)
+        try known.require(Self.portStates, to: "attach_interface", call)
+        let plan = NetworkPlan(context: context, call: call, project: known.projectID)
+        let network = request.portID == nil ? try request.netID ?? plan.defaultNetwork(allocates: false) : nil
+        var interface = try plan.interface(
+            network: network, port: request.portID, address: address, tag: request.tag, missing: 404)
+        let client = context.networks(as: try call.user, call.id)
+        let port =
+            try interface.portID
+            ?? client.create(.port, NetworkPlan.port(for: interface, of: known, groups: [])).field("id")
+        (interface.portID, interface.isInGuest) = (port, false)
+        let id: String
+        do {
+            id = try context.start(call) { server, change in
+                try server.require(Self.portStates, to: "attach_interface", call)
+                try Server.requireUnused(port, column: "interfaces", in: server.projectID, change.rows)
+                try Validation.number(
+                    server.interfaces.count + 1, "number of interfaces", max: NetworkPlan.maxInterfaces)
+                server.interfaces.append(interface)
+                var job = Job(.attachPort, for: server, call)
+                job.portID = port
+                return job
+            }
+        } catch let fault as Fault {
+            if !interface.isPreexisting { try? client.delete(.port, port) }
+            throw fault
+        }
+        // Clients expect the guest to have the port when this returns. A slow job goes on in the background.
+        _ = try Timestamp.poll(seconds: 10) { try context.read { try !ServerAction.isRunning(id, in: $0) } }
+        if let problem = try context.read({ try ServerAction.find(id, in: $0)?.problem }) { throw Fault(500, problem) }
+        return try showPort(port, call)
+    }
+
+    private func detachPort(_ call: Call) throws -> Reply {
+        try context.start(call) { server, _ in
+            guard let interface = server.interfaces.first(where: { $0.portID == call["port"] }) else {
+                throw Fault.notFound("Port", call["port"])
+            }
+            try server.require(Self.portStates, to: "detach_interface", call)
+            guard interface.isInGuest else { throw Fault.conflict("The port is being attached or detached.") }
+            server.interfaces.update(where: { $0.portID == interface.portID }) { $0.isInGuest = false }
+            var job = Job(.detachPort, for: server, call)
+            job.portID = interface.portID
+            return job
+        }
+        return .accepted
+    }
+}

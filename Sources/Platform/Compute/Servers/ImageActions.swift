@@ -1,0 +1,161 @@
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// The actions that boot a server from another image, or make an image of it.
+struct ImageActions: Sendable {
+    let context: Context
+
+    var all: [Action] {
+        [
+            Action("rebuild", .writer("servers:rebuild"), rebuild), Action("rescue", .writer("os-rescue"), rescue),
+            Action("createImage", .writer("servers:create_image"), createImage),
+            Action("createBackup", .writer("os-create-backup"), createBackup),
+        ]
+    }
+
+    private func rebuild(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let imageRef: String
+            let preserveEphemeral: Bool?
+        }
+        let members: Call.Members = ["key_name": 54...latest, "user_data": 57...latest]
+        let body: Both<Request, Both<ServerFields, GuestFields>> = try call.request(
+            "rebuild", members.merging(ServerFields.members) { $1 }.merging(GuestFields.members) { $1 })
+        let (plan, flavor) = (DiskPlan(context: context, call: call), try context.server(call).flavor)
+        let image = try plan.find(image: body.first.imageRef)
+        let boot = try plan.bootImage(image.fields, flavor)
+        var view = JSONValue.null
+        try context.start(call) { server, change in
+            try server.require([.active, .stopped, .error], to: "rebuild", call)
+            try body.second.first.apply(to: &server, given: call.body["rebuild"])
+            let password = try body.second.second.apply(to: &server, given: call.body["rebuild"], call, change.rows)
+            view = ["adminPass": password.stored]
+            var job = Job(.rebuild, for: server, call)
+            guard server.imageID != nil else {
+                let original = server.image.properties["image_id"] ?? server.disks.first?.sourceID
+                guard original == image.id else {
+                    throw Fault.invalid("Unable to rebuild with a different image for a volume-backed server.")
+                }
+                return job
+            }
+            let old = server.disks.filter {
+                $0.isLocal && $0.isInGuest && ($0.role != .ephemeral || body.first.preserveEphemeral != true)
+            }
+            let blank = old.filter { [.ephemeral, .swap].contains($0.role) }.map {
+                ServerDisk(role: $0.role, source: .blank, size: $0.size, device: $0.device, tag: $0.tag)
+            }
+            job.stage(try DiskPlan.bootDisks(image, server.flavor) + blank, replacing: Array(old), in: &server)
+            (server.imageID, server.image, server.postedPassword, server.rescueImage) = (image.id, boot, nil, nil)
+            return job
+        } then: { rows in
+            view = try ServerViews.reply(call, for: .rebuild, in: rows) + view
+        }
+        return Reply(202, ["server": view], headers: [("Location", call.location("servers", call["id"]))])
+    }
+
+    private func rescue(_ call: Call) throws -> Reply {
+        struct Request: Decodable { let adminPass, rescueImageRef: String? }
+        let request: Request = try call.request("rescue")
+        let (plan, known) = (DiskPlan(context: context, call: call), try context.server(call))
+        try known.require([.active, .stopped, .error], to: "rescue", call)
+        guard let own = known.imageID else { throw Fault.invalid("Cannot rescue a volume-backed instance") }
+        let image = try plan.find(image: request.rescueImageRef ?? own)
+        let (boot, password) = (
+            try plan.bootImage(image.fields, known.flavor), try Validation.password(request.adminPass)
+        )
+        try context.start(call) { server, _ in
+            try server.require([.active, .stopped, .error], to: "rescue", call)
+            var job = Job(.rescue, for: server, call)
+            var disk = ServerDisk(role: .rescue, source: .image, sourceID: image.id, size: DiskPlan.size(of: image))
+            disk.device = try DiskPlan.freeDevice(among: server.disks)
+            job.stage([disk], replacing: server.disks.filter { $0.role == .rescue }, in: &server)
+            (server.rescueImage, server.adminPass) = (boot, server.hasConfigDrive ? password : nil)
+            return job
+        }
+        return Reply(200, ["adminPass": password.stored])
+    }
+
+    private func createImage(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let name: String
+            let metadata: [String: String]?
+        }
+        let request: Request = try call.request("createImage")
+        return try snapshot(call, .snapshot, name: request.name, request.metadata, ["image_type": "snapshot"])
+    }
+
+    private func createBackup(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let name, backupType: String
+            let rotation: Int
+            let metadata: [String: String]?
+        }
+        let request: Request = try call.request("createBackup")
+        let properties = [
+            "image_type": "backup", "backup_type": try Validation.name(request.backupType, "backup_type"),
+        ]
+        return try snapshot(
+            call, .backup, name: request.name, request.metadata, properties,
+            rotation: Validation.number(request.rotation, "rotation"))
+    }
+
+    /// Creates the image with the caller's rights, and a job that fills it.
+    private func snapshot(
+        _ call: Call, _ kind: Job.Kind, name: String, _ metadata: [String: String]?, _ own: [String: String],
+        rotation: Int = 0
+    ) throws -> Reply {
+        let (known, states) = (try context.server(call), [Server.State.active, .stopped, .paused, .suspended])
+        try known.require(states, to: kind.names.action, call)
+        guard kind == .snapshot || known.imageID != nil else {
+            throw Fault.invalid("Backup is not supported for volume-backed instances.")
+        }
+        try context.read { try Usage.require("metadata_items", total: metadata?.count ?? 0, in: known.projectID, $0) }
+        var job = Job(kind, for: known, call)
+        var properties = known.image.properties.filter { !Self.uninherited.contains($0.key) }
+        properties.merge(try Validation.metadata(metadata).merging(own) { $1 }) { $1 }
+        (properties["instance_uuid"], properties["base_image_ref"]) = (known.id, known.imageID ?? "")
+        if known.imageID == nil {
+            let volumes = known.disks.filter { !$0.isLocal && $0.isInGuest }
+            for disk in volumes { job.snapshots[disk.volumeID] = UUIDText.make() }
+            properties["block_device_mapping"] = JSONValue.array(volumes.map { mapping($0, job) }).text
+            (properties["bdm_v2"], properties["root_device_name"]) = ("True", DiskPlan.rootDevice)
+        }
+        let images = try context.images(as: call.user, call.id)
+        let image = try images.create(
+            name: Validation.name(name), diskFormat: known.imageID == nil ? "raw" : JobRunner.snapshotFormat,
+            containerFormat: "bare", visibility: "private", isProtected: false,
+            properties: properties.filter { !ImageClient.managedFields.contains($0.key) },
+            minDisk: known.rootDisk?.size ?? 0, minRAM: Int(known.image.properties["min_ram"] ?? "") ?? 0)
+        (job.imageID, job.rotation) = (image.id, rotation)
+        do {
+            try context.start(call) { server, _ in
+                try server.require(states, to: kind.names.action, call)
+                if let root = server.rootDisk, root.isLocal {
+                    job.stage(
+                        [ServerDisk(role: .copy, source: .clone, sourceID: root.volumeID, size: root.size)], in: &server
+                    )
+                }
+                return job
+            }
+        } catch let fault as Fault {
+            try? images.delete(image.id)
+            throw fault
+        }
+        guard call.minor < 45 else { return Reply(202, ["image_id": image.id.stored]) }
+        return Reply(202, headers: [("Location", "\(call.origin)/image/v2/images/\(image.id)")])
+    }
+
+    private static let uninherited: Set = [
+        "image_id", "image_name", "backup_type", "block_device_mapping", "bdm_v2", "root_device_name",
+    ]
+
+    private func mapping(_ disk: ServerDisk, _ job: Job) -> JSONValue {
+        [
+            "source_type": "snapshot", "destination_type": "volume", "snapshot_id": job.snapshots[disk.volumeID].stored,
+            "boot_index": disk.bootIndex.stored, "delete_on_termination": disk.deletesWithServer.stored,
+            "device_name": disk.device.stored, "device_type": .string(disk.role == .cdrom ? "cdrom" : "disk"),
+        ]
+    }
+}

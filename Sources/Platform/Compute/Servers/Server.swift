@@ -1,0 +1,232 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// A server. Everything that it holds in other services is recorded here before it is created, so that deleting it
+/// at any moment leaves nothing behind.
+struct Server: Record {
+    enum State: String, StoredValue {
+        case building, active, stopped, paused, suspended, rescued, resized, error, deleted
+        case shelved = "shelved_offloaded"
+    }
+
+    enum Task: String, StoredValue {
+        case scheduling, networking, spawning, deleting, rebooting, pausing, unpausing, suspending, resuming
+        case rescuing, unrescuing, rebuilding, migrating, shelving, unshelving
+        case blockDeviceMapping = "block_device_mapping"
+        case poweringOff = "powering-off"
+        case poweringOn = "powering-on"
+        case rebootingHard = "rebooting_hard"
+        case imageSnapshot = "image_snapshot"
+        case imageBackup = "image_backup"
+        case resizePrep = "resize_prep"
+        case resizeConfirming = "resize_confirming"
+        case resizeReverting = "resize_reverting"
+    }
+
+    /// Nova's numbers for `powerState`.
+    enum Power {
+        static let (none, running, paused, shutDown, crashed, suspended) = (0, 1, 3, 4, 6, 7)
+    }
+
+    static let table = "server"
+
+    var id = ""
+    var number = 0
+    let projectID, userID: String
+    var name: String
+    var hostname = ""
+    var description: String?
+    var flavor: Flavor
+    var flavorID: String
+    /// What counts against the quota: the larger flavor during a resize, and nothing after a failed creation.
+    var cores, ram: Int
+    /// `nil` if the server boots from a volume.
+    var imageID: String?
+    var image = BootImage()
+    var rescueImage: BootImage?
+    var keyName, keyType, publicKey, userData: String?
+    var hasConfigDrive = false
+    /// Kept only for a config drive, which is the one way in which it reaches the guest.
+    var adminPass: String?
+    /// What the guest has sent to the metadata service, encrypted with its key pair.
+    var postedPassword: String?
+    var metadata: [String: String] = [:]
+    var tags = StoredList<String>()
+    var accessV4 = ""
+    var accessV6 = ""
+    var diskConfig = "MANUAL"
+    var reservationID = ""
+    var launchIndex = 0
+    var requestedZone, groupID: String?
+    var sameHost = StoredList<String>()
+    var differentHost = StoredList<String>()
+    var disks = StoredList<ServerDisk>()
+    var interfaces = StoredList<ServerInterface>()
+    /// For the ports that are made with the server.
+    var securityGroupIDs = StoredList<String>()
+    /// These two are copies of what the networking service says; see `NetworkCache`.
+    var addresses: JSONValue = [:]
+    var securityGroups: JSONValue = []
+    var host: String?
+    /// During a migration, the destination until the server is switched over, and then the source.
+    var otherHost, migrationID: String?
+    var vmState = State.building
+    var taskState: Task?
+    /// `impliedStatus`, for lists to filter by.
+    var status = "BUILD"
+    var powerState = Power.none
+    /// The job that has set `taskState`, and the last of all unfinished jobs.
+    var jobID, lastJobID: String?
+    /// `owner` or `admin`.
+    var lockedBy, lockedReason, fault: String?
+    var faultAt: Int64?
+    var createdAt: Int64 = 0
+    var updatedAt: Int64 = 0
+    var launchedAt, deletedAt: Int64?
+
+    static func instanceName(_ number: Int) -> String { "instance-" + String(1 << 32 + number, radix: 16).dropFirst() }
+
+    var impliedStatus: String {
+        switch (vmState, taskState) {
+        case (_, .rebooting?): "REBOOT"
+        case (_, .rebootingHard?): "HARD_REBOOT"
+        case (_, .rebuilding?): "REBUILD"
+        case (_, .resizePrep?): "RESIZE"
+        case (_, .resizeReverting?): "REVERT_RESIZE"
+        case (_, .migrating?): "MIGRATING"
+        case (.building, _): "BUILD"
+        case (.stopped, _): "SHUTOFF"
+        case (.rescued, _): "RESCUE"
+        case (.resized, _): "VERIFY_RESIZE"
+        default: vmState.rawValue.uppercased()
+        }
+    }
+
+    /// The disk that the server boots from, apart from a CD or a rescue disk.
+    var rootDisk: ServerDisk? { disks.first { $0.role == .root && $0.isInGuest } }
+
+    var portIDs: [String] { interfaces.compactMap(\.portID) }
+
+    /// Throws 409 unless the server is idle in one of the states, and the caller may change it.
+    func require(_ states: [State], to action: String, _ call: Call, during tasks: [Task] = []) throws {
+        try requireUnlocked(call)
+        func refusal(_ what: String) -> Fault { .conflict("Cannot '\(action)' instance \(id) while it is in \(what)") }
+        guard states.contains(vmState) else { throw refusal("vm_state \(vmState.rawValue)") }
+        if let taskState, !tasks.contains(taskState) { throw refusal("task_state \(taskState.rawValue)") }
+        guard launchedAt != nil else {
+            throw Fault.conflict("Cannot '\(action)' instance \(id): it was never launched")
+        }
+        guard taskState != nil || jobID == nil else { throw refusal("an operation that has not finished") }
+    }
+
+    func requireUnlocked(_ call: Call) throws {
+        guard lockedBy == nil || call.isAdmin else { throw Fault.conflict("Instance \(id) is locked") }
+    }
+
+    /// Puts a job behind the server's others, and saves the server.
+    mutating func enqueue(_ job: inout Job, _ call: Call, _ change: Change) throws {
+        (job.predecessor, lastJobID) = (lastJobID, job.id)
+        let names = job.kind.names
+        if let task = names.task { (taskState, jobID) = (task, job.id) }
+        try change.save(&self, event: "\(names.event).start")
+        try ServerAction(job.id, names.action, event: names.step, of: self, call, at: change.now).insert(
+            in: change.rows)
+    }
+
+    mutating func use(_ flavor: Flavor) {
+        (self.flavor, flavorID, cores, ram) = (flavor, flavor.id, flavor.vcpus, flavor.ram)
+    }
+
+    /// Records the state that a job has brought the guest to.
+    mutating func settle(as state: State) {
+        let power: [State: Int] = [
+            .stopped: Power.shutDown, .shelved: Power.shutDown, .paused: Power.paused, .suspended: Power.suspended,
+            .deleted: Power.none, .error: powerState,
+        ]
+        (vmState, powerState) = (state, power[state] ?? Power.running)
+        if state != .error { (fault, faultAt) = (nil, nil) }
+    }
+
+    /// Throws if a server that is not deleted has the port or volume with this id.
+    static func requireUnused(_ id: String, column: String, in project: String, _ rows: SQLConnection) throws {
+        let condition = "project_id = ? AND deleted_at IS NULL AND \(column) LIKE ?"
+        guard try count(where: condition, [.text(project), .text("%_id\": \"\(id)\"%")], in: rows) > 0 else { return }
+        throw column == "disks"
+            ? Fault.invalid("Invalid volume: Volume \(id) is in use.") : .conflict("Port \(id) is still in use.")
+    }
+
+    var notification: JSONValue {
+        let identity: JSONValue = [
+            "instance_id": id.stored, "tenant_id": projectID.stored, "user_id": userID.stored,
+            "display_name": name.stored, "hostname": hostname.stored, "host": host.stored, "node": host.stored,
+            "state": vmState.stored, "state_description": (taskState?.rawValue ?? "").stored,
+            "metadata": metadata.stored, "image_ref_url": imageID.stored, "message": fault.stored,
+        ]
+        let usage: JSONValue = [
+            "instance_type": flavor.name.stored, "instance_flavor_id": flavorID.stored, "vcpus": flavor.vcpus.stored,
+            "memory_mb": flavor.ram.stored, "root_gb": flavor.disk.stored, "ephemeral_gb": flavor.ephemeral.stored,
+            "disk_gb": .integer(flavor.disk + flavor.ephemeral), "created_at": Timestamp.view(createdAt),
+            "launched_at": Timestamp.view(launchedAt), "deleted_at": Timestamp.view(deletedAt),
+        ]
+        return identity + usage
+    }
+}
+
+/// What booting needs to know about an image, which may be deleted while the server lives.
+struct BootImage: StoredValue {
+    var kernelID, ramdiskID: String?
+    var properties: [String: String] = [:]
+}
+
+/// A volume that a server has, or is about to get or lose.
+struct ServerDisk: StoredValue {
+    enum Role: String, StoredValue { case root, data, ephemeral, swap, cdrom, rescue, copy }
+    enum Source: String, StoredValue { case existing, image, snapshot, clone, blank }
+
+    enum State: String, StoredValue {
+        /// Being created or attached. The guest does not have it yet.
+        case staged
+        case attached, detaching
+        /// Replaced by a resize, and kept until that is confirmed.
+        case kept
+        /// To be detached, and deleted if it is deleted with the server.
+        case discarded
+    }
+
+    var volumeID = UUIDText.make()
+    var role: Role
+    var source: Source
+    var sourceID: String?
+    /// In GiB.
+    var size = 0
+    var volumeType: String?
+    /// Whether the volume is hidden from the user, and stands for what Nova keeps on a host's disk.
+    var isLocal = true
+    var deletesWithServer = true
+    var device = ""
+    var bootIndex: Int?
+    var tag: String?
+    var isReadOnly = false
+    var state = State.staged
+    /// Whether reverting the pending resize discards it.
+    var isTentative = false
+    var attachmentID = UUIDText.make()
+    /// During a move: the attachment that is to be deleted.
+    var staleAttachmentID: String?
+
+    var isInGuest: Bool { state == .attached || state == .detaching }
+}
+
+/// A port that a server has, or is about to get.
+struct ServerInterface: StoredValue {
+    /// `nil` until the port has been created.
+    var portID: String?
+    var networkID: String
+    var requestedAddress, tag: String?
+    /// Whether the user has made the port, which then outlives the server.
+    var isPreexisting = false
+    var macAddress = ""
+    var mtu = 1500
+    var isInGuest = true
+}

@@ -1,0 +1,156 @@
+import JSON
+import Patterns
+import PlatformKit
+import SQL
+
+/// `GET /servers` and `GET /servers/detail`.
+struct ServerList {
+    let context: Context
+    let call: Call
+
+    /// Filters that compare a column, by query parameter.
+    private static let filters = [
+        "flavor": "flavor_id", "image": "image_id", "image_ref": "image_id", "reservation_id": "reservation_id",
+    ]
+    private static let adminFilters = [
+        "host": "host", "node": "host", "user_id": "user_id", "uuid": "id", "key_name": "key_name",
+        "hostname": "hostname", "vm_state": "vm_state", "task_state": "task_state", "access_ip_v4": "access_v4",
+        "access_ip_v6": "access_v6", "description": "description", "locked_by": "locked_by",
+    ]
+    private static let otherParameters = [
+        "limit", "marker", "sort_key", "sort_dir", "all_tenants", "project_id", "tenant_id", "status", "name",
+        "display_name", "ip", "ip6", "changes-since", "changes-before", "deleted", "locked", "tags", "tags-any",
+        "not-tags", "not-tags-any", "availability_zone", "config_drive", "power_state", "launch_index", "soft_deleted",
+    ]
+    private static let statuses = """
+        ACTIVE BUILD DELETED ERROR HARD_REBOOT MIGRATING PASSWORD PAUSED REBOOT REBUILD RESCUE RESIZE REVERT_RESIZE \
+        SHELVED SHELVED_OFFLOADED SHUTOFF SOFT_DELETED SUSPENDED VERIFY_RESIZE
+        """.split(separator: " ").map(String.init)
+    private static let sortColumns = [
+        "display_name": "name", "uuid": "id", "display_description": "description", "image_ref": "image_id",
+        "node": "host", "access_ip_v4": "access_v4", "access_ip_v6": "access_v6", "instance_type_id": "flavor_id",
+        "availability_zone": "requested_zone", "terminated_at": "deleted_at", "locked": "locked_by",
+        "config_drive": "has_config_drive", "auto_disk_config": "disk_config",
+    ]
+    private static let listing = Page.Listing(
+        Server.table,
+        columns: [
+            "created_at", "updated_at", "name", "hostname", "project_id", "user_id", "vm_state", "power_state",
+            "flavor_id", "launch_index", "access_v4", "access_v6", "has_config_drive", "disk_config",
+        ], texts: ["description", "image_id", "host", "key_name", "task_state", "requested_zone", "locked_by"],
+        numbers: ["launched_at", "deleted_at"], isNewestFirst: true, limits: (1000, 1000))
+
+    func reply(inDetail: Bool) throws -> Reply {
+        try call.allowQuery(Set(Self.otherParameters).union(Self.filters.keys).union(Self.adminFilters.keys))
+        let visible = try visibleProjects()
+        let filter = try conditions(among: visible)
+        let query = call.query.filter { !($0.name == "limit" && $0.value == "0") }.map { name, value in
+            (name: name, value: name == "sort_key" ? Self.sortColumns[value] ?? value : value)
+        }
+        guard call.isAdmin || !query.contains(where: { $0 == ("sort_key", "host") }) else {
+            throw Fault(403, "Only administrators can sort servers by host.")
+        }
+        let page = try Page(call.with(query: query), Self.listing)
+        func load() throws -> [SQLRow] {
+            try context.read { rows in
+                try page.rows(inDetail ? "*" : "id, name", where: narrowed(filter, rows), markers: visible, in: rows)
+            }
+        }
+        var found = try load()
+        if inDetail, found.count <= NetworkCache.maxFreshPage, NetworkCache(context: context).tryRefresh(found) {
+            found = try load()
+        }
+        return try context.read { rows in
+            let views = try ServerViews(call, rows)
+            let list = try found.map { inDetail ? try views.detail($0, for: .list) : views.summary($0) }
+            return call.list("servers", list, next: page.marker(after: found))
+        }
+    }
+
+    private func visibleProjects() throws -> Page.Filter {
+        var filter = Page.Filter()
+        if try call.flag("all_tenants") ?? false {
+            guard call.isAdmin else { throw Fault.forbidden("os_compute_api:servers:index:get_all_tenants") }
+            guard let project = call.query("tenant_id") ?? call.query("project_id") else { return filter }
+            filter.add("project_id = ?", [.text(project)])
+        } else {
+            filter.add("project_id = ?", [.text(try call.projectID)])
+        }
+        return filter
+    }
+
+    private func conditions(among visible: Page.Filter) throws -> Page.Filter {
+        var filter = visible
+        for (name, value) in call.query {
+            guard let column = Self.filters[name] ?? (call.isAdmin ? Self.adminFilters[name] : nil) else { continue }
+            filter.add("\(column) = ?", [.text(value)])
+        }
+        for column in ["power_state", "launch_index"] where call.isAdmin {
+            if let number = try call.number(column) { filter.add("\(column) = ?", [.integer(Int64(number))]) }
+        }
+        if call.isAdmin, let flag = try call.flag("config_drive") {
+            filter.add("has_config_drive = ?", [SQLValue(flag)])
+        }
+        if call.minor >= 73, let flag = try call.flag("locked") { filter.add("locked_by IS \(flag ? "NOT " : "")NULL") }
+        let statuses = call.query.filter { $0.name == "status" }.map { $0.value.uppercased() }
+        if !statuses.isEmpty {
+            guard call.minor < 38 || statuses.contains(where: Self.statuses.contains) else {
+                throw Fault.invalid("Invalid status value")
+            }
+            filter.add(statuses.map { _ in "status = ?" }.joined(separator: " OR "), statuses.map(SQLValue.text))
+        }
+        let wantsDeleted = statuses.contains("DELETED")
+        guard call.isAdmin || !wantsDeleted else { throw Fault(403, "Only administrators may list deleted instances") }
+        let showsChanges = try call.filterChanges(&filter)
+        let deleted = call.isAdmin ? call.query("deleted").map { ValueDecoder.boolean($0) ?? false } : nil
+        if deleted != nil || !showsChanges && !wantsDeleted {
+            filter.add("deleted_at IS \(deleted == true ? "NOT " : "")NULL")
+        }
+        return filter
+    }
+
+    /// Applies the filters that SQL cannot: regular expressions, tags and zones.
+    private func narrowed(_ filter: Page.Filter, _ rows: SQLConnection) throws -> Page.Filter {
+        var tests: [(SQLRow) throws -> Bool] = []
+        var budget = RegularExpression.Budget(steps: 20_000_000)
+        for (name, value) in call.query {
+            let tags = Set(value.split(separator: ",").map { JSONValue.string(String($0)) })
+            switch name {
+            case "name", "display_name", "ip", "ip6":
+                guard let pattern = try? RegularExpression(name.hasPrefix("ip") ? "^(?:\(value))" : value) else {
+                    throw Fault.invalid(name, "It is not a regular expression.")
+                }
+                tests.append { row in
+                    try Self.subjects(of: name, row).contains {
+                        try pattern.isFound(in: Array($0.utf8), budget: &budget)
+                    }
+                }
+            case "tags" where call.minor >= 26, "not-tags" where call.minor >= 26:
+                tests.append { try tags.isSubset(of: $0.json("tags").array ?? []) == (name == "tags") }
+            case "tags-any" where call.minor >= 26, "not-tags-any" where call.minor >= 26:
+                tests.append { try tags.isDisjoint(with: $0.json("tags").array ?? []) != (name == "tags-any") }
+            case "availability_zone" where call.isAdmin:
+                let zones = try Zones(in: rows)
+                tests.append { row in row.text("host").map { zones[$0] } == value }
+            default: break
+            }
+        }
+        guard !tests.isEmpty else { return filter }
+        let all = try rows.rows(
+            "SELECT number, name, tags, addresses, host FROM server WHERE \(filter.sql)", filter.values)
+        var narrowed = filter
+        do {
+            let numbers = try all.filter { row in try tests.allSatisfy { try $0(row) } }.map { $0.number("number") }
+            narrowed.add("number IN (\((numbers + [0]).map { "\($0)" }.joined(separator: ", ")))")
+        } catch is RegularExpression.LimitExceeded {
+            throw Fault.invalid("The regular expression takes too long to match.")
+        }
+        return narrowed
+    }
+
+    private static func subjects(of filter: String, _ row: SQLRow) throws -> [String] {
+        guard filter.hasPrefix("ip") else { return [row.text("name") ?? ""] }
+        return try (row.json("addresses").members ?? []).flatMap { $0.value.array ?? [] }
+            .filter { $0["version"]?.integer == (filter == "ip" ? 4 : 6) }.map { $0.field("addr") }
+    }
+}

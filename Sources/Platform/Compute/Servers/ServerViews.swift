@@ -1,0 +1,146 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// Servers as the client's microversion shows them. Works on rows, because decoding a `Server` takes several times
+/// as long as its whole view.
+final class ServerViews {
+    /// The response that a view is for. Before 2.75, those to changes have fewer members.
+    enum Purpose { case list, show, update, rebuild }
+
+    private let call: Call
+    private let minor: Int
+    private let isAdmin: Bool
+    private let zones: Zones
+    private let rows: SQLConnection
+    /// Many servers have the same of these.
+    private var flavors: [String: JSONValue] = [:]
+    private var hostIDs: [String: JSONValue] = [:]
+    private var hostStatuses: [String: JSONValue] = [:]
+
+    init(_ call: Call, _ rows: SQLConnection) throws {
+        (self.call, self.rows, minor, isAdmin, zones) = (call, rows, call.minor, call.isAdmin, try Zones(in: rows))
+    }
+
+    /// The response with one server.
+    static func reply(_ call: Call, for purpose: Purpose, in rows: SQLConnection) throws -> JSONValue {
+        guard let row = try rows.row("SELECT * FROM server WHERE id = ?", [.text(call["id"])]) else {
+            throw Fault.notFound("Instance", call["id"])
+        }
+        return try ServerViews(call, rows).detail(row, for: purpose)
+    }
+
+    /// Tells a project which of its servers share a host, without naming it.
+    static func hostID(_ host: String?, in project: String) -> String {
+        host.map { hexDigest("SHA224", of: Array((project + $0).utf8)) } ?? ""
+    }
+
+    func summary(_ row: SQLRow) -> JSONValue {
+        [
+            "id": row.text("id").stored, "name": row.text("name").stored,
+            "links": call.links("servers", row.text("id") ?? ""),
+        ]
+    }
+
+    func detail(_ row: SQLRow, for purpose: Purpose) throws -> JSONValue {
+        var members = summary(row).members ?? []
+        members.reserveCapacity(48)
+        func add(_ name: String, since first: Int = 1, _ value: @autoclosure () throws -> JSONValue) rethrows {
+            if minor >= first { members.append(JSONMember(name, try value())) }
+        }
+        func copy(_ name: String, _ column: String, since first: Int = 1) {
+            add(name, since: first, row.text(column).stored)
+        }
+        let (status, host, project) = (row.text("status") ?? "", row.text("host"), row.text("project_id") ?? "")
+        add("status", status.stored)
+        add("tenant_id", project.stored)
+        copy("user_id", "user_id")
+        try add("metadata", row.json("metadata"))
+        add("hostId", cached(&hostIDs, project + (host ?? "")) { Self.hostID(host, in: project).stored })
+        add("image", row.text("image_id").map { reference("images", $0) } ?? .string(""))
+        try add("flavor", cached(&flavors, row.text("flavor") ?? "") { flavor(try row.json("flavor")) })
+        add("created", Timestamp.brief(row.integer("created_at")))
+        add("updated", Timestamp.brief(row.integer("updated_at")))
+        try add("addresses", status == "BUILD" ? .object([]) : row.json("addresses"))
+        copy("accessIPv4", "access_v4")
+        copy("accessIPv6", "access_v6")
+        copy("OS-DCF:diskConfig", "disk_config")
+        if Self.showsProgress.contains(status) { add("progress", 0) }
+        if status == "ERROR" || status == "DELETED", let fault = row.text("fault") {
+            add("fault", ["code": 500, "message": fault.stored, "created": Timestamp.brief(row.integer("fault_at"))])
+        }
+        add("locked", since: 9, .bool(row.text("locked_by") != nil))
+        copy("description", "description", since: 19)
+        try add("tags", since: 26, row.json("tags"))
+        add("trusted_image_certificates", since: 63, .null)
+        copy("locked_reason", "locked_reason", since: 73)
+        if purpose != .list { add("server_groups", since: 71, .array(row.text("group_id").map { [$0.stored] } ?? [])) }
+        if purpose == .rebuild { copy("user_data", "user_data", since: 57) }
+        guard purpose == .list || purpose == .show || minor >= 75 else {
+            if purpose == .rebuild { copy("key_name", "key_name", since: 54) }
+            return .object(members)
+        }
+        copy("key_name", "key_name")
+        add("config_drive", .string(row.bool("has_config_drive") ? "True" : ""))
+        add("OS-EXT-AZ:availability_zone", (host.map { zones[$0] } ?? row.text("requested_zone") ?? "").stored)
+        copy("OS-EXT-STS:vm_state", "vm_state")
+        copy("OS-EXT-STS:task_state", "task_state")
+        add("OS-EXT-STS:power_state", row.number("power_state").stored)
+        add("OS-SRV-USG:launched_at", Timestamp.view(row.integer("launched_at")))
+        add("OS-SRV-USG:terminated_at", Timestamp.view(row.integer("deleted_at")))
+        let groups = try row.json("security_groups")
+        if groups.array?.isEmpty == false { add("security_groups", groups) }
+        try add("os-extended-volumes:volumes_attached", volumes(row))
+        guard isAdmin else { return .object(members) }
+        let (image, prefix) = (try row.json("image"), "OS-EXT-SRV-ATTR:")
+        copy(prefix + "host", "host")
+        copy(prefix + "hypervisor_hostname", "host")
+        add(prefix + "instance_name", Server.instanceName(row.number("number")).stored)
+        copy(prefix + "hostname", "hostname", since: 3)
+        copy(prefix + "reservation_id", "reservation_id", since: 3)
+        if purpose != .rebuild { copy(prefix + "user_data", "user_data", since: 3) }
+        add(prefix + "launch_index", since: 3, row.number("launch_index").stored)
+        add(prefix + "kernel_id", since: 3, image.field("kernel_id").stored)
+        add(prefix + "ramdisk_id", since: 3, image.field("ramdisk_id").stored)
+        add(prefix + "root_device_name", since: 3, DiskPlan.rootDevice.stored)
+        try add(
+            "host_status", since: 16, cached(&hostStatuses, host ?? "") { [rows] in try Self.status(of: host, rows) })
+        return .object(members)
+    }
+
+    private static let showsProgress: Set = ["ACTIVE", "BUILD", "REBUILD", "RESIZE", "VERIFY_RESIZE", "MIGRATING"]
+
+    private func cached(_ cache: inout [String: JSONValue], _ key: String, _ make: () throws -> JSONValue) rethrows
+        -> JSONValue
+    {
+        if let known = cache[key] { return known }
+        let value = try make()
+        cache.updateValue(value, forKey: key)
+        return value
+    }
+
+    private func reference(_ collection: String, _ id: String) -> JSONValue {
+        ["id": id.stored, "links": [call.bookmark(collection, RequestTarget.encoded(id))]]
+    }
+
+    private func flavor(_ stored: JSONValue) -> JSONValue {
+        guard minor >= 47 else { return reference("flavors", stored.field("id")) }
+        let sizes = ["vcpus", "ram", "disk", "ephemeral", "swap"].map { JSONMember($0, stored[$0] ?? 0) }
+        return .object(sizes) + ["original_name": stored.field("name").stored, "extra_specs": stored["specs"] ?? [:]]
+    }
+
+    private func volumes(_ row: SQLRow) throws -> JSONValue {
+        let views = try (row.json("disks").array ?? []).filter { $0["is_local"]?.bool == false }.map { disk in
+            let view: JSONValue = [
+                "id": disk.field("volume_id").stored, "delete_on_termination": disk["deletes_with_server"] ?? false,
+            ]
+            return call.versioned(view, ["delete_on_termination": 3...latest])
+        }
+        return .array(views)
+    }
+
+    private static func status(of name: String?, _ rows: SQLConnection) throws -> JSONValue {
+        guard let host = try Host.find(named: name, in: rows) else { return "" }
+        return .string(host.isForcedDown ? "DOWN" : host.isDisabled ? "MAINTENANCE" : host.isUp ? "UP" : "UNKNOWN")
+    }
+}

@@ -1,0 +1,45 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// The periodic work of the service. Any node may run it at any time.
+struct Housekeeping: Sendable {
+    /// For how long deleted servers count in usage reports, and history is kept.
+    private static let retention = 400 * 86400 * Timestamp.second
+
+    let context: Context
+
+    /// Starts the jobs whose wait is over or whose node has died.
+    func resumeJobs() throws {
+        try context.workflows.resume { input in
+            JobRunner(context: context, job: try ValueDecoder.decode(Job.self, from: input, named: "job")).workflow
+        }
+    }
+
+    func deliverEvents() throws {
+        try Outbox.deliver(from: context.database, leases: context.leases, publish: context.configuration.publish)
+    }
+
+    /// Drops what has expired, and releases the disks that failed jobs have left.
+    func sweep(goesOn: () -> Bool) throws {
+        guard let lease = try context.leases.acquire("sweep") else { return }
+        defer { lease.release() }
+        try context.write { change in
+            try change.rows.run("DELETE FROM console_token WHERE expires_at < ?", [.integer(change.now)])
+            try change.rows.run("DELETE FROM server WHERE deleted_at < ?", [.integer(change.now - Self.retention)])
+            try change.rows.run(
+                "DELETE FROM server_action WHERE finished_at < ?", [.integer(change.now - Self.retention)])
+        }
+        let condition = "deleted_at IS NULL AND last_job_id IS NULL AND disks LIKE ?"
+        for server in try context.read({ try Server.all(where: condition, ["%\"state\": \"discarded\"%"], in: $0) }) {
+            guard goesOn() else { return }
+            let disks = Array(server.disks.filter { $0.state == .discarded })
+            try ServerResources(context: context, server: server).release(disks)
+            try context.write { change in
+                guard var server = try Server.find(server.id, in: change.rows) else { return }
+                server.disks.removeAll { disk in disks.contains { $0.attachmentID == disk.attachmentID } }
+                try change.save(&server)
+            }
+        }
+    }
+}

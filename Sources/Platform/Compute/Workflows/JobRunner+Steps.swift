@@ -1,0 +1,139 @@
+import JSON
+import PlatformClients
+import PlatformKit
+
+extension JobRunner {
+    /// What each kind of job does. When a step fails, it and those before it are undone, last first.
+    var steps: [Step] {
+        switch job.kind {
+        case .create: [schedule, createPorts, createDisks, swapDisks, boot, completeAttachments, awaitPorts, launch]
+        case .delete: [leave(\.host), leave(\.otherHost), releaseAll, releaseClaim, finish(markDeleted)]
+        case .start, .resume: [powerOn, finish(as: .active)]
+        case .stop: [command(.shutDown), finish(as: .stopped)]
+        case .reboot: [command(.shutDown), powerOn, finish(as: .active)]
+        case .hardReboot: [command(.powerOff), connect, powerOn, finish(as: .active)]
+        case .pause: [command(.pause), finish(as: .paused)]
+        case .unpause: [command(.unpause), finish(as: .active)]
+        case .suspend: [command(.suspend), finish(as: .suspended)]
+        case .rebuild:
+            [
+                createDisks, command(.shutDown), swapDisks, restart, completeAttachments, releaseDisks,
+                finish(as: resumedState),
+            ]
+        case .rescue: [createDisks, shutDown, swapDisks, boot, completeAttachments, releaseDisks, finish(as: .rescued)]
+        case .unrescue: [command(.powerOff), endRescue, powerOn, releaseDisks, finish(as: .active)]
+        case .shelve: [shutDown, leave(\.host), offload, connect.optional, releaseClaim.optional, finish(as: .shelved)]
+        case .unshelve: [schedule, connect, boot, awaitPorts, finish(as: .active)]
+        case .snapshot, .backup: [copyDisks, upload, discardCopy, releaseDisks, rotateBackups, finish()]
+        case .resize, .migrate:
+            [schedule, shutDown, createDisks, leaveSource, switchOver, connect, arrive, finish(awaitDecision)]
+        case .confirmResize: [releaseSource, discardKeptDisks, releaseDisks, finish(endResize)]
+        case .revertResize:
+            [
+                command(.shutDown), leaveSource, switchBack, restoreClaim, connect, arrive, releaseDisks,
+                finish(endResize),
+            ]
+        case .liveMigrate:
+            [
+                schedule, renewAttachments, prepareDestination, expectGuest, transfer, switchOver, activatePorts,
+                command(.finishIncoming).optional, leave(\.otherHost).optional, connect.optional, releaseSource,
+                finish(endMove),
+            ]
+        case .evacuate: [schedule, switchOver, connect, arrive, releaseSource, awaitPorts, finish(endMove)]
+        case .attachVolume: [createDisks, plugDisk, swapDisks, completeAttachments, finish()]
+        case .detachVolume: [unplugDisk, detachDisk, finish()]
+        case .attachPort: [bindPort, plugPort, awaitPorts, finish()]
+        case .detachPort: [unplugPort, releasePort, refreshAddresses, finish()]
+        }
+    }
+
+    /// A stopped server stays so when it is rebuilt or moved.
+    var resumedState: Server.State { job.stateBefore == .stopped ? .stopped : .active }
+
+    // MARK: The guest
+
+    /// Work that gives the server's host a command.
+    func ordering(_ method: AgentCommand.Method, _ argument: String = "") -> Work {
+        { server in
+            try order(method, on: server.host, argument)
+            return nil
+        }
+    }
+
+    private func command(_ method: AgentCommand.Method) -> Step { Step(method.rawValue, ordering(method)) }
+
+    private var powerOn: Step { command(.start) }
+
+    /// Starts a guest that a failure removes again.
+    private var boot: Step { Step("boot", ordering(.start), undo: ordering(.remove)) }
+
+    private var restart: Step { Step("restart") { try resumedState == .stopped ? nil : ordering(.start)($0) } }
+
+    /// Stops a guest that a failure starts again.
+    private var shutDown: Step {
+        Step("shut down", ordering(.shutDown)) { try job.stateBefore == .active ? ordering(.start)($0) : nil }
+    }
+
+    /// Removes the guest from a host. One that is down does that by itself when it returns.
+    func leave(_ host: any KeyPath<Server, String?> & Sendable) -> Step {
+        Step(host == \Server.host ? "leave host" : "leave other host") { server in
+            do { try order(.remove, on: server[keyPath: host]) } catch let fault as Fault
+                where fault == Context.hostDown
+            {}
+            return nil
+        }
+    }
+
+    private var launch: Step {
+        finish { server, change in
+            server.settle(as: .active)
+            server.launchedAt = change.now
+        }
+    }
+
+    private var endRescue: Step {
+        Step("end rescue") { _ in
+            { server, _ in
+                server.disks.update(where: { $0.role == .rescue }) { $0.discard() }
+                server.rescueImage = nil
+            }
+        }
+    }
+
+    private var offload: Step {
+        Step("offload") { _ in
+            { server, _ in
+                server.host = nil
+                server.renewAttachments()
+            }
+        }
+    }
+
+    // MARK: Deleting
+
+    private var releaseAll: Step {
+        Step("release") { server in
+            try resources.release(Array(server.disks))
+            try resources.releasePorts(of: server)
+            return { server, _ in
+                (server.disks, server.interfaces, server.addresses, server.securityGroups) = (
+                    StoredList(), StoredList(), [:], []
+                )
+            }
+        }
+    }
+
+    private var releaseClaim: Step {
+        Step("release claim") { server in
+            let placement = try context.placement(job.requestID)
+            try server.migrationID.map(placement.release)
+            try placement.release(server.id)
+            return nil
+        }
+    }
+
+    @Sendable private func markDeleted(_ server: inout Server, _ change: Change) {
+        server.settle(as: .deleted)
+        (server.deletedAt, server.otherHost, server.userData, server.adminPass) = (change.now, nil, nil, nil)
+    }
+}
