@@ -35,6 +35,7 @@ struct HostSettings: StoredValue, Equatable {
     }
 
     func write(to directory: ClusterDirectory) throws {
-        try AtomicFile.write(stored.encoded, to: directory.file("host.json"), mode: 0o600)
+        let json = stored.with([JSONMember("bridge_mappings", .array(bridgeMappings.map(\.stored)))])
+        try AtomicFile.write(json.encoded, to: directory.file("host.json"), mode: 0o600)
     }
 }

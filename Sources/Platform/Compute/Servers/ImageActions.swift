@@ -148,7 +148,7 @@ struct ImageActions: Sendable {
     }
 
     private static let uninherited: Set = [
-        "image_id", "image_name", "backup_type", "block_device_mapping", "bdm_v2", "root_device_name",
+        "image_id", "image_name", "backup_type", "backup_time", "block_device_mapping", "bdm_v2", "root_device_name",
     ]
 
     private func mapping(_ disk: ServerDisk, _ job: Job) -> JSONValue {

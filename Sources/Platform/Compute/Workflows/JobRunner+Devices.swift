@@ -152,7 +152,10 @@ extension JobRunner {
             let filters = ["instance_uuid", "image_type", "backup_type", "owner"].map {
                 (name: $0, value: own.fields[$0] ?? "")
             }
-            for image in try images.list(filters).dropFirst(job.rotation) { try images.delete(image.id) }
+            let backups = try images.list(filters).sorted {
+                $0.fields["backup_time"] ?? "" > $1.fields["backup_time"] ?? ""
+            }
+            for image in backups.dropFirst(job.rotation) { try images.delete(image.id) }
             return nil
         }.optional
     }
