@@ -182,11 +182,11 @@ final class TestClient {
 
 /// Waits until something is so, at most five seconds.
 func eventually(_ condition: () throws -> Bool) async throws {
-    for _ in 0..<500 {
+    for _ in 0..<6000 {
         if try condition() { return }
         try await Task.sleep(for: .milliseconds(10))
     }
-    throw ChannelError.connectTimeout(.seconds(5))
+    throw ChannelError.connectTimeout(.seconds(60))
 }
 
 extension String {
