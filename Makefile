@@ -6,7 +6,7 @@ CHECKS := --explicit-target-dependency-import-check error
 # Debug information and the index for editors make a build slower, and no test needs them.
 FAST := -debug-info-format none --disable-index-store
 
-# One release build serves `run`, `test` and `package`. The Swift runtime is linked in, so the program needs no toolchain.
+# One release build serves `run`, `test-all` and `package`. The Swift runtime is linked in, so the program needs no toolchain.
 # Exclusive access to memory is checked in the builds that the tests are of; here that would cost a tenth of the time of a request.
 RELEASE := -c release --static-swift-stdlib $(FAST) -Xswiftc -enforce-exclusivity=unchecked
 
@@ -61,17 +61,26 @@ build:
 unit: build-tests
 	scripts/test-units
 
-# In a directory of its own, so that it can run beside the release build.
-DEBUG := --scratch-path .build/tests $(FAST) --disable-xctest -Xswiftc -use-ld=lld
+TESTING := $(FAST) --disable-xctest -Xswiftc -use-ld=lld $(CHECKS)
+ifdef RINGFORT_TEST_ALL
+# The long form runs the unit tests in a debug build, which has assertions, and the integration tests on the release build.
+build-tests: release-programs
+	scripts/install-dependencies test
+	swift build --scratch-path .build/tests $(TESTING) --build-tests
+else
+# One partly optimized build for all tests (see the end of Package.swift). SwiftPM would compile AMQP last, and Proxy, the
+# slowest target, would wait for it and then keep only one core busy. The packages take the licenses from .build/checkouts.
+CHECK_BUILD := RINGFORT_TEST_BUILD=1 swift build -c release --scratch-path .build/check $(TESTING)
 build-tests:
 	scripts/install-dependencies test
-	swift build $(DEBUG) --build-tests $(CHECKS)
+	swift package resolve
+	$(CHECK_BUILD) --target AMQP
+	$(CHECK_BUILD) --build-tests
+endif
 
 # Real processes, real clients: uploads, hostile bytes, SIGKILL. `make integration TESTS=test_durability` runs one file.
 TESTS ?=
-integration: release-programs
-	scripts/install-dependencies test
-	swift build $(DEBUG) --product ringfort-simulate $(CHECKS)
+integration: build-tests
 	.venv/bin/python Tests/Integration/run.py $(TESTS)
 
 # 200 clients race for one key through two proxies while a storage server is killed: 1,000 rounds of each condition, in some ten minutes.

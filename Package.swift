@@ -280,3 +280,24 @@ let package = Package(
     ],
     swiftLanguageModes: [.v6]
 )
+
+// `make test` builds everything once, in the release configuration. Optimizing takes most of a build's time, so that
+// build optimizes only the code that handles data, and not the tests, the commands or the API services.
+if Context.environment["RINGFORT_TEST_BUILD"] != nil {
+    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups"]
+    for target in package.targets where target.swiftSettings != nil {
+        let path = target.path ?? ""
+        let isStorage = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/Platform/") && path != "Sources/Main"
+        let optimization = isStorage || dataPaths.contains(target.name) ? [] : ["-Onone"]
+        target.swiftSettings = settings + [.unsafeFlags(["-enable-testing"] + optimization)]
+    }
+    // The packages need the Swift runtime linked in, but --static-swift-stdlib would hide the Testing module.
+    // The libraries are those that a static Foundation needs.
+    let libraries = [
+        "CoreFoundation", "_FoundationICU", "_FoundationCShims", "_FoundationCollections", "swiftSynchronization",
+    ]
+    for target in package.targets where target.name == "Main" {
+        let runtime = LinkerSetting.unsafeFlags(["-static-stdlib"] + libraries.map { "-l\($0)" })
+        target.linkerSettings = (target.linkerSettings ?? []) + [runtime]
+    }
+}

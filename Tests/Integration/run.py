@@ -20,14 +20,17 @@ HERE = pathlib.Path(__file__).parent
 FULL_ONLY = ("test_torture",)
 # They keep every core busy or measure response times.
 ALONE = ("test_stopped", "test_torture") if IS_FULL else ("test_torture",)
-# The long ones begin first, in this order.
+# The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
-    "test_cloud_postgresql", "test_users", "test_join", "test_disks", "test_simulation", "test_manual", "test_package",
-    "test_reaper", "test_client",
-    "test_policies", "test_gone_clients", "test_cloud_commands", "test_large_objects", "test_encryption",
-    "test_s3_clients", "test_cloud_nodes", "test_sync", "test_settings", "test_rebalance", "test_hostile", "test_tls",
-    "test_s3_lifecycle", "test_s3_races", "test_stopped", "test_tombstones", "test_operations",
+    "test_hypervisor", "test_guest", "test_network", "test_compute", "test_load_balanc", "test_dashboard",
+    "test_simulation", "test_join", "test_manual", "test_s3_clients", "test_identity", "test_reaper", "test_users",
+    "test_s3_notifications", "test_cloud", "test_s3_races", "test_images", "test_gone_clients", "test_encryption",
+    "test_volume", "test_messaging", "test_s3_commands", "test_sync", "test_tls", "test_rebalance", "test_operations",
+    "test_settings", "test_backup", "test_policies", "test_s3_classes", "test_package", "test_outbound", "test_hostile",
+    "test_expiry", "test_durability", "test_buffer_budget", "test_stopped", "test_tombstones", "test_s3_lifecycle",
 )  # fmt: skip
+# What `make build-tests` has built.
+PROGRAM = HERE.resolve().parents[1] / (".build/release/ringfort" if IS_FULL else ".build/check/release/ringfort")
 FIRST_PORT, END_PORT = 12_000, 32_000
 
 
@@ -36,7 +39,7 @@ def run(name, port_ranges):
     began, ports = time.monotonic(), port_ranges.get()
     with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
         command = [sys.executable, "-W", "ignore", "counted.py", report.name, name]
-        environment = {**os.environ, "RINGFORT_TEST_PORTS": ports}
+        environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
         status = subprocess.call(command, cwd=HERE, env=environment, stdout=output, stderr=output)
         port_ranges.put(ports)
         passed, failed, skipped = map(int, report.read().split() or (0, 0, 0))
@@ -67,7 +70,7 @@ def main():
     alone = [name for name in names if name.startswith(ALONE)]
     others = sorted(
         (name for name in names if name not in alone),
-        key=lambda name: LONG.index(name) if name in LONG else len(LONG),
+        key=lambda name: next((rank for rank, start in enumerate(LONG) if name.startswith(start)), len(LONG)),
     )
     port_ranges, size = queue.SimpleQueue(), (END_PORT - FIRST_PORT) // options.jobs
     for first in range(FIRST_PORT, END_PORT - size + 1, size):

@@ -66,7 +66,7 @@ class Machine:
 class PackageTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        if "RINGFORT" in os.environ and "libswiftCore" in run("ldd", BINARY):
+        if BINARY.parent.name != "release" and "libswiftCore" in run("ldd", BINARY):
             raise unittest.SkipTest("RINGFORT names a program without the Swift runtime linked in")
         cls.scratch = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ringfort-package-")))
         cls.scratch.chmod(0o755)

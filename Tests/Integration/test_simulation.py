@@ -5,10 +5,11 @@ import subprocess
 import sys
 import unittest
 
-from ringfort import ROOT
+from mode import IS_FULL
+from ringfort import BINARY, ROOT
 
 SEEDS = (1, 2, 5)
-PROGRAMS = {"release": ROOT / ".build/release/ringfort-simulate", "debug": ROOT / ".build/tests/debug/ringfort-simulate"}
+PROGRAMS = {"release": BINARY.with_name("ringfort-simulate"), "debug": ROOT / ".build/tests/debug/ringfort-simulate"}
 
 
 def trace(build, seed, *options, **environment):
@@ -21,12 +22,13 @@ def trace(build, seed, *options, **environment):
 
 
 class SimulationTests(unittest.TestCase):
-    def test_the_first_thousand_seeds_find_no_violation(self):
+    def test_the_first_seeds_find_no_violation(self):
         """These are the seeds that find the planted bugs."""
-        options = ["--seed", "1", "--seeds", "1000", "--seconds", "100000", "--jobs", "1", "--shorten", "0"]
-        done = subprocess.run(["nice", PROGRAMS["release"], *options], capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertRegex(done.stdout, r"(?m)^1000 seeds in .* 0 broken promises")
+        for first, count in [(1, 1000)] if IS_FULL else [(1, 250), (407, 1), (466, 1), (774, 1)]:
+            options = ["--seed", str(first), "--seeds", str(count), "--seconds", "100000", "--jobs", "1", "--shorten", "0"]
+            done = subprocess.run([PROGRAMS["release"], *options], capture_output=True, text=True)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertRegex(done.stdout, rf"(?m)^{count} seeds? in .* 0 broken promises")
 
     def test_a_seed_does_the_same_in_every_build(self):
         for seed in SEEDS:
@@ -34,7 +36,9 @@ class SimulationTests(unittest.TestCase):
                 known = trace("release", seed)
                 self.assertRegex(known, r"^trace [0-9a-f]+$")
                 self.assertEqual(known, trace("release", seed, PADDING="x" * 5_000))
-                self.assertEqual(known, trace("debug", seed))
+                # Only `make test-all` has a second build.
+                if IS_FULL:
+                    self.assertEqual(known, trace("debug", seed))
         self.assertNotEqual(trace("release", SEEDS[0]), trace("release", SEEDS[1]))
 
     def test_bugs_can_still_be_planted(self):
