@@ -96,7 +96,7 @@ final class Context: Sendable {
         PlacementClient(try service("placement"), requestID: request)
     }
 
-    private func service(_ name: String) throws -> LocalService {
+    func service(_ name: String) throws -> LocalService {
         guard let service = configuration.service(name) else { throw Fault(503, "The \(name) service is not running.") }
         return service
     }

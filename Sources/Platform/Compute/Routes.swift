@@ -12,7 +12,8 @@ struct Routes {
             FlavorHandlers(context: context).routes, KeyPairHandlers(context: context).routes,
             GroupHandlers(context: context).routes, HostHandlers(context: context).routes,
             AggregateHandlers(context: context).routes, QuotaHandlers(context: context).routes,
-            UsageReports(context: context).routes,
+            UsageReports(context: context).routes, StorageProxies(context: context).routes,
+            NetworkProxies(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
         ]
         let below = groups.flatMap { $0 }
@@ -33,7 +34,7 @@ struct Routes {
         let groups: [[Action]] = [
             PowerActions(context: context).all, ImageActions(context: context).all,
             MigrationActions(context: context).all, ConsoleHandlers(context: context).actions,
-            ServerDetails(context: context).actions,
+            ServerDetails(context: context).actions, NetworkProxies(context: context).actions,
         ]
         return groups.flatMap { $0 }
     }

@@ -4,6 +4,7 @@ import PlatformKit
 import SQL
 
 /// Attaches and detaches volumes and ports. These jobs set no task state; they queue behind each other.
+/// Detaching needs the guest to let go, which a paused one cannot.
 struct DeviceHandlers: Sendable {
     let context: Context
 
@@ -89,7 +90,8 @@ struct DeviceHandlers: Sendable {
         try context.start(call) { server, _ in
             let disk = try disk(of: server, call)
             guard disk.device != DiskPlan.rootDevice else { throw Fault.invalid("Cannot detach a root device volume") }
-            try server.require(Self.volumeStates + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
+            try server.require(
+                [.active, .stopped, .resized] + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
             guard disk.state == .attached else {
                 throw Fault.invalid("Invalid volume: It is being attached or detached.")
             }
@@ -176,7 +178,7 @@ struct DeviceHandlers: Sendable {
             guard let interface = server.interfaces.first(where: { $0.portID == call["port"] }) else {
                 throw Fault.notFound("Port", call["port"])
             }
-            try server.require(Self.portStates, to: "detach_interface", call)
+            try server.require([.active, .stopped], to: "detach_interface", call)
             guard interface.isInGuest else { throw Fault.conflict("The port is being attached or detached.") }
             server.interfaces.update(where: { $0.portID == interface.portID }) { $0.isInGuest = false }
             var job = Job(.detachPort, for: server, call)

@@ -93,8 +93,10 @@ struct ImageActions: Sendable {
             let metadata: [String: String]?
         }
         let request: Request = try call.request("createBackup")
+        // Images have whole seconds, which do not order backups.
         let properties = [
             "image_type": "backup", "backup_type": try Validation.name(request.backupType, "backup_type"),
+            "backup_time": Timestamp.view(Timestamp.now).string ?? "",
         ]
         return try snapshot(
             call, .backup, name: request.name, request.metadata, properties,

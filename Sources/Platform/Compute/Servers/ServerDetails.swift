@@ -216,7 +216,9 @@ struct ServerDetails: Sendable {
         struct Request: Decodable { let state: State }
         let request: Request = try call.request("os-resetState")
         try change(call) { server, _ in
-            guard server.vmState != .resized else { throw Fault.conflict("Confirm or revert the resize first.") }
+            guard ![.resized, .shelved].contains(server.vmState) else {
+                throw Fault.conflict("Confirm or revert the resize, or unshelve the server, first.")
+            }
             server.vmState = request.state == .active ? .active : .error
         }
         return .accepted
@@ -248,30 +250,5 @@ struct ServerDetails: Sendable {
         let ports = try client.list(.port, where: "id", in: context.server(call).portIDs)
         let groups = try client.list(.securityGroup, where: "id", in: ports.flatMap(NetworkCache.groupIDs))
         return call.list("security_groups", try groups.map { try SecurityGroupViews(client: client).group($0) })
-    }
-}
-
-/// Security groups in Nova's format, which has only ingress rules.
-struct SecurityGroupViews {
-    let client: NetworkClient
-
-    func group(_ group: JSONValue) throws -> JSONValue {
-        let rules = try group.items("security_group_rules").filter { $0.field("direction") == "ingress" }.map(rule)
-        return [
-            "id": group.field("id").stored, "name": group.field("name").stored, "rules": .array(rules),
-            "description": group.field("description").stored, "tenant_id": group.field("project_id").stored,
-        ]
-    }
-
-    func rule(_ rule: JSONValue) throws -> JSONValue {
-        let remote = try client.find(.securityGroup, rule.field("remote_group_id"))
-        let group: JSONValue =
-            remote.map { ["name": $0.field("name").stored, "tenant_id": $0.field("project_id").stored] } ?? [:]
-        let range: JSONValue = rule["remote_ip_prefix"]?.string.map { ["cidr": $0.stored] } ?? [:]
-        return [
-            "id": rule.field("id").stored, "parent_group_id": rule.field("security_group_id").stored,
-            "ip_protocol": rule["protocol"] ?? .null, "from_port": rule["port_range_min"] ?? .null,
-            "to_port": rule["port_range_max"] ?? .null, "group": group, "ip_range": range,
-        ]
     }
 }

@@ -208,13 +208,11 @@ extension JobRunner {
         Step("transfer") { server in
             do { try order(.migrate, on: server.host) } catch let fault as Fault {
                 // The source may have been lost, or restarted, after the guest had left it.
-                let state: String?
-                do {
-                    state = try context.ask(server.otherHost, AgentCommand(.status, server: server.id)).string
-                } catch let other as Fault {
+                do { try context.ask(server.otherHost, AgentCommand(.finishIncoming, server: server.id)) } catch let
+                    other as Fault
+                {
                     throw other.status == 503 ? Workflow.Wait(for: other.message) as any Error : fault
                 }
-                guard state == "running" || state == "paused" && job.stateBefore == .paused else { throw fault }
             }
             return nil
         }

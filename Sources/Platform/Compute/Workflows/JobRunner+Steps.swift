@@ -1,6 +1,7 @@
 import JSON
 import PlatformClients
 import PlatformKit
+import SQL
 
 extension JobRunner {
     /// What each kind of job does. When a step fails, it and those before it are undone, last first.
@@ -11,7 +12,7 @@ extension JobRunner {
         case .start, .resume: [powerOn, finish(as: .active)]
         case .stop: [command(.shutDown), finish(as: .stopped)]
         case .reboot: [command(.shutDown), powerOn, finish(as: .active)]
-        case .hardReboot: [command(.powerOff), connect, powerOn, finish(as: .active)]
+        case .hardReboot: [command(.powerOff), endRescue, connect, powerOn, finish(as: .active)]
         case .pause: [command(.pause), finish(as: .paused)]
         case .unpause: [command(.unpause), finish(as: .active)]
         case .suspend: [command(.suspend), finish(as: .suspended)]
@@ -39,7 +40,7 @@ extension JobRunner {
                 command(.finishIncoming).optional, leave(\.otherHost).optional, connect.optional, releaseSource,
                 finish(endMove),
             ]
-        case .evacuate: [schedule, switchOver, connect, arrive, releaseSource, awaitPorts, finish(endMove)]
+        case .evacuate: [schedule, endRescue, switchOver, connect, arrive, releaseSource, awaitPorts, finish(endMove)]
         case .attachVolume: [createDisks, plugDisk, swapDisks, completeAttachments, finish()]
         case .detachVolume: [unplugDisk, detachDisk, finish()]
         case .attachPort: [bindPort, plugPort, awaitPorts, finish()]
@@ -126,7 +127,10 @@ extension JobRunner {
     private var releaseClaim: Step {
         Step("release claim") { server in
             let placement = try context.placement(job.requestID)
-            try server.migrationID.map(placement.release)
+            let open = "server_id = ? AND status NOT IN ('confirmed', 'reverted')"
+            for migration in try context.read({ try Migration.all(where: open, [.text(server.id)], in: $0) }) {
+                try placement.release(migration.id)
+            }
             try placement.release(server.id)
             return nil
         }

@@ -147,12 +147,14 @@ struct JobRunner: Sendable {
     }
 
     private func fail(_ problem: String, _ server: inout Server, _ change: Change) throws {
-        var hasMoved = false
+        var (hasMoved, isUndecided) = (false, false)
         try updateMigration(change) { migration in
             hasMoved = migration.hasSwitched
-            migration.status = migration.status == .cancelling ? .cancelled : .error
+            // A revert that has changed nothing can be tried again.
+            isUndecided = job.kind == .revertResize && hasMoved && !isCancelled(server)
+            if !isUndecided { migration.status = migration.status == .cancelling ? .cancelled : .error }
         }
-        if !isCancelled(server) {
+        if !isCancelled(server), !isUndecided {
             if job.kind.failsServer, job.kind != .evacuate || hasMoved {
                 (server.vmState, server.fault, server.faultAt) = (.error, problem, change.now)
             }
