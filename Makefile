@@ -29,6 +29,7 @@ test:
 
 # The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
 SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
+SLOW_CHECKS += conformance-compute
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -133,6 +134,12 @@ conformance-cloud:
 conformance-volumes: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/volumes.py $(ARGS)
+
+# tempest's compute tests, on simulated guests. `make conformance-compute ARGS=test_server_actions`.
+.PHONY: conformance-compute
+conformance-compute: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/compute.py $(ARGS)
 
 # Keystone's and Glance's tests of who may do what. `make conformance-access ARGS=test_grant`.
 .PHONY: conformance-access

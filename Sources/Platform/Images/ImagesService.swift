@@ -210,7 +210,8 @@ package struct ImagesService: Sendable {
     }
 
     private func change(_ call: Call) throws -> Reply {
-        guard call.header("content-type")?.hasPrefix("application/openstack-images-v2") ?? false else {
+        let isPatch = call.header("content-type")?.hasPrefix("application/openstack-images-v2") ?? false
+        guard isPatch || call.isByService else {
             throw Fault(415, "Changes come as application/openstack-images-v2.1-json-patch.")
         }
         guard let steps = call.body.array, steps.count <= Self.mostSteps else {

@@ -82,7 +82,7 @@ final class Reconciler: Sendable {
         if let found, found.lastJobID != nil, [found.host, found.otherHost].contains(agent.name) { return }
         guard let server = found, server.deletedAt == nil, server.host == agent.name else {
             guard try driver.status(of: id) != nil else { return }
-            context.logger.info("Removing a guest that no longer belongs on this host", metadata: ["server": "\(id)"])
+            context.logger.notice("Removing a guest that no longer belongs on this host", metadata: ["server": "\(id)"])
             return try driver.remove(id)
         }
         var guest = try driver.status(of: id)
@@ -90,7 +90,7 @@ final class Reconciler: Sendable {
         let shouldRun = [.active, .paused, .rescued].contains(server.vmState) || server.vmState == .resized && wasOn
         var failure: (any Error)?
         if shouldRun, guest?.state ?? .crashed == .crashed {
-            context.logger.info(
+            context.logger.notice(
                 "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
             do { try driver.start(GuestPlan(context: context, server: server).specification()) } catch {
                 failure = error

@@ -10,7 +10,7 @@ struct StorageProxies: Sendable {
     /// The other service decides what the caller may do.
     private static let rule = Rule.anybody("os_compute_api:proxy")
 
-    var routes: [Route] { images + volumes("volume") + volumes("snapshot") }
+    var routes: [Route] { images + metadataChanges + volumes("volume") + volumes("snapshot") }
 
     @discardableResult
     private func forward(
@@ -45,6 +45,53 @@ struct StorageProxies: Sendable {
                 return Reply(200, ["meta": [call["key"]: value]])
             },
         ]
+    }
+
+    private var metadataChanges: [Route] {
+        let path = "/images/{id}/metadata"
+        return [
+            Route("POST", path, Self.rule, in: 1...38) {
+                Reply(200, ["metadata": try patch($0, set: $0.decode("metadata"))])
+            },
+            Route("PUT", path, Self.rule, in: 1...38) { call in
+                let (items, old): ([String: String], _) = (
+                    try call.decode("metadata"), try image(call)["metadata"]?.members ?? []
+                )
+                return Reply(
+                    200, ["metadata": try patch(call, set: items, remove: old.map(\.name).filter { items[$0] == nil })])
+            },
+            Route("PUT", path + "/{key}", Self.rule, in: 1...38) { call in
+                let item: [String: String] = try call.decode("meta")
+                guard Array(item.keys) == [call["key"]] else { throw Fault.invalid("Request body and URI mismatch") }
+                _ = try patch(call, set: item)
+                return Reply(200, ["meta": item.stored])
+            },
+            Route("DELETE", path + "/{key}", Self.rule, in: 1...38) { call in
+                guard try image(call)["metadata"]?.has(call["key"]) == true else {
+                    throw Fault.notFound("Metadata item", call["key"])
+                }
+                _ = try patch(call, remove: [call["key"]])
+                return .done
+            },
+        ]
+    }
+
+    /// Changes the properties of the image in the path, and returns them all.
+    private func patch(_ call: Call, set items: [String: String] = [:], remove names: [String] = []) throws -> JSONValue
+    {
+        guard try ImageClient.managedFields.isDisjoint(with: Validation.metadata(items).keys) else {
+            throw Fault.invalid("metadata", "It names a field of the image.")
+        }
+        let additions: [JSONValue] = items.map {
+            ["op": "add", "path": .string("/\($0.key)"), "value": $0.value.stored]
+        }
+        let removals: [JSONValue] = names.map {
+            ["op": "remove", "path": .string("/" + $0.replacing("~", with: "~0").replacing("/", with: "~1"))]
+        }
+        _ = try context.service("image").send(
+            "PATCH", ["v2", "images", call["id"]], body: .array(additions + removals), as: call.user, requestID: call.id
+        )
+        return try image(call)["metadata"] ?? [:]
     }
 
     private func image(_ call: Call) throws -> JSONValue {

@@ -1,0 +1,90 @@
+"""Runs tempest's compute tests, and its volume tests that need a server, against a cloud on libvirt's test driver.
+
+    make conformance-compute
+    make conformance-compute ARGS="test_server_actions"     # a regular expression of tests
+
+No guest really runs, so tempest does not sign in to any. It fails if a test fails that is not in EXPECTED_FAILURES.
+"""
+
+import os
+import re
+import subprocess
+import sys
+
+from tempest import CONFIGURATION, PROGRAMS, install
+
+from compute_api import ComputeAPI, ComputeCloud  # isort: skip
+
+COMPUTE_CONFIGURATION = """
+[compute]
+image_ref = {images[0]}
+image_ref_alt = {images[1]}
+flavor_ref = {flavors[0]}
+flavor_ref_alt = {flavors[1]}
+min_microversion = 2.1
+max_microversion = 2.80
+build_interval = 1
+build_timeout = 90
+[compute-feature-enabled]
+resize = true
+vnc_console = true
+cold_migration = false
+live_migration = false
+console_output = false
+[validation]
+run_validation = false
+[network]
+public_network_id = {public}
+floating_network_name = public
+[volume]
+build_interval = 1
+min_microversion = 3.0
+max_microversion = 3.67
+"""
+USUAL = r"tempest\.api\.(compute|volume.*\[.*compute)"
+# A part of the test's name, and why it fails.
+EXPECTED_FAILURES = {}
+
+
+def configure(store, directory):
+    admin, variables = ComputeAPI(store, store.cloud_port), store.variables()
+    public = admin.neutron("network", name="public", **{"router:external": True})["id"]
+    admin.neutron("subnet", network_id=public, cidr="198.51.100.0/24", ip_version=4, enable_dhcp=False)
+    settings = re.sub(r"(cinder|neutron|nova) = false", r"\1 = true", CONFIGURATION).format(
+        directory=directory, password=variables["OS_PASSWORD"], url=variables["OS_AUTH_URL"], web="", formats="raw"
+    )
+    return settings + COMPUTE_CONFIGURATION.format(
+        images=[admin.public_image(name=name) for name in ("first", "second")],
+        flavors=[admin.flavor(id="42", ram=64), admin.flavor(id="84", ram=128, disk=2)],
+        public=public,
+    )
+
+
+def main():
+    install()
+    store = ComputeCloud().start()
+    log = PROGRAMS.parent / "compute.log"
+    try:
+        directory = store.scratch / "tempest"
+        environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", "HOME": str(store.scratch)}
+        subprocess.run(["tempest", "init", directory], check=True, env=environment, capture_output=True)
+        (directory / "etc/tempest.conf").write_text(configure(store, directory))
+        command = ["tempest", "run", "--concurrency", "6", "--regex", f"(?={USUAL}).*({'|'.join(sys.argv[1:])})"]
+        with log.open("w") as output:
+            subprocess.run(command, cwd=directory, env=environment, stdout=output, stderr=output)
+    finally:
+        store.remove()
+    output, unexpected = log.read_text(), 0
+    for line in output.splitlines():
+        if "... FAILED" in line:
+            reason = next((reason for name, reason in EXPECTED_FAILURES.items() if name in line), None)
+            unexpected += reason is None
+            print(f"{line}: {reason or 'UNEXPECTED'}")
+        elif re.search(r"\.\.\. SKIPPED|^ - (Passed|Skipped|Failed)", line):
+            print(line)
+    print(f"The whole output is in {log}")
+    return unexpected > 0 or " - Passed" not in output
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,105 @@
+"""Servers on two simulated hosts that share PostgreSQL and RabbitMQ: migration, evacuation and takeover."""
+
+import json
+
+from broker import Broker
+from compute_api import DEADLINE_SECONDS, HOST, SIMULATED_HOST, ComputeAPI
+from postgresql import PostgreSQL
+from ringfort import free_port, ringfort
+from test_join import JoinTestCase, eventually
+
+TINY = {"VCPU": 1, "MEMORY_MB": 512}
+
+
+class TwoHostTests(JoinTestCase):
+    def setUp(self):
+        super().setUp()
+        database = PostgreSQL()
+        self.addCleanup(database.remove)
+        database.start()
+        self.broker = Broker(self.scratch, free_port())
+        self.addCleanup(self.broker.stop)
+        self.first, self.second = self.nodes[0], self.node("two")
+        ringfort("settings", "set", "--data", self.first.data, "cloud.broker", self.broker.url)
+        self.second.join(self.first.token("--role", "proxy"))
+        url, apis = database.url(database.make_database()), []
+        for node in (self.first, self.second):
+            node.stop()
+            node.prefix, port = SIMULATED_HOST, free_port()
+            node.up("--cloud-port", port, "--cloud-database", url, "--host-name", node.name)
+            apis.append(ComputeAPI(node, port, password=self.first.credentials()["ST_KEY"]))
+        self.api, self.other_api = apis
+        self.image = self.api.public_image()
+
+    def assert_on(self, host, server, volume):
+        self.assertEqual((self.api.server(server)[HOST], self.api.claims(server)), (host, {host: TINY}))
+        for disk in (volume, self.api.local_disks(server)[0]["id"]):
+            self.assertEqual([one["host_name"] for one in self.api.volume(disk)["attachments"]], [host])
+        for migration in self.api("GET", f"os-migrations?instance_uuid={server}")["migrations"]:
+            self.assertEqual(self.api.claims(migration["uuid"]), {})
+
+    # One test, because starting the cluster costs more than all the steps.
+    def test_servers_move(self):
+        volume = self.api.new_volume()
+        disk = {"source_type": "volume", "destination_type": "volume", "uuid": volume}
+        server = self.api.boot(self.image, host="two", block_device_mapping_v2=[disk])
+        self.assert_on("two", server, volume)
+        self.check_migrations(server, volume)
+        self.check_groups()
+        self.check_evacuation(server, volume)
+        self.check_events(server)
+
+    def check_migrations(self, server, volume):
+        self.assertEqual(self.api.do(server, "migrate", "VERIFY_RESIZE")[HOST], "one")
+        self.other_api.do(server, "revertResize")
+        self.assert_on("two", server, volume)
+        self.api.do(server, "migrate", "VERIFY_RESIZE")
+        self.api.do(server, "confirmResize")
+        self.assert_on("one", server, volume)
+        self.other_api.do(server, "os-migrateLive", host=None, block_migration="auto")
+        self.assert_on("two", server, volume)
+        migrations = self.api("GET", f"os-migrations?instance_uuid={server}")["migrations"]
+        self.assertEqual([one["status"] for one in migrations], ["completed", "confirmed", "reverted"])
+
+    def check_groups(self):
+        group = self.api("POST", "os-server-groups", {"server_group": {"name": "g", "policy": "anti-affinity"}})
+        hints = {"group": group["server_group"]["id"]}
+        servers = [api.launch(self.image, hints=hints) for api in (self.api, self.other_api, self.api)]
+        hosts = {self.api.settle(server, None)[HOST]: server for server in servers}
+        self.assertEqual(set(hosts), {"one", "two", None})
+        self.api.do(hosts["one"], "os-migrateLive", result="Error", host=None, block_migration="auto")
+        self.assertIn("anti-affinity", self.api.actions(hosts["one"])[0]["message"])
+
+    def check_evacuation(self, server, volume):
+        self.assertEqual(self.api.status("POST", f"servers/{server}/action", {"evacuate": {}}), 400)
+        doomed = self.api.boot(self.image, host="two")
+        # The node dies with a job of its own in hand, which the other one takes over.
+        adopted = self.other_api.launch(self.image, host="one")
+        self.second.kill()
+        (service,) = self.api("GET", "os-services?host=two")["services"]
+        self.api("PUT", f"os-services/{service['id']}", {"forced_down": True})
+        self.api.do(server, "evacuate")
+        self.assert_on("one", server, volume)
+        self.api.remove(doomed)
+        self.assertEqual((self.api.claims(doomed), self.api.local_disks(doomed)), ({}, []))
+        self.api.settle(adopted)
+        self.second.start()
+
+        def removed():
+            lines = [line for line in self.second.tail(1000).splitlines() if "no longer belongs" in line]
+            return all(any(stale in line for line in lines) for stale in (server, doomed))
+
+        eventually(removed, "the host removes its stale guests", DEADLINE_SECONDS)
+
+    def check_events(self, server):
+        seen = []
+
+        def has_arrived():
+            while "compute.instance.evacuate.end" not in seen and (envelope := self.broker.take("notifications.info")):
+                event = json.loads(envelope["oslo.message"])
+                if event["payload"].get("instance_id") == server and event["event_type"].startswith("compute"):
+                    seen.append(event["event_type"])
+            return "compute.instance.evacuate.end" in seen
+
+        eventually(has_arrived, "the events arrive", DEADLINE_SECONDS)
+        self.assertLessEqual({"compute.instance.create.end", "compute.instance.resize.confirm.end"}, set(seen))
