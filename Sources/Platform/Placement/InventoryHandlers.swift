@@ -68,12 +68,12 @@ struct InventoryHandlers {
     /// Replaces all inventories of a provider, without saving it.
     static func replace(_ provider: inout Provider, with body: Input, _ call: Call, _ rows: SQLConnection) throws {
         let members = try body.allowing(["inventories", generation]).required("inventories").members()
-        try provider.checkGeneration(in: body)
         try NameKind.resourceClass.check(members.map(\.name), in: rows)
         provider.inventories = [:]
         for (name, input) in members {
             provider.inventories[name] = try inventory(input.allowing(Inventory.fields), call)
         }
+        try provider.checkGeneration(in: body)
     }
 
     private static func inventory(_ input: Input, _ call: Call) throws -> Inventory {
