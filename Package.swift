@@ -40,6 +40,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
+        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
     ],
     targets: [
         // Libraries of the system
@@ -131,6 +132,12 @@ let package = Package(
 
         target("Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit"]),
         target(
+            "Orchestration", "Platform/Orchestration",
+            [
+                "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "CCrypto", logging,
+                .product(name: "Yams", package: "Yams"),
+            ]),
+        target(
             "Compute", "Platform/Compute",
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "PlatformClients",
@@ -179,7 +186,7 @@ let package = Package(
                 // Servers
                 "Compute",
                 // Stacks
-
+                "Orchestration",
                 // The dashboard
                 "Dashboard",
                 nioCore, nioPosix, logging, arguments,

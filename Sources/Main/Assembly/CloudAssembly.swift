@@ -100,7 +100,8 @@ final class CloudAssembly: Sendable {
             imagesService.formerCaller = identity.formerCaller
             let context = try ServiceContext(
                 proxy: proxy, directory: directory, address: places.host, server: database,
-                authentication: imagesService, events: events, logger: logger)
+                authentication: imagesService, trustToken: { try identity.token(ofTrust: $0) }, group: group,
+                events: events, logger: logger)
             [service, imagesService].forEach(context.register)
             for type in serviceAssemblies {
                 let assembly = try type.init(context)

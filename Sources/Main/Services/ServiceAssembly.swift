@@ -12,7 +12,7 @@ let serviceAssemblies: [any ServiceAssembly.Type] = [
     // Servers
     ComputeAssembly.self,
     // Stacks
-
+    OrchestrationAssembly.self,
     // The dashboard
     StoreAdministration.self,
 ]

@@ -1,5 +1,6 @@
 import HostNetwork
 import Logging
+import NIOCore
 import PlatformKit
 import Synchronization
 
@@ -14,6 +15,10 @@ final class ServiceContext: Sendable {
     /// Events and calls between nodes.
     let events: EventPost
     let logger: Logger
+    /// The event loops of the node's listeners.
+    let group: any EventLoopGroup
+    /// Issues a token with the rights of a trust; `nil` if the trust is gone.
+    let trustToken: @Sendable (_ trustID: String) throws -> String?
     private let server: String?
     private let authentication: Service
 
@@ -27,8 +32,11 @@ final class ServiceContext: Sendable {
     /// way of checking tokens the others share.
     init(
         proxy: ProxyAssembly, directory: ClusterDirectory, address: String, server: String?, authentication: Service,
+        trustToken: @escaping @Sendable (String) throws -> String?, group: any EventLoopGroup,
         events: EventPost, logger: Logger
     ) throws {
+        self.trustToken = trustToken
+        self.group = group
         self.proxy = proxy
         self.directory = directory
         self.address = address

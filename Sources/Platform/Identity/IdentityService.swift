@@ -57,6 +57,9 @@ package final class IdentityService: Sendable {
     /// Who had a token that has expired, for other services' `Service.formerCaller`. This one takes none: they would make credentials that last.
     package func formerCaller(_ token: String) throws -> Caller? { try authentication.expired(token)?.caller }
 
+    /// A token with the rights of a trust, for a service in this process that holds it; `nil` if the trust is gone.
+    package func token(ofTrust id: String) throws -> String? { try authentication.token(ofTrust: id) }
+
     /// What the store asks about tokens.
     package var tokens: StoreTokens { StoreTokens(authentication, credentials) }
 

@@ -23,6 +23,8 @@ package struct Service: Sendable {
     package var errorsArePages = false
     /// What a path stands for, behind the name of the service.
     package var path: @Sendable ([String]) -> [String] = { $0 }
+    /// How deeply a request body may be nested.
+    package var maxBodyDepth = JSONValue.depthLimit
     /// `nil`: there is one version of everything.
     package var versions: Microversions?
     /// Threads of its own for requests; `nil`: those that the services share.
@@ -247,7 +249,9 @@ package final class ServiceApplication: HTTPApplication {
         let (caller, isByService) = try route.rule.isOpen ? (nil, false) : identify(head, target, service)
         trace?.note(caller)
         let json: JSONValue
-        do throws(JSONError) { json = body.isEmpty ? .null : try JSONValue(parsing: body) } catch {
+        do throws(JSONError) {
+            json = body.isEmpty ? .null : try JSONValue(parsing: body, depthLimit: service.maxBodyDepth)
+        } catch {
             throw Fault.invalid("The body is not valid JSON: \(error)")
         }
         // Databases and clients take it for the end of a text.

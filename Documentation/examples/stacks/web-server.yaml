@@ -1,0 +1,32 @@
+heat_template_version: 2021-04-16
+description: One web server in a load balancer's pool. web.yaml uses it as a resource type.
+
+parameters:
+  image: {type: string}
+  flavor: {type: string}
+  subnet: {type: string}
+  security_group: {type: string}
+  pool: {type: string}
+
+resources:
+  config:
+    type: OS::Heat::CloudConfig
+    properties:
+      cloud_config:
+        packages: [nginx]
+  server:
+    type: OS::Nova::Server
+    properties:
+      image: {get_param: image}
+      flavor: {get_param: flavor}
+      networks: [{subnet: {get_param: subnet}}]
+      security_groups: [{get_param: security_group}]
+      user_data_format: RAW
+      user_data: {get_resource: config}
+  member:
+    type: OS::Octavia::PoolMember
+    properties:
+      pool: {get_param: pool}
+      subnet: {get_param: subnet}
+      address: {get_attr: [server, first_address]}
+      protocol_port: 80

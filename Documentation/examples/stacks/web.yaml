@@ -1,0 +1,88 @@
+heat_template_version: 2021-04-16
+description: A network, a load balancer and a group of web servers that a signal enlarges.
+
+parameters:
+  image:
+    type: string
+    constraints:
+      - custom_constraint: glance.image
+  flavor:
+    type: string
+    default: m1.tiny
+  external_network:
+    type: string
+    default: public
+
+resources:
+  network:
+    type: OS::Neutron::Net
+  subnet:
+    type: OS::Neutron::Subnet
+    properties:
+      network: {get_resource: network}
+      cidr: 10.20.0.0/24
+  router:
+    type: OS::Neutron::Router
+    properties:
+      external_gateway_info: {network: {get_param: external_network}}
+  interface:
+    type: OS::Neutron::RouterInterface
+    properties:
+      router: {get_resource: router}
+      subnet: {get_resource: subnet}
+  firewall:
+    type: OS::Neutron::SecurityGroup
+    properties:
+      rules:
+        - {protocol: tcp, port_range_min: 80, port_range_max: 80}
+
+  balancer:
+    type: OS::Octavia::LoadBalancer
+    properties:
+      vip_subnet: {get_resource: subnet}
+  listener:
+    type: OS::Octavia::Listener
+    properties:
+      loadbalancer: {get_resource: balancer}
+      protocol: TCP
+      protocol_port: 80
+  pool:
+    type: OS::Octavia::Pool
+    properties:
+      listener: {get_resource: listener}
+      protocol: TCP
+      lb_algorithm: SOURCE_IP_PORT
+  address:
+    type: OS::Neutron::FloatingIP
+    properties:
+      floating_network: {get_param: external_network}
+      port_id: {get_attr: [balancer, vip_port_id]}
+
+  servers:
+    type: OS::Heat::AutoScalingGroup
+    properties:
+      min_size: 2
+      max_size: 5
+      resource:
+        type: web-server.yaml
+        properties:
+          image: {get_param: image}
+          flavor: {get_param: flavor}
+          subnet: {get_resource: subnet}
+          security_group: {get_resource: firewall}
+          pool: {get_resource: pool}
+  scale_out:
+    type: OS::Heat::ScalingPolicy
+    properties:
+      auto_scaling_group_id: {get_resource: servers}
+      adjustment_type: change_in_capacity
+      scaling_adjustment: 1
+      cooldown: 60
+
+outputs:
+  url:
+    value:
+      make_url: {scheme: http, host: {get_attr: [address, floating_ip_address]}}
+  scale_out_url:
+    description: A POST to this URL adds a server.
+    value: {get_attr: [scale_out, alarm_url]}

@@ -1,0 +1,75 @@
+import Access
+import Daemon
+import HTTPClient
+import HTTPServer
+import NIOCore
+import Orchestration
+import PlatformKit
+
+/// The orchestration service with its own request threads.
+final class OrchestrationAssembly: ServiceAssembly {
+    private static let database = "stacks"
+
+    let services: [Service]
+    let catalog = [CatalogEntry(type: "orchestration", name: "heat", path: "/orchestration/v1/%(project_id)s")]
+    let tasks: [PeriodicTask]
+    private let orchestration: OrchestrationService
+    private let requests = WorkerPool(named: "orchestration", threads: 4)
+
+    init(_ context: ServiceContext) throws {
+        let configuration = OrchestrationConfiguration(
+            database: context.database(Self.database), nodeID: context.nodeID, version: Ringfort.version,
+            clusterKey: try context.directory.open().accessKey, caller: context.caller, trustToken: context.trustToken,
+            service: { context.service($0) }, objectStore: { try Self.callStore($0, $1, $2, context) })
+        orchestration = try OrchestrationService(configuration, logger: context.logger)
+        do {
+            try requests.start()
+            tasks = try orchestration.startTasks()
+        } catch {
+            requests.close()
+            orchestration.close()
+            throw error
+        }
+        var service = orchestration.service
+        service.workers = requests
+        services = [service]
+    }
+
+    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
+        try OrchestrationService.move(from: place(database).file, to: place(database).server)
+    }
+
+    func close() {
+        for task in tasks { task.stop() }
+        requests.close()
+        orchestration.close()
+    }
+
+    /// Makes one request of this node's Swift API, through a loopback listener that lasts as long as the request.
+    /// The public listener would not do, because its certificate need not name an address of this machine.
+    private static func callStore(
+        _ method: String, _ path: String, _ headers: [String: String], _ context: ServiceContext
+    ) throws -> OrchestrationConfiguration.StoreResponse {
+        let listener = try HTTPListener.bind(
+            host: "127.0.0.1", port: 0, group: context.group, application: context.proxy.application,
+            configuration: context.proxy.frontend.httpConfiguration, logger: context.logger
+        ).wait()
+        let client = HTTPClient(HTTPClientConfiguration(proxies: .direct))
+        defer {
+            client.close()
+            try? listener.drain(within: .seconds(1)).wait()
+        }
+        do {
+            let url = "http://127.0.0.1:\(listener.address.port ?? 0)\(path)"
+            let response = try client.send(
+                HTTPClientRequest(method, url: url, headers: headers.map { (name: $0, value: $1) }))
+            let fields = response.headers.map {
+                (String(decoding: $0.name, as: UTF8.self).lowercased(), String(decoding: $0.value, as: UTF8.self))
+            }
+            // The store accepts the cloud's tokens only once the node has started.
+            return (response.status == 401 ? 503 : response.status, Dictionary(fields) { $1 }, response.body)
+        } catch let error as HTTPClientError {
+            throw Fault(error.kind == .invalidRequest ? 400 : 503, "The request to the object store failed: \(error)")
+        }
+    }
+}

@@ -1,0 +1,176 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// A resource of a stack, as resource types see it. Unchecked: one thread at a time uses it.
+final class Resource: @unchecked Sendable {
+    struct Row: Record {
+        static let table = "resource"
+        /// The generation of a resource that a user has marked unhealthy.
+        static let markedUnhealthy = -1
+
+        let id, stackID, name: String
+        /// The type as the template names it, and the one that this maps to.
+        var typeName, kind: String
+        /// Unique, and recorded before anything is created, so that a resource can be found again after a crash.
+        let physicalName: String
+        var physicalID: String?
+        /// Whether a request to create it may have succeeded although no id is recorded.
+        var isInDoubt = false
+        /// False once it is replaced. It is deleted when the whole update has succeeded.
+        var isCurrent = true
+        var isExternal = false
+        var action = Action.initial
+        var status = Status.complete
+        var reason = ""
+        /// The stack's operation that last acted on it.
+        var generation = 0
+        /// The names of the resources that must outlive it.
+        var requires: JSONValue = []
+        var deletionPolicy = Desired.DeletionPolicy.delete
+        var sealed = ""
+        var startedAt = now
+        var createdAt = now
+
+        var state: String { "\(action.rawValue)_\(status.rawValue)" }
+    }
+
+    var row: Row
+    var type: ResourceType
+    let context: StackContext
+    var properties: JSONValue = [:]
+    var metadata: JSONValue = .null
+    var updatePolicy: JSONValue = .null
+    /// What the type keeps for itself.
+    var data: JSONValue = [:]
+    /// The properties that are still to be applied. The type may remove those that it is done with.
+    var changed: Set<String> = []
+    /// True between recording the intent to create it and the first request.
+    var isUnattempted = false
+    private var nested: Scope?
+    private var shown: JSONValue?
+
+    var session: Session { context.session }
+    var id: String { row.physicalID ?? "" }
+    var isCreating: Bool { row.action == .create }
+    /// Since the current action began.
+    var elapsedSeconds: Double { Double(now - row.startedAt) / Double(microsecondsPerSecond) }
+    /// The `name` property, or the generated name.
+    var name: String { string("name").flatMap { $0.isEmpty ? nil : $0 } ?? row.physicalName }
+
+    init(_ row: Row, _ context: StackContext) throws {
+        (self.row, self.context, type) = (row, context, context.library.type(stored: row.kind))
+        guard !row.sealed.isEmpty else { return }
+        let state = try context.store.open(row.sealed, for: row.id)
+        (properties, metadata, data) = (state["properties"] ?? [:], state["metadata"] ?? .null, state["data"] ?? [:])
+        (updatePolicy, changed) = (state["update_policy"] ?? .null, Set(state["changed"]?.strings ?? []))
+    }
+
+    /// A resource that nothing was done for yet.
+    convenience init(_ entry: Plan.Entry, _ context: StackContext) throws {
+        let letters = Array("abcdefghijklmnopqrstuvwxyz0123456789")
+        let suffix = String((0..<12).compactMap { _ in letters.randomElement() })
+        // 63 bytes of ASCII are valid as the name of anything, including a host.
+        let parts = [context.stack.name, entry.name].map { name in
+            String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") ? $0 : "-" })
+        }
+        let own = parts[1].prefix(max(24, 49 - parts[0].count))
+        var row = Row(
+            id: UUIDText.make(), stackID: context.stack.id, name: entry.name, typeName: entry.desired.typeName,
+            kind: entry.desired.type.name, physicalName: "\(parts[0].prefix(49 - own.count))-\(own)-\(suffix)")
+        row.requires = JSONValue(strings: entry.requires.sorted())
+        try self.init(row, context)
+    }
+
+    subscript(property: String) -> JSONValue? { properties[given: property] }
+    func string(_ property: String) -> String? { self[property]?.string }
+    func integer(_ property: String) -> Int? { self[property]?.integer }
+
+    /// The id of what a property names.
+    func reference(_ property: String, in collection: APICollection) throws -> String? {
+        try string(property).map { try session.id(of: $0, in: collection) }
+    }
+
+    /// The properties, with those masked that are secret by type or by value.
+    var maskedProperties: JSONValue { type.masking(properties, context.secrets) }
+    var maskedID: String { context.secrets.values.contains(id) ? Secrets.mask : id }
+
+    /// `path` starts with the attribute's name.
+    func attribute(_ path: [JSONValue]) throws -> JSONValue {
+        guard row.physicalID != nil, let name = path.first?.plainText else { return .null }
+        if let value = try type.attribute(self, name, Array(path.dropFirst())) { return value }
+        let shown = try show()
+        return (name == "show" ? shown : shown[name])?.following(path.dropFirst()) ?? .null
+    }
+
+    /// The resource as its service shows it, read once for each action.
+    func show() throws -> JSONValue {
+        let value = try shown ?? type.show(self) ?? .null
+        shown = value
+        return value
+    }
+
+    /// The stack that the resource owns, with its resources.
+    func nestedScope() throws -> Scope? {
+        if nested == nil, let stack = try context.store.database.read({ try Stack.find(id, in: $0) }) {
+            nested = try context.store.scope(of: stack, session: session, library: context.library)
+        }
+        return nested
+    }
+
+    func forgetReads() { (nested, shown) = (nil, .none) }
+
+    func save(in rows: SQLConnection) throws {
+        let state: JSONValue = [
+            "properties": properties, "metadata": metadata, "update_policy": updatePolicy, "data": data,
+            "changed": JSONValue(strings: changed),
+        ]
+        let isNew = row.sealed.isEmpty
+        row.sealed = try context.store.seal(state, for: row.id)
+        try isNew ? row.insert(in: rows) : row.update(in: rows)
+    }
+
+    /// An event with the resource's present state, or another one.
+    func event(_ reason: String? = nil, as action: Action? = nil) -> StackEvent {
+        StackEvent(
+            stackID: row.stackID, name: row.name, typeName: row.typeName, physicalID: maskedID,
+            action: action ?? row.action,
+            status: action == nil ? row.status : .complete, reason: reason ?? row.reason, properties: maskedProperties)
+    }
+}
+
+/// What it takes to turn an existing resource into the desired one.
+enum Change: Equatable {
+    case nothing
+    case update(Set<String>)
+    case replace
+
+    init(from old: Resource, to new: Desired) throws {
+        let row = old.row
+        var isBroken = row.action == .delete || row.status != .complete && row.action == .create
+        if row.action == .check, row.status == .failed {
+            // A check also fails when a service is down, which must not cost a volume its data.
+            isBroken = row.generation == Resource.Row.markedUnhealthy
+            do { if !isBroken, !old.type.isNested { _ = try old.type.check(old) } } catch let fault as Fault
+                where fault.isUnhealthy
+            { isBroken = true }
+        }
+        let isSameType = row.kind == new.type.name || old.type.isProvider && new.type.isProvider
+        // A nested stack repairs itself in place, and keeps what is healthy.
+        let repairs = new.type.isNested && row.physicalID != nil && row.action != .delete
+        let (before, after) = (old.properties.dictionary, new.properties.dictionary)
+        let changed = Set(before.keys).union(after.keys).filter { before[$0]?.sortedByKey != after[$0]?.sortedByKey }
+            .union(old.changed)
+        if !isSameType || isBroken && !repairs || row.isExternal != (new.externalID != nil) {
+            self = .replace
+        } else if let id = new.externalID {
+            self = id == row.physicalID ? .nothing : .replace
+        } else if new.type.properties.contains(where: { !$0.isUpdatable && changed.contains($0.name) })
+            || new.type.needsReplacement(new.properties, changed)
+        {
+            self = .replace
+        } else {
+            self = changed.isEmpty && row.status == .complete ? .nothing : .update(changed)
+        }
+    }
+}

@@ -1,0 +1,121 @@
+import JSON
+import PlatformKit
+import SQL
+import Synchronization
+
+/// The rights and the budget of one request or operation, and its calls to other services.
+final class Session: Sendable {
+    private static let tokenLifetime = 600 * microsecondsPerSecond
+    /// Responses must keep their shape when the compute service gains microversions.
+    private static let versions = ["compute": Microversion(2, 67)]
+
+    enum Rights: Sendable {
+        case caller(Caller)
+        /// The trust of a root stack.
+        case stack(rootID: String)
+    }
+
+    let engine: Engine
+    private let rights: Rights
+    private let requestID: String
+    private let spent = Atomic<Int>(0)
+    private let ids = Mutex<[[String]: String]>([:])
+    private let latestToken = Mutex<(text: String, time: Int)?>(nil)
+
+    var store: Store { engine.store }
+
+    init(_ engine: Engine, _ rights: Rights, requestID: String = "req-\(UUIDText.make())") {
+        (self.engine, self.rights, self.requestID) = (engine, rights, requestID)
+    }
+
+    /// Counts computed values against the limit, which bounds both memory and time.
+    func spend(_ size: Int) throws {
+        guard spent.add(size, ordering: .relaxed).newValue <= Limits.totalValueSize else {
+            throw Fault(
+                400, "The templates compute more than \(Limits.totalValueSize >> 20) MiB of values.",
+                type: "RequestLimitExceeded")
+        }
+    }
+
+    func has(_ service: String) -> Bool { service == "object-store" || engine.configuration.service(service) != nil }
+
+    /// Who acts. A trust is checked at every call, so revoking it takes effect at once.
+    func caller() throws -> Caller {
+        if case .caller(let caller) = rights { return caller }
+        for _ in 0..<2 {
+            if let caller = try engine.configuration.caller(token(rootID: nil)) { return caller }
+            // A change of password revokes tokens, but not the trust.
+            latestToken.withLock { $0 = nil }
+        }
+        throw Self.revoked
+    }
+
+    /// A token from the trust of the session's stack, or else of `rootID`.
+    func token(rootID fallback: String?) throws -> String {
+        if let known = latestToken.withLock({ $0 }), now - known.time < Self.tokenLifetime { return known.text }
+        let rootID = if case .stack(let id) = rights { id } else { fallback ?? "" }
+        guard let trust = try store.database.read({ try Stack.find(rootID, in: $0)?.trustID }),
+            let token = try engine.configuration.trustToken(trust)
+        else { throw Self.revoked }
+        latestToken.withLock { $0 = (token, now) }
+        return token
+    }
+
+    private static let revoked = Fault(
+        403, "The stack's trust is no longer valid. Update or delete the stack to renew it.")
+
+    @discardableResult
+    func send(
+        _ method: String, _ collection: APICollection, _ path: [String] = [],
+        query: [(name: String, value: String)] = [],
+        body: JSONValue = .null
+    ) throws -> JSONValue {
+        guard let service = engine.configuration.service(collection.service) else {
+            throw Fault(503, "The \(collection.service) service is not running.")
+        }
+        return try service.send(
+            method, collection.path + path, query: query, version: Self.versions[collection.service], body: body,
+            as: caller(), requestID: requestID, isByService: false
+        ).body ?? .null
+    }
+
+    /// The same, but what does not exist is no error.
+    @discardableResult
+    func sendUnlessGone(_ method: String, _ collection: APICollection, _ path: [String], body: JSONValue = .null) throws
+        -> JSONValue?
+    {
+        do { return .some(try send(method, collection, path, body: body)) } catch let fault as Fault
+            where fault.status == 404
+        {
+            return .none
+        }
+    }
+
+    func show(_ id: String, in collection: APICollection) throws -> JSONValue? {
+        try sendUnlessGone("GET", collection, [id]).map { $0[collection.singular] ?? $0 }
+    }
+
+    /// The items whose fields have exactly these values.
+    func list(_ collection: APICollection, where fields: [(name: String, value: String)]) throws -> [JSONValue] {
+        let items =
+            try send("GET", collection, query: collection.filters ? fields : [])[collection.plural]?.elements ?? []
+        return items.filter { item in fields.allSatisfy { item[$0.name]?.plainText == $0.value } }
+    }
+
+    /// The id of what a template names by id or by name.
+    func id(of reference: String, in collection: APICollection) throws -> String {
+        let key = collection.path + [reference]
+        if let known = ids.withLock({ $0[key] }) { return known }
+        try spend(Limits.totalValueSize / (8 * Limits.resources))
+        var found = try reference.isEmpty ? [] : show(reference, in: collection).map { [$0] } ?? []
+        if found.isEmpty, !reference.isEmpty { found = try list(collection, where: [("name", reference)]) }
+        guard found.count == 1, let id = found[0][collection.idField]?.plainText else {
+            let problem =
+                found.isEmpty
+                ? "No \(collection.singular) has the name or id" : "Several \(collection.plural) have the name"
+            throw Fault.invalid("\(problem) \"\(reference.prefix(255))\".")
+        }
+        ids.withLock { $0[key] = id }
+        return id
+    }
+}

@@ -1,0 +1,312 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// What one resource needs next.
+enum Step {
+    case done
+    /// For a hook to be cleared.
+    case wait
+    /// Its action is in progress; `Steps.perform` advances it.
+    case work(Resource)
+}
+
+/// The work on one resource in one phase of an operation.
+struct Job {
+    let name: String
+    let requires: [String]
+    /// Whether it comes before what it requires, as in a deletion.
+    var isReversed = false
+    /// Called again after each action, until it returns `.done`.
+    let decide: () throws -> Step
+}
+
+/// Decides what an operation does to each resource, from the resource's record, and collects the changes to write.
+final class Steps {
+    let stack: Stack
+    let scope: Scope
+    /// The current resources and those that were replaced, by name.
+    private var all: [String: [Resource]] = [:]
+    private var plan: Plan?
+    private var unsaved: [String: Resource] = [:]
+    private var removed: [Resource] = []
+    private var events: [StackEvent] = []
+    private var newHooks: [[SQLValue]] = []
+    /// What was last written of the resources that are in progress.
+    private var progress: [String: JSONValue] = [:]
+
+    var batchSize: Int { plan == nil ? .max : scope.definition.batchSize }
+    var pause: Int { plan == nil ? 0 : scope.definition.pause }
+    var hasChanges: Bool { !unsaved.isEmpty || !removed.isEmpty || !events.isEmpty }
+    private var store: Store { scope.context.store }
+
+    init(_ stack: Stack, session: Session) throws {
+        self.stack = stack
+        scope = try session.store.emptyScope(of: stack, session: session)
+        let hasLastGood = try session.store.database.read {
+            try $0.row("SELECT 1 FROM definition WHERE stack_id = ? AND last_good IS NOT NULL", [.text(stack.id)])
+                != nil
+        }
+        // Rolling back a creation deletes everything.
+        if [.create, .update].contains(stack.action) || stack.action == .rollback && hasLastGood {
+            plan = try scope.context.secrets.guarding { [scope] in try Plan(scope) }
+        }
+        for resource in try store.resources(scope.context) {
+            all[resource.row.name, default: []].append(resource)
+            if resource.row.isCurrent { scope.resources[resource.row.name] = resource }
+        }
+    }
+
+    /// Each phase starts when the one before it is done.
+    var phases: [() -> [Job]] {
+        guard [.suspend, .resume, .check].contains(stack.action) else {
+            let wanted = { [self] in
+                (plan?.entries ?? []).map { entry in
+                    Job(name: entry.name, requires: Array(entry.requires)) { try self.converge(entry) }
+                }
+            }
+            return [wanted, leftovers]
+        }
+        let jobs = scope.resources.values.filter { $0.row.physicalID != nil }.map { resource in
+            let requires = stack.action == .check ? [] : resource.row.requires.strings
+            return Job(name: resource.row.name, requires: requires, isReversed: stack.action == .suspend) { [self] in
+                try act(on: resource)
+            }
+        }
+        return [{ jobs }]
+    }
+
+    private func leftovers() -> [Job] {
+        let wanted = Set(plan?.entries.map(\.name) ?? [])
+        return all.values.joined().filter { !$0.row.isCurrent || !wanted.contains($0.row.name) }.map { resource in
+            Job(name: resource.row.name, requires: resource.row.requires.strings, isReversed: true) { [self] in
+                try delete(resource)
+            }
+        }
+    }
+
+    // MARK: Decisions
+
+    private func converge(_ entry: Plan.Entry) throws -> Step {
+        var current = try scope.resources[entry.name] ?? add(entry)
+        if let step = try resumed(current) { return step }
+        let isNew = current.row.action == .initial
+        if try isPaused(current, at: isNew ? "pre-create" : "pre-update") { return .wait }
+        let desired = try Desired(entry.member, type: entry.desired.type, in: scope)
+        var change = try isNew ? .replace : Change(from: current, to: desired)
+        if !isNew, change != .nothing { try checkAllowed(change, of: current, to: desired) }
+        // A rollback returns to the resource that the failed update replaced.
+        if change == .replace,
+            let old = try all[entry.name]?.last(where: {
+                try $0.row.physicalID != nil && Change(from: $0, to: desired) != .replace
+            })
+        {
+            makeCurrent(old)
+            (current, change) = (old, try Change(from: old, to: desired))
+        }
+        let requires = JSONValue(strings: entry.requires.sorted())
+        switch change {
+        case .nothing where !desired.type.isNested:
+            let before: [JSONValue] = [current.row.stored, current.metadata]
+            adopt(desired, requires, in: current)
+            if before != [current.row.stored, current.metadata] { unsaved[current.row.id] = current }
+            return .done
+        case .nothing, .update:
+            if case .update(let changed) = change { current.changed = changed }
+            adopt(desired, JSONValue(strings: entry.requires.union(current.row.requires.strings).sorted()), in: current)
+            return start(.update, current)
+        case .replace:
+            if !isNew, current.row.deletionPolicy != .retain, desired.type.conflicts(desired.properties),
+                current.row.kind == desired.type.name
+            {
+                return start(.delete, current)
+            }
+            let new = isNew ? current : try add(entry)
+            adopt(desired, requires, in: new)
+            (new.row.physicalID, new.changed) = (desired.externalID, Set(desired.properties.entries.map(\.name)))
+            if desired.externalID == nil, desired.type.hasNaturalKey, try desired.type.find(new) != nil {
+                throw Fault.conflict("An equal resource exists already outside this stack.")
+            }
+            (new.row.isInDoubt, new.isUnattempted) = (desired.externalID == nil, true)
+            return start(.create, new)
+        }
+    }
+
+    private func checkAllowed(_ change: Change, of resource: Resource, to desired: Desired) throws {
+        let action = change == .replace ? "replace" : "update"
+        guard stack.action != .rollback else { return }
+        if scope.context.library.environment.settings("restricted_actions", at: scope.context.path + [desired.name])
+            .contains(action)
+        {
+            throw Fault.invalid("The environment does not allow to \(action) this resource.")
+        }
+        if desired.externalID != nil, !resource.row.isExternal {
+            throw Fault.unsupported("Making an existing resource external")
+        }
+    }
+
+    private func delete(_ resource: Resource) throws -> Step {
+        if resource.row.action == .delete, let step = try resumed(resource) { return step }
+        if resource.row.action == .initial {
+            remove(resource)
+            return .done
+        }
+        return try isPaused(resource, at: "pre-delete") ? .wait : start(.delete, resource)
+    }
+
+    private func act(on resource: Resource) throws -> Step {
+        if let step = try resumed(resource) { return step }
+        // A resource that was never finished or is half deleted must keep that state, so that an update replaces it.
+        guard resource.row.status == .complete || ![.create, .delete].contains(resource.row.action) else {
+            throw Fault.conflict("It is in the state \(resource.row.state). Update the stack first.")
+        }
+        return start(stack.action, resource)
+    }
+
+    /// The step of a resource that this operation has acted on already.
+    private func resumed(_ resource: Resource) throws -> Step? {
+        guard resource.row.generation == stack.generation else { return nil }
+        switch resource.row.status {
+        case .inProgress: return .work(resource)
+        case .failed: throw Fault.conflict(resource.row.reason)
+        case .complete:
+            return try isPaused(resource, at: "post-\(resource.row.action.rawValue.lowercased())") ? .wait : .done
+        }
+    }
+
+    private func isPaused(_ resource: Resource, at hook: String) throws -> Bool {
+        let hooks = scope.context.library.environment.settings("hooks", at: scope.context.path + [resource.row.name])
+        guard stack.action != .rollback, hooks.contains(hook) else { return false }
+        let key = [stack.id, resource.row.name, hook].map { SQLValue.text($0) }
+        let row = try store.database.read {
+            try $0.row("SELECT is_cleared FROM hook WHERE stack_id = ? AND resource_name = ? AND name = ?", key)
+        }
+        if let row { return !row.bool("is_cleared") }
+        newHooks.append(key)
+        events.append(
+            resource.event("\(hook.drop { $0 != "-" }.dropFirst().uppercased()) paused until Hook \(hook) is cleared"))
+        return true
+    }
+
+    // MARK: Calls
+
+    /// Makes the next calls for a resource's action. Returns whether it is done. Runs on any thread.
+    static func perform(_ resource: Resource) throws -> Bool {
+        let type = resource.type
+        resource.forgetReads()
+        defer { resource.forgetReads() }
+        if resource.row.isInDoubt, !resource.isUnattempted, let id = try type.find(resource) {
+            (resource.row.physicalID, resource.row.isInDoubt) = (id, false)
+            // Later steps remove what identified it, so the id is recorded first.
+            return false
+        }
+        if resource.row.isExternal {
+            return try resource.row.action == .create || resource.row.action == .check ? type.check(resource) : true
+        }
+        switch resource.row.action {
+        case .create where resource.row.physicalID == nil:
+            resource.isUnattempted = false
+            do { resource.row.physicalID = try type.create(resource) } catch let fault as Fault where fault.status < 500
+            {
+                resource.row.isInDoubt = false
+                throw fault
+            }
+            resource.row.isInDoubt = false
+            return try type.service == nil && !type.isNested && type.converge(resource)
+        case .create, .update: return try type.converge(resource)
+        case .delete:
+            if resource.row.deletionPolicy == .retain, !type.isNested { return true }
+            return try (resource.row.physicalID == nil || type.delete(resource)) && type.cleanUp(resource)
+        case .suspend, .resume: return try type.pause(resource, resource.row.action == .suspend)
+        case .check: return try type.check(resource)
+        case .initial, .rollback, .signal: return true
+        }
+    }
+
+    // MARK: Records
+
+    private func add(_ entry: Plan.Entry) throws -> Resource {
+        let resource = try Resource(entry, scope.context)
+        all[entry.name, default: []].append(resource)
+        makeCurrent(resource)
+        return resource
+    }
+
+    private func makeCurrent(_ resource: Resource) {
+        for each in all[resource.row.name] ?? [] {
+            each.row.isCurrent = each === resource
+            unsaved[each.row.id] = each
+        }
+        scope.resources[resource.row.name] = resource
+    }
+
+    private func adopt(_ desired: Desired, _ requires: JSONValue, in resource: Resource) {
+        (resource.type, resource.row.kind, resource.row.typeName) = (desired.type, desired.type.name, desired.typeName)
+        (resource.properties, resource.metadata, resource.updatePolicy) = (
+            desired.properties, desired.metadata, desired.updatePolicy
+        )
+        (resource.row.requires, resource.row.deletionPolicy) = (requires, desired.deletionPolicy)
+        resource.row.isExternal = desired.externalID != nil
+    }
+
+    private func remove(_ resource: Resource) {
+        all[resource.row.name]?.removeAll { $0 === resource }
+        if scope.resources[resource.row.name] === resource { scope.resources[resource.row.name] = nil }
+        unsaved[resource.row.id] = nil
+        removed.append(resource)
+    }
+
+    private func start(_ action: Action, _ resource: Resource) -> Step {
+        (resource.row.action, resource.row.generation, resource.row.startedAt) = (action, stack.generation, now)
+        set(resource, .inProgress, "state changed")
+        return .work(resource)
+    }
+
+    private func set(_ resource: Resource, _ status: Status, _ reason: String) {
+        (resource.row.status, resource.row.reason) = (status, reason)
+        unsaved[resource.row.id] = resource
+        progress[resource.row.id] = .none
+        events.append(resource.event())
+    }
+
+    /// Saves a resource that is still in progress, if the last call has changed it.
+    func noteProgress(_ resource: Resource) {
+        let state: JSONValue = [JSONValue(resource.row.physicalID), resource.data, .integer(resource.changed.count)]
+        if progress.updateValue(state, forKey: resource.row.id) != state { unsaved[resource.row.id] = resource }
+    }
+
+    func complete(_ resource: Resource) {
+        let (action, name) = (resource.row.action, resource.row.name)
+        if action == .create || action == .update { resource.changed = [] }
+        if action == .update, let entry = entries[name] { resource.row.requires = JSONValue(strings: entry.sorted()) }
+        set(
+            resource, .complete,
+            action == .delete && resource.row.deletionPolicy == .retain ? "retained" : "state changed")
+        if action == .delete { remove(resource) }
+    }
+
+    private lazy var entries = Dictionary((plan?.entries ?? []).map { ($0.name, $0.requires) }) { $1 }
+
+    func fail(_ resource: Resource, _ reason: String) { set(resource, .failed, reason) }
+
+    /// Records that no step could be started for a resource. One that exists stays as it is.
+    func refuse(_ name: String, _ reason: String) {
+        guard let resource = scope.resources[name], resource.row.status != .failed else { return }
+        guard resource.row.action == .initial else { return events.append(resource.event(reason)) }
+        resource.row.action = .create
+        fail(resource, reason)
+    }
+
+    /// Fails the resources that are still in progress.
+    func abort(_ reason: String) {
+        for resource in all.values.joined() where resource.row.status == .inProgress { fail(resource, reason) }
+    }
+
+    func writeChanges(in rows: SQLConnection) throws {
+        for resource in unsaved.values { try resource.save(in: rows) }
+        for resource in removed { try resource.row.delete(in: rows) }
+        for event in events { try store.add(event, in: rows) }
+        for key in newHooks { try rows.run("INSERT OR IGNORE INTO hook VALUES (?, ?, ?, 0)", key) }
+        (unsaved, removed, events, newHooks) = ([:], [], [], [])
+    }
+}

@@ -1,0 +1,85 @@
+package import Cryptography
+import JSON
+package import Logging
+package import PlatformKit
+import SQL
+
+/// What the orchestration service needs from its node.
+package struct OrchestrationConfiguration: Sendable {
+    /// Header names are in lower case.
+    package typealias StoreResponse = (status: Int, headers: [String: String], body: [UInt8])
+    package typealias ObjectStore =
+        @Sendable (_ method: String, _ path: String, _ headers: [String: String]) throws -> StoreResponse
+
+    let database, nodeID, version: String
+    let clusterKey: ClusterKey
+    let caller: @Sendable (_ token: String) throws -> Caller?
+    /// Issues a token with the rights of a trust; `nil` if the trust is gone.
+    let trustToken: @Sendable (_ trustID: String) throws -> String?
+    /// Another service by name; `nil` if it is not running.
+    let service: @Sendable (_ name: String) -> LocalService?
+    let objectStore: ObjectStore
+
+    package init(
+        database: String, nodeID: String, version: String, clusterKey: ClusterKey,
+        caller: @escaping @Sendable (String) throws -> Caller?,
+        trustToken: @escaping @Sendable (String) throws -> String?,
+        service: @escaping @Sendable (String) -> LocalService?,
+        objectStore: @escaping ObjectStore
+    ) {
+        (self.database, self.nodeID, self.version, self.clusterKey) = (database, nodeID, version, clusterKey)
+        (self.caller, self.trustToken, self.service, self.objectStore) = (caller, trustToken, service, objectStore)
+    }
+}
+
+/// OpenStack's orchestration API (Heat v1): stacks of resources from templates.
+package final class OrchestrationService: Sendable {
+    private let engine: Engine
+
+    package init(_ configuration: OrchestrationConfiguration, logger: Logger) throws {
+        engine = try Engine(configuration, logger: logger)
+    }
+
+    /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
+    package static func move(from path: String, to address: String) throws {
+        try Database.move(from: path, to: address, migrations: Schema.migrations)
+    }
+
+    /// The routes and how errors look.
+    package var service: Service {
+        var service = Service(
+            name: "orchestration", routes: Routes(engine: engine).all, caller: engine.configuration.caller,
+            challenge: { _ in "Keystone" }
+        ) { fault, title in
+            let type = fault.name ?? (fault.status == 400 ? "StackValidationFailed" : title.filter { $0 != " " })
+            return [
+                "code": .integer(Int(fault.status)), "title": .string(title), "explanation": .string(fault.message),
+                "error": ["type": .string(type), "message": .string(fault.message), "traceback": .null],
+            ]
+        }
+        service.maxBodyDepth = Limits.valueDepth
+        return service
+    }
+
+    /// Starts the background work. The caller stops the tasks before it closes the service, also if this throws.
+    package func startTasks() throws -> [PeriodicTask] {
+        try engine.start()
+        let resumer = try PeriodicTask("stack-operations", everySeconds: 2, logger: engine.logger) { [engine] _ in
+            try engine.resumeOperations()
+        }
+        do {
+            return [
+                resumer,
+                try PeriodicTask("stack-sweeper", everySeconds: 600, logger: engine.logger) { [engine] _ in
+                    try engine.sweep()
+                },
+            ]
+        } catch {
+            resumer.stop()
+            throw error
+        }
+    }
+
+    /// Operations that are in progress go on after the next start, or on another node.
+    package func close() { engine.close() }
+}

@@ -1,0 +1,153 @@
+import CYaml
+import Encoding
+import JSON
+import PlatformKit
+import Yams
+
+/// Reads and writes YAML 1.1.
+///
+/// Reading uses the event parser in Yams rather than its `Parser`, which builds and hashes whole trees before a limit
+/// on depth or alias expansion could apply.
+final class YAML {
+    private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
+    private var anchors: [String: (value: JSONValue, size: Int)] = [:]
+    private var size = 0
+    private var line = 1
+
+    /// A document that a client has sent as a map, or as YAML or JSON text.
+    static func document(_ given: JSONValue, named name: String) throws -> JSONValue {
+        try at(name) {
+            let value = try given.string.map(read) ?? given
+            try value.size()
+            return .object(try value.map())
+        }
+    }
+
+    static func write(_ value: JSONValue) throws -> String { try serialize(node: node(value), width: -1) }
+
+    private static func node(_ value: JSONValue) -> Node {
+        switch value {
+        case .string(let text): Node(text, .implicit, .doubleQuoted)
+        case .array(let values): .sequence(Node.Sequence(values.map(node)))
+        case .object(let members): .mapping(Node.Mapping(members.map { (node(.string($0.name)), node($0.value)) }))
+        case .null, .bool, .integer, .number: Node(value.text)
+        }
+    }
+
+    private static func read(_ text: String) throws -> JSONValue {
+        let bytes = SavedText.utf8(Array(text.utf8))
+        guard bytes.count <= Limits.documentBytes else {
+            throw Fault(400, "The size exceeds \(Limits.documentBytes) bytes.", type: "RequestLimitExceeded")
+        }
+        // YAML 1.1 does not read all of JSON.
+        if let json = try? JSONValue(parsing: bytes, depthLimit: Limits.valueDepth) {
+            return try json.mapStrings(checked)
+        }
+        return try (bytes + [10]).withUnsafeBufferPointer { buffer in
+            let reader = YAML()
+            defer { reader.parser.deallocate() }
+            guard yaml_parser_initialize(reader.parser) == 1 else { throw Fault(503, "The service is out of memory.") }
+            defer { yaml_parser_delete(reader.parser) }
+            yaml_parser_set_input_string(reader.parser, buffer.baseAddress, bytes.count)
+            return try at("line \(reader.line)") {
+                let value = try reader.next(depth: 0)
+                guard try value == .none || reader.next(depth: 0) == .none else {
+                    throw Fault.invalid("Only one document is allowed.")
+                }
+                return value ?? .null
+            }
+        }
+    }
+
+    static func checked(_ text: String) throws -> String {
+        guard !text.utf8.contains(0) else { throw Fault.invalid("Text cannot contain NUL characters.") }
+        return text
+    }
+
+    /// The next value, or none at the end of a collection or of the stream.
+    private func next(depth: Int, isKey: Bool = false) throws -> JSONValue? {
+        guard depth <= Limits.valueDepth else { throw Fault.tooDeep }
+        var event = yaml_event_t()
+        guard yaml_parser_parse(parser, &event) == 1 else {
+            line = max(line, parser.pointee.problem_mark.line + 1)
+            throw Fault.invalid("Invalid YAML: \(parser.pointee.problem.map { String(cString: $0) } ?? "error").")
+        }
+        defer { yaml_event_delete(&event) }
+        line = event.start_mark.line + 1
+        func text(_ pointer: UnsafeMutablePointer<yaml_char_t>?) -> String? { pointer.map { String(cString: $0) } }
+        let value: JSONValue
+        let anchor: String?
+        switch event.type {
+        case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT, YAML_DOCUMENT_END_EVENT: return try next(depth: depth)
+        case YAML_ALIAS_EVENT:
+            guard let known = anchors[text(event.data.alias.anchor) ?? ""] else {
+                throw Fault.invalid("The alias is not defined.")
+            }
+            try count(known.size)
+            return known.value
+        case YAML_SCALAR_EVENT:
+            let scalar = event.data.scalar
+            let string = try Self.checked(
+                String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self))
+            let tag = try standardTag(text(scalar.tag), among: ["str", "int", "float", "bool", "null"])
+            let isString = tag == "str" || tag == nil && scalar.style != YAML_PLAIN_SCALAR_STYLE
+            (value, anchor) = (isKey || isString ? .string(string) : Self.scalar(string), text(scalar.anchor))
+        case YAML_SEQUENCE_START_EVENT:
+            _ = try standardTag(text(event.data.sequence_start.tag), among: ["seq"])
+            var values: [JSONValue] = []
+            while let element = try next(depth: depth + 1) { values.append(element) }
+            (value, anchor) = (.array(values), text(event.data.sequence_start.anchor))
+        case YAML_MAPPING_START_EVENT:
+            _ = try standardTag(text(event.data.mapping_start.tag), among: ["map"])
+            (value, anchor) = (try mapping(depth: depth + 1), text(event.data.mapping_start.anchor))
+        default: return .none
+        }
+        try count(8 + (value.string?.utf8.count ?? 0))
+        if let anchor { anchors[anchor] = (value, try value.size()) }
+        return value
+    }
+
+    private func mapping(depth: Int) throws -> JSONValue {
+        var (members, merged, names): ([JSONMember], [JSONMember], Set<String>) = ([], [], [])
+        while let key = try next(depth: depth, isKey: true) {
+            let name = try key.requiredString("A key")
+            guard name == "<<" || names.insert(name).inserted else {
+                throw Fault.invalid("The key \"\(name.prefix(100))\" occurs twice.")
+            }
+            let value = try next(depth: depth) ?? .null
+            if name == "<<" {
+                merged += try (value.array ?? [value]).flatMap { try $0.map() }
+            } else {
+                members.append(JSONMember(name, value))
+            }
+        }
+        return .object(merged.filter { names.insert($0.name).inserted } + members)
+    }
+
+    private func count(_ more: Int) throws {
+        size += more
+        guard size <= Limits.valueSize else { throw Fault.tooLarge }
+    }
+
+    private func standardTag(_ tag: String?, among names: [String]) throws -> String? {
+        guard let tag else { return nil }
+        guard let name = names.first(where: { tag == "tag:yaml.org,2002:\($0)" }) else {
+            throw Fault.unsupported("The tag \(tag.prefix(100))")
+        }
+        return name
+    }
+
+    /// Dates stay strings, and so do versions such as 1.10, which a number would shorten.
+    private static func scalar(_ text: String) -> JSONValue {
+        switch text {
+        case "", "~", "null", "Null", "NULL": return .null
+        case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON": return true
+        case "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF": return false
+        default: break
+        }
+        if text.hasPrefix("0x"), let number = UInt32(text.dropFirst(2), radix: 16) { return .integer(Int(number)) }
+        if let number = Int(text, radix: text.hasPrefix("0") ? 8 : 10) { return .integer(number) }
+        if let number = Double(text), number.isFinite, "\(number)" == text { return .number(number) }
+        return .string(text)
+    }
+}

@@ -1,0 +1,93 @@
+import Encoding
+import JSON
+import PlatformKit
+import SQL
+
+extension ResourceType {
+    /// Types that make user data. A server takes the id of one as its `user_data`.
+    static let configs = [
+        config(
+            "OS::Heat::SoftwareConfig", "A script or other text for a server.", [.string("config"), .string("group")]
+        ) {
+            $0.string("config") ?? ""
+        },
+        config("OS::Heat::CloudConfig", "A cloud-config document for cloud-init.", [.map("cloud_config").or([:])]) {
+            "#cloud-config\n" + (try YAML.write($0["cloud_config"] ?? [:]))
+        },
+        config(
+            "OS::Heat::MultipartMime", "Several configs as one MIME message for cloud-init.",
+            [
+                .string("group"),
+                .list(
+                    "parts",
+                    of: [
+                        .string("config").required, .string("filename"), .string("type").oneOf("text", "multipart"),
+                        .string("subtype"),
+                    ]),
+            ], multipart),
+    ]
+
+    private static func config(
+        _ name: String, _ description: String, _ properties: [Property],
+        _ render: @escaping @Sendable (Resource) throws -> String
+    ) -> ResourceType {
+        ResourceType(name, description, properties, attributes: "config").with {
+            $0.create = { resource in
+                let data: JSONValue = ["config": .string(try render(resource))]
+                try resource.session.spend(data.size())
+                resource.data = data
+                return resource.row.id
+            }
+        }
+    }
+
+    private static func multipart(_ resource: Resource) throws -> String {
+        let boundary = "=\(resource.row.id)="
+        let subtypes = [
+            "#!": "x-shellscript", "#cloud-config": "cloud-config", "#cloud-boothook": "cloud-boothook",
+            "#include": "x-include-url",
+        ]
+        var message = "Content-Type: multipart/mixed; boundary=\"\(boundary)\"\nMIME-Version: 1.0\n\n"
+        for part in resource["parts"]?.elements ?? [] {
+            let text = try resource.context.config(part["config"]?.plainText ?? "")
+            message += "--\(boundary)\n"
+            if part["type"] == "multipart" {
+                message += text + "\n"
+            } else {
+                let subtype =
+                    part["subtype"]?.string ?? subtypes.first { text.utf8.starts(with: $0.key.utf8) }?.value ?? "plain"
+                message +=
+                    "Content-Type: text/\(RequestTarget.encoded(subtype)); charset=\"utf-8\"\nContent-Transfer-Encoding: base64\n"
+                if let name = part["filename"]?.string {
+                    message += "Content-Disposition: attachment; filename*=utf-8''\(RequestTarget.encoded(name))\n"
+                }
+                let encoded = ByteText.base64(Array(text.utf8))
+                for start in stride(from: 0, to: encoded.count, by: 76) {
+                    message += "\n" + String(decoding: encoded[start...].prefix(76), as: UTF8.self)
+                }
+                message += "\n\n"
+            }
+            guard message.utf8.count <= Limits.valueSize else { throw Fault.tooLarge }
+        }
+        return message + "--\(boundary)--\n"
+    }
+}
+
+extension StackContext {
+    /// The resource of one of the project's stacks that `get_resource` gave this id for, if it is of such a type.
+    func row(withID id: String, among types: [ResourceType]) throws -> Resource.Row? {
+        guard UUIDText.isOne(id) else { return nil }
+        return try store.database.read { rows in
+            guard let row = try Resource.Row.find(id, in: rows), types.contains(where: { $0.name == row.kind }),
+                try Stack.find(row.stackID, in: rows)?.projectID == stack.projectID
+            else { return nil }
+            return row
+        }
+    }
+
+    /// The text of the config with this id, or else the string itself.
+    func config(_ idOrText: String) throws -> String {
+        try row(withID: idOrText, among: ResourceType.configs).flatMap { try Resource($0, self).data["config"]?.string }
+            ?? idOrText
+    }
+}

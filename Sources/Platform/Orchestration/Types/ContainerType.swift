@@ -1,0 +1,82 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    private static let purgeBatch = 100
+
+    static let container = ResourceType(
+        "OS::Swift::Container", "A container in the project's object store account.",
+        [
+            .string("name"), .string("X-Container-Read").updatable, .string("X-Container-Write").updatable,
+            .map("X-Container-Meta").updatable, .boolean("PurgeOnDelete").or(false).updatable,
+        ], attributes: "ObjectCount BytesUsed HeadContainer"
+    ).with { type in
+        (type.service, type.hasNaturalKey, type.conflicts) = ("object-store", true, { $0["name"] != .none })
+        type.validate = {
+            if $0["name"]?.plainText.utf8.contains(UInt8(ascii: "/")) == true {
+                throw Fault.invalid("A name has no \"/\".")
+            }
+        }
+        type.find = { try $0.callStore("HEAD") == nil ? nil : $0.name }
+        type.create = { container in
+            try container.callStore("PUT")
+            return container.name
+        }
+        type.converge = { container in
+            let old = try container.show().entries.map(\.name).filter { $0.hasPrefix("x-container-meta-") }
+            var headers = Dictionary(old.map { ("x-remove" + $0.dropFirst(), "x") }) { $1 }
+            for entry in container["X-Container-Meta"]?.entries ?? [] {
+                headers["x-remove-container-meta-\(entry.name.lowercased())"] = nil
+                headers["x-container-meta-\(entry.name)"] = entry.value.plainText
+            }
+            for access in ["Read", "Write"] {
+                let list = container.string("X-Container-\(access)")
+                headers["X-\(list == nil ? "Remove-" : "")Container-\(access)"] = list ?? "x"
+            }
+            return try container.callStore("POST", headers: headers) != nil || container.type.check(container)
+        }
+        type.check = { container in
+            guard try container.callStore("HEAD") != nil else { throw Fault.unhealthy("The container does not exist.") }
+            return true
+        }
+        type.delete = { container in
+            let listing =
+                try container["PurgeOnDelete"] == true
+                ? container.callStore("GET", "?format=json&limit=\(purgeBatch)")?.body ?? [] : []
+            let names =
+                try listing.isEmpty ? [] : JSONValue(parsing: listing).elements.compactMap { $0["name"]?.string }
+            for name in names { try container.callStore("DELETE", "/" + RequestTarget.encoded(name)) }
+            if names.isEmpty { try container.callStore("DELETE") }
+            return names.isEmpty
+        }
+        type.show = {
+            try $0.callStore("HEAD").map {
+                JSONValue(pairs: $0.headers.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) })
+            }
+        }
+        type.attribute = { container, name, path in
+            let header = ["ObjectCount": "x-container-object-count", "BytesUsed": "x-container-bytes-used"][name]
+            return try container.show().following(header.map { [JSONValue.string($0)] } ?? path) ?? .null
+        }
+    }
+}
+
+extension Resource {
+    /// A request about the container, or `nil` for a 404.
+    @discardableResult
+    fileprivate func callStore(_ method: String, _ suffix: String = "", headers: [String: String] = [:]) throws
+        -> OrchestrationConfiguration.StoreResponse?
+    {
+        let path = "/v1/AUTH_\(context.stack.projectID)/\(RequestTarget.encoded(row.physicalID ?? name))\(suffix)"
+        let token = try session.token(rootID: context.stack.rootID)
+        let response = try session.engine.configuration.objectStore(
+            method, path, headers.merging(["X-Auth-Token": token]) { $1 })
+        guard response.status >= 300 else { return response }
+        guard response.status != 404 else { return nil }
+        let reason =
+            response.status == 409
+            ? "The container is not empty. Set PurgeOnDelete, or empty it."
+            : "The object store responded with \(response.status)."
+        throw Fault(UInt16(clamping: response.status), reason)
+    }
+}

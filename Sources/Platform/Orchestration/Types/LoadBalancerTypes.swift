@@ -1,0 +1,63 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    static let loadBalancers: [ResourceType] = [
+        balancing(.loadBalancers).type(
+            "OS::Octavia::LoadBalancer", "A load balancer.",
+            balancerCommon + [
+                .string("description").updatable, .reference("vip_subnet", .subnets).required, .string("vip_address"),
+                .string("provider"),
+            ],
+            attributes: "vip_address vip_port_id vip_subnet_id pools"
+        ).with { $0.follows = ["OS::Neutron::RouterInterface"] },
+        balancing(.listeners).type(
+            "OS::Octavia::Listener", "A port on which a load balancer accepts connections.",
+            balancerCommon + [
+                .string("description").updatable, .reference("loadbalancer", .loadBalancers).required,
+                .string("protocol").required,
+                .integer("protocol_port").within(1...65535).required, .reference("default_pool", .pools).updatable,
+                .integer("connection_limit").updatable, .list("allowed_cidrs").updatable,
+            ], attributes: "loadbalancers default_pool_id"),
+        balancing(.pools).type(
+            "OS::Octavia::Pool", "The members among which a load balancer chooses.",
+            balancerCommon + [
+                .string("description").updatable, .reference("listener", .listeners),
+                .reference("loadbalancer", .loadBalancers),
+                .string("protocol").required, .string("lb_algorithm").required.updatable,
+                .map("session_persistence", [.string("type").required, .string("cookie_name")]).updatable,
+            ], attributes: "healthmonitor_id listeners members"),
+        balancing(.members, parent: ("pool", .pools)).type(
+            "OS::Octavia::PoolMember", "An address and port in a pool.",
+            balancerCommon + [
+                .reference("pool", .pools).required.unsent, .string("address").required,
+                .integer("protocol_port").within(1...65535).required,
+                .reference("subnet", .subnets), .integer("weight").within(0...256).updatable,
+                .string("monitor_address").updatable,
+                .integer("monitor_port").updatable,
+            ], attributes: "address pool_id"
+        ).with { type in
+            type.conflicts = { _ in true }
+            type.attribute = { member, name, _ in name == "pool_id" ? member.data["parent"] : .none }
+        },
+        balancing(.healthMonitors).type(
+            "OS::Octavia::HealthMonitor", "Takes members that do not respond out of a pool.",
+            balancerCommon + [
+                .reference("pool", .pools).required, .string("type").required, .integer("delay").required.updatable,
+                .integer("timeout").required.updatable, .integer("max_retries").required.updatable,
+                .string("http_method").updatable,
+                .string("url_path").updatable, .string("expected_codes").updatable,
+            ]
+        ).with { $0.conflicts = { _ in true } },
+    ]
+
+    private static let balancerCommon: [Property] = [
+        .string("name").updatable, .boolean("admin_state_up").or(true).updatable, .list("tags").updatable,
+    ]
+
+    private static func balancing(
+        _ collection: APICollection, parent: (property: String, collection: APICollection)? = nil
+    ) -> RESTResource {
+        RESTResource(collection: collection, status: ("provisioning_status", ["active"]), parent: parent)
+    }
+}

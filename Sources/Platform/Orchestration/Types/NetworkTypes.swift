@@ -1,0 +1,271 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    static let networks = [
+        network, providerNetwork, subnet, subnetPool, port, router, routerInterface, floatingIP, floatingIPAssociation,
+        securityGroup, securityRule,
+    ]
+
+    private static let common: [Property] = [
+        .string("name").updatable, .string("description").updatable, .list("tags").updatable,
+        .map("value_specs").updatable,
+        .string("tenant_id"),
+    ]
+    private static let adminState = Property.boolean("admin_state_up").or(true).updatable
+    private static let networkProperties: [Property] =
+        common + [
+            adminState, .boolean("shared").updatable, .boolean("port_security_enabled").updatable,
+            .string("dns_domain").updatable,
+            .reference("qos_policy", .qosPolicies).updatable,
+        ]
+    private static let networkAttributes =
+        "status name subnets admin_state_up tenant_id port_security_enabled mtu qos_policy_id"
+
+    private static let network = RESTResource(collection: .networks).type(
+        "OS::Neutron::Net", "A network.", networkProperties, attributes: networkAttributes)
+
+    private static let providerNetwork = RESTResource(collection: .networks).type(
+        "OS::Neutron::ProviderNet", "A network on a given physical segment.",
+        networkProperties + [
+            .string("network_type").required.sent(as: "provider:network_type"),
+            .string("physical_network").sent(as: "provider:physical_network"),
+            .integer("segmentation_id").sent(as: "provider:segmentation_id"),
+            .boolean("router_external").sent(as: "router:external").updatable,
+        ], attributes: networkAttributes)
+
+    private static let subnet = RESTResource(
+        collection: .subnets,
+        adjust: { _, body in if body["gateway_ip"] == "" { body[given: "gateway_ip"] = .some(.null) } }
+    ).type(
+        "OS::Neutron::Subnet", "An address range of a network.",
+        common + [
+            .reference("network", .networks).required, .string("cidr"), .integer("ip_version").oneOf("4", "6").or(4),
+            .reference("subnetpool", .subnetPools), .integer("prefixlen"), .string("gateway_ip").updatable,
+            .boolean("enable_dhcp").or(true).updatable, .list("dns_nameservers").updatable, .string("ipv6_ra_mode"),
+            .string("ipv6_address_mode"),
+            .list("allocation_pools", of: [.string("start").required, .string("end").required]).updatable,
+            .list("host_routes", of: [.string("destination").required, .string("nexthop").required]).updatable,
+        ],
+        attributes:
+            "name network_id tenant_id allocation_pools gateway_ip host_routes ip_version cidr dns_nameservers enable_dhcp"
+    )
+
+    private static let subnetPool = RESTResource(collection: .subnetPools).type(
+        "OS::Neutron::SubnetPool", "Prefixes from which subnets are allocated.",
+        common + [
+            .list("prefixes").required.updatable, .integer("default_prefixlen").updatable,
+            .integer("min_prefixlen").updatable,
+            .integer("max_prefixlen").updatable, .integer("default_quota").updatable, .boolean("is_default").updatable,
+            .boolean("shared"),
+        ])
+
+    private static let fixedIP: [Property] = [.reference("subnet", .subnets), .string("ip_address")]
+
+    /// What a server's `port_extra_properties` may set too.
+    static let portOptions: [Property] = [
+        .string("mac_address").updatable, .boolean("port_security_enabled").updatable,
+        .boolean("admin_state_up").updatable,
+        .list("allowed_address_pairs", of: [.string("ip_address").required, .string("mac_address")]).updatable,
+        .string("binding:vnic_type").updatable, .reference("qos_policy", .qosPolicies).updatable,
+    ]
+
+    private static let port = RESTResource(collection: .ports).type(
+        "OS::Neutron::Port", "A port on a network.",
+        common + portOptions + [
+            .reference("network", .networks).required, .list("fixed_ips", of: fixedIP).updatable,
+            .string("dns_name").updatable,
+            .list("security_groups").naming(.securityGroups).updatable, .string("device_id").updatable,
+            .string("device_owner").updatable,
+            .string("replacement_policy").oneOf("AUTO").unsent.updatable,
+        ],
+        attributes:
+            "admin_state_up device_id device_owner fixed_ips mac_address name network_id security_groups status tenant_id "
+            + "allowed_address_pairs subnets network port_security_enabled qos_policy_id dns_assignment"
+    ).with { type in
+        type.follows = [subnet.name]
+        type.attribute = { port, name, path in
+            if name == "network" {
+                return try port.session.show(port.show()["network_id"]?.plainText ?? "", in: .networks)?.following(path)
+            }
+            guard name == "subnets" else { return .none }
+            let ids = try port.show()["fixed_ips"]?.elements.compactMap { $0["subnet_id"]?.string } ?? []
+            return JSONValue.array(try ids.compactMap { try port.session.show($0, in: .subnets) }).following(path)
+        }
+    }
+
+    private static let router = RESTResource(collection: .routers).type(
+        "OS::Neutron::Router", "A router.",
+        common + [
+            adminState,
+            .map(
+                "external_gateway_info",
+                [
+                    .reference("network", .networks).required, .boolean("enable_snat"),
+                    .list("external_fixed_ips", of: fixedIP),
+                ]
+            ).updatable,
+        ], attributes: "status external_gateway_info name admin_state_up tenant_id"
+    ).with { $0.follows = [subnet.name] }
+
+    private static let routerInterface = ResourceType(
+        "OS::Neutron::RouterInterface", "Connects a subnet or a port to a router.",
+        [.reference("router", .routers).required, .reference("subnet", .subnets), .reference("port", .ports)]
+    ).with { type in
+        // The id is ROUTER:subnet_id=SUBNET or ROUTER:port_id=PORT.
+        @Sendable func identify(_ resource: Resource) throws -> (
+            id: String, router: String, field: String, value: String
+        ) {
+            let body =
+                try resource.row.physicalID != nil
+                ? .null : Property.apiBody(resource.properties, resource.type.properties, resource.session)
+            let id =
+                resource.row.physicalID
+                ?? "\(body["router_id"]?.plainText ?? ""):\(body.entries.last?.name ?? "")=\(body.entries.last?.value.plainText ?? "")"
+            let parts = id.split { $0 == ":" || $0 == "=" }.map(String.init) + ["", "", ""]
+            return (id, parts[0], parts[1], parts[2])
+        }
+        @Sendable func find(_ resource: Resource) throws -> String? {
+            let (id, router, _, value) = try identify(resource)
+            let ports = try resource.session.list(.ports, where: [("device_id", router)]).filter {
+                $0["device_owner"] != "network:router_gateway"
+            }
+            return ports.contains {
+                $0["id"]?.string == value
+                    || $0["fixed_ips"]?.elements.contains { $0["subnet_id"]?.string == value } == true
+            } ? id : nil
+        }
+        (type.service, type.hasNaturalKey, type.conflicts, type.find) = ("networking", true, { _ in true }, find)
+        type.validate = { try $0.requireOne(of: "subnet", "port") }
+        type.create = { resource in
+            let (id, router, field, value) = try identify(resource)
+            try resource.session.send(
+                "PUT", .routers, [router, "add_router_interface"], body: JSONValue(pairs: [(field, .string(value))]))
+            return id
+        }
+        type.delete = { resource in
+            let (_, router, field, value) = try identify(resource)
+            try resource.session.sendUnlessGone(
+                "PUT", .routers, [router, "remove_router_interface"], body: JSONValue(pairs: [(field, .string(value))]))
+            return true
+        }
+        type.check = { resource in
+            guard try find(resource) != nil else { throw Fault.unhealthy("The router has no such interface.") }
+            return true
+        }
+    }
+
+    private static let floatingIP = RESTResource(
+        collection: .floatingIPs, identity: .marker("description"),
+        adjust: { resource, body in
+            if body["fixed_ip_address"] != .none {
+                body[given: "port_id"] = JSONValue(try resource.reference("port_id", in: .ports))
+            }
+        }
+    ).type(
+        "OS::Neutron::FloatingIP", "An address on an external network.",
+        common.dropFirst() + [
+            .reference("floating_network", .networks).required,
+            .string("floating_subnet").naming(.subnets).sent(as: "subnet_id"),
+            .string("floating_ip_address"), .reference("port_id", .ports).updatable,
+            .string("fixed_ip_address").updatable,
+        ], attributes: "router_id tenant_id floating_network_id fixed_ip_address floating_ip_address port_id"
+    ).with { $0.follows = [subnet.name, routerInterface.name] }
+
+    private static let floatingIPAssociation = ResourceType(
+        "OS::Neutron::FloatingIPAssociation", "Points a floating IP address at a port.",
+        [.string("floatingip_id").required.unsent, .reference("port_id", .ports).required, .string("fixed_ip_address")]
+    ).with { type in
+        (type.service, type.follows, type.conflicts) = ("networking", [routerInterface.name], { _ in true })
+        type.create = { "\($0.string("floatingip_id") ?? ""):\(try $0.reference("port_id", in: .ports) ?? "")" }
+        type.converge = { resource in
+            let body = try Property.apiBody(resource.properties, resource.type.properties, resource.session)
+            try resource.session.send(
+                "PUT", .floatingIPs, [resource.string("floatingip_id") ?? ""], body: ["floatingip": body])
+            return true
+        }
+        type.delete = { resource in
+            let id = resource.string("floatingip_id") ?? ""
+            guard let port = try resource.session.show(id, in: .floatingIPs)?["port_id"]?.string,
+                resource.id.hasSuffix(port)
+            else { return true }
+            try resource.session.sendUnlessGone("PUT", .floatingIPs, [id], body: ["floatingip": ["port_id": .null]])
+            return true
+        }
+    }
+
+    private static let ruleProperties: [Property] = [
+        .string("direction").oneOf("ingress", "egress").or("ingress"),
+        .string("ethertype").oneOf("IPv4", "IPv6").or("IPv4"), .string("protocol"),
+        .integer("port_range_min").within(0...65535), .integer("port_range_max").within(0...65535),
+        .string("remote_ip_prefix"),
+        .reference("remote_group", .securityGroups),
+    ]
+
+    private static let securityGroup = RESTResource(collection: .securityGroups, special: ["rules"], extra: applyRules)
+        .type(
+            "OS::Neutron::SecurityGroup", "A security group with its rules.",
+            common + [
+                .boolean("stateful").updatable,
+                .list(
+                    "rules", of: ruleProperties + [.string("remote_mode").oneOf("remote_ip_prefix", "remote_group_id")]
+                ).unsent.updatable,
+            ])
+
+    /// The group's own rules are recognized by their descriptions, so rules that others add stay.
+    private static func applyRules(_ group: Resource) throws -> Bool {
+        guard group.changed.contains("rules") else { return true }
+        var rules = try (group["rules"]?.elements ?? []).map { rule in
+            var body = try Property.apiBody(rule, ruleProperties, group.session)
+            if rule["remote_mode"] == "remote_group_id" {
+                (body[given: "remote_group_id"], body[given: "remote_ip_prefix"]) = (
+                    body["remote_group_id"] ?? .string(group.id), .none
+                )
+            }
+            return body
+        }
+        // A group without egress rules of its own keeps or regains the default ones.
+        let hasEgress = rules.contains { $0["direction"] == "egress" }
+        if !hasEgress {
+            rules += [["direction": "egress", "ethertype": "IPv4"], ["direction": "egress", "ethertype": "IPv6"]]
+        }
+        var missing = Dictionary(
+            rules.map {
+                ("\(group.row.physicalName) \(group.context.store.signature(of: "rule " + $0.text).prefix(8))", $0)
+            }
+        ) { $1 }
+        for rule in try group.show()["security_group_rules"]?.elements ?? [] {
+            let description = rule["description"]?.plainText ?? ""
+            let isDefault =
+                description.isEmpty && rule["direction"] == "egress"
+                && ["protocol", "remote_ip_prefix", "remote_group_id"].allSatisfy { rule[given: $0] == .none }
+            guard missing.removeValue(forKey: description) == .none,
+                description.hasPrefix(group.row.physicalName) || isDefault && hasEgress
+            else { continue }
+            try group.session.sendUnlessGone("DELETE", .securityRules, [rule["id"]?.plainText ?? ""])
+        }
+        for (description, rule) in missing {
+            let body = rule.with([
+                JSONMember("description", .string(description)), JSONMember("security_group_id", .string(group.id)),
+            ])
+            do {
+                try group.session.send("POST", .securityRules, body: ["security_group_rule": body])
+            } catch let fault as Fault where fault.name == "SecurityGroupRuleExists" {}
+        }
+        return true
+    }
+
+    /// A rule cannot be changed, so its description keeps the generated name.
+    private static let securityRule: ResourceType = {
+        let api = RESTResource(
+            collection: .securityRules, identity: .key(["security_group_id", "description"]),
+            adjust: { rule, body in
+                let own = rule.string("description").map { "\($0.prefix(180)) " } ?? ""
+                body[given: "description"] = .string(own + "(\(rule.row.physicalName))")
+            })
+        return api.type(
+            "OS::Neutron::SecurityGroupRule", "One rule of a security group.",
+            ruleProperties + [.reference("security_group", .securityGroups).required, .string("description")]
+        ).with { $0.hasNaturalKey = false }
+    }()
+}

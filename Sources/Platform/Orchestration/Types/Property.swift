@@ -1,0 +1,149 @@
+import JSON
+import PlatformKit
+
+/// A property of a resource type: `.string("name").updatable`.
+struct Property: Sendable {
+    let name: String
+    let kind: ValueKind
+    private(set) var isRequired = false
+    private(set) var isUpdatable = false
+    private(set) var isSecret = false
+    private(set) var defaultValue: JSONValue?
+    private(set) var allowed: [String] = []
+    private(set) var range: ClosedRange<Int>?
+    /// An older name that templates still use.
+    private(set) var alias: String?
+    /// Its name in the service's API; `nil` if it is not sent as it is.
+    private(set) var field: String?
+    /// Where its value, or each of its items, is looked up by name or id.
+    private(set) var collection: APICollection?
+    /// The keys of its value, or of each of its items.
+    private(set) var keys: [Property]?
+    /// For a property of a provider template.
+    private(set) var parameter: Parameter?
+
+    init(_ name: String, _ kind: ValueKind) { (self.name, self.kind, field) = (name, kind, name) }
+
+    init(_ parameter: Parameter) {
+        self.init(parameter.name, parameter.kind)
+        (self.parameter, isUpdatable, isSecret) = (parameter, true, parameter.isHidden)
+    }
+
+    static func string(_ name: String) -> Property { Property(name, .string) }
+    static func integer(_ name: String) -> Property { Property(name, .integer) }
+    static func number(_ name: String) -> Property { Property(name, .number) }
+    static func boolean(_ name: String) -> Property { Property(name, .boolean) }
+    static func list(_ name: String, of keys: [Property]? = nil) -> Property {
+        Property(name, .list).changing { $0.keys = keys }
+    }
+    static func map(_ name: String, _ keys: [Property]? = nil) -> Property {
+        Property(name, .map).changing { $0.keys = keys }
+    }
+
+    /// The name or id of something. A property `network` is sent as `network_id`, and may be written so too.
+    static func reference(_ name: String, _ collection: APICollection) -> Property {
+        let field = name.hasSuffix("_id") ? name : name + "_id"
+        return string(name).naming(collection).sent(as: field).changing { $0.alias = field }
+    }
+
+    var required: Property { changing { $0.isRequired = true } }
+    var updatable: Property { changing { $0.isUpdatable = true } }
+    var secret: Property { changing { $0.isSecret = true } }
+    var unsent: Property { changing { $0.field = nil } }
+    func or(_ value: JSONValue) -> Property { changing { $0.defaultValue = value } }
+    func oneOf(_ values: String...) -> Property { changing { $0.allowed = values } }
+    func within(_ range: ClosedRange<Int>) -> Property { changing { $0.range = range } }
+    func formerly(_ alias: String) -> Property { changing { $0.alias = alias } }
+    func sent(as field: String) -> Property { changing { $0.field = field } }
+    func naming(_ collection: APICollection) -> Property { changing { $0.collection = collection } }
+
+    private func changing(_ change: (inout Property) -> Void) -> Property {
+        var copy = self
+        change(&copy)
+        return copy
+    }
+
+    /// Checks a map against a schema, converts its values and fills in defaults.
+    @discardableResult
+    static func normalize(_ given: JSONValue, _ schema: [Property]) throws -> JSONValue {
+        if given == .unknown { return JSONValue(pairs: schema.map { ($0.name, .unknown) }) }
+        let names = Set(schema.flatMap { [$0.name, $0.alias] })
+        if let extra = try given.map().first(where: { !names.contains($0.name) }) {
+            throw Fault.invalid("Unknown Property \(extra.name.prefix(100))")
+        }
+        let values = given.dictionary.filter { $0.value != .null }
+        return .object(
+            try schema.compactMap { property in
+                let old = property.alias.flatMap { $0 == property.name ? .none : values[$0] }
+                guard old == .none || values[property.name] == .none else {
+                    throw Fault.invalid("\(property.name) and \(property.alias ?? "") cannot both be given.")
+                }
+                guard let value = values[property.name] ?? old ?? property.defaultValue else {
+                    guard !property.isRequired else { throw Fault.invalid("Property \(property.name) not assigned") }
+                    return nil
+                }
+                return JSONMember(property.name, try at(property.name) { try property.normalize(value) })
+            })
+    }
+
+    private func normalize(_ given: JSONValue) throws -> JSONValue {
+        if let parameter { return try parameter.value(given, session: nil) }
+        let value = try kind.convert(given)
+        guard value != .unknown else { return value }
+        guard allowed.isEmpty || allowed.contains(value.plainText) else {
+            throw Fault.invalid("The value must be one of: \(allowed.joined(separator: ", ")).")
+        }
+        if let range, let number = value.double, number < Double(range.lowerBound) || number > Double(range.upperBound)
+        {
+            throw Fault.invalid("The value must be between \(range.lowerBound) and \(range.upperBound).")
+        }
+        guard let keys else { return value }
+        guard let items = value.array else { return try Self.normalize(value, keys) }
+        return .array(
+            try items.enumerated().map { index, item in try at("\(index)") { try Self.normalize(item, keys) } })
+    }
+
+    /// Normalized properties as a service takes them: under its names, and with ids for names.
+    @discardableResult
+    static func apiBody(_ properties: JSONValue, _ schema: [Property], _ session: Session) throws -> JSONValue {
+        .object(
+            try schema.compactMap { property in
+                guard let value = properties[given: property.name] else { return nil }
+                func convert(_ item: JSONValue) throws -> JSONValue {
+                    if let keys = property.keys { return try apiBody(item, keys, session) }
+                    guard let collection = property.collection, item != .unknown else { return item }
+                    return item == "" ? .null : .string(try session.id(of: item.plainText, in: collection))
+                }
+                let converted = try at(property.name) {
+                    try value.array.map { .array(try $0.map(convert)) } ?? convert(value)
+                }
+                return converted == .null ? nil : property.field.map { JSONMember($0, converted) }
+            })
+    }
+
+    /// What an update sends when a template no longer sets the property.
+    var resetValue: JSONValue? {
+        if collection != nil, kind == .string { return .some(.null) }
+        let empty: [ValueKind: JSONValue] = [.list: [], .map: [:]]
+        return name == "description" ? "" : empty[kind]
+    }
+
+    var schema: JSONValue {
+        var schema: JSONValue = [
+            "type": .string(kind.rawValue), "required": .bool(isRequired), "update_allowed": .bool(isUpdatable),
+            "immutable": false,
+        ]
+        schema[given: "default"] = defaultValue
+        if !allowed.isEmpty { schema[given: "constraints"] = [["allowed_values": JSONValue(strings: allowed)]] }
+        if let range {
+            schema[given: "constraints"] = [
+                ["range": ["min": .integer(range.lowerBound), "max": .integer(range.upperBound)]]
+            ]
+        }
+        if let keys {
+            let inner = JSONValue(pairs: keys.map { ($0.name, $0.schema) })
+            schema[given: "schema"] = kind == .list ? ["*": ["type": "map", "schema": inner]] : inner
+        }
+        return schema
+    }
+}

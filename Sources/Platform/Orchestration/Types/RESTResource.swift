@@ -1,0 +1,155 @@
+import JSON
+import PlatformKit
+
+/// Manages a resource that is one item in a collection of another service.
+struct RESTResource: Sendable {
+    /// How to recognize the item that an interrupted creation has made.
+    enum Identity: Sendable {
+        /// It is created with the generated name in this field, which gets its real value once the id is recorded.
+        case marker(String)
+        /// No two items have the same values in these fields.
+        case key([String])
+    }
+
+    var collection: APICollection
+    var identity = Identity.marker("name")
+    /// For a service that works asynchronously: the field to watch, and its values when nothing is in progress.
+    var status: (field: String, settled: [String])?
+    /// The property that names the item whose id is part of the path.
+    var parent: (property: String, collection: APICollection)?
+    /// Properties that `extra` applies in an update.
+    var special: Set<String> = []
+    /// Changes the body of a creation or update.
+    var adjust: @Sendable (Resource, inout JSONValue) throws -> Void = { _, _ in }
+    /// Further steps of a creation or update, once the item has settled.
+    var extra: ResourceType.Progress = { _ in true }
+
+    func type(_ name: String, _ description: String, _ properties: [Property], attributes: String = "") -> ResourceType
+    {
+        ResourceType(name, description, properties, attributes: attributes).with { type in
+            type.service = collection.service
+            (type.create, type.find, type.converge) = ({ try create($0) }, { try find($0) }, { try converge($0) })
+            (type.delete, type.show) = ({ try delete($0) }, { try show($0) })
+            type.check = { try isSettled($0) || true }
+            if case .key = identity { (type.hasNaturalKey, type.conflicts) = (true, { _ in true }) }
+        }
+    }
+
+    func show(_ resource: Resource) throws -> JSONValue? {
+        let item = try resource.session.show(resource.id, in: collection(of: resource))
+        return item.flatMap { state(of: $0) == "deleted" ? .none : .some($0) }
+    }
+
+    /// Throws if the item is gone or has failed.
+    func isSettled(_ resource: Resource) throws -> Bool {
+        guard let item = try show(resource) else {
+            throw Fault.unhealthy("The \(collection.singular) \(resource.id) does not exist.")
+        }
+        guard !state(of: item).hasPrefix("error") else {
+            let cause = item["fault"]?["message"]?.string.map { ": \($0)" } ?? "."
+            throw Fault.unhealthy(
+                "The \(collection.singular) went to status \(item[status?.field ?? ""]?.plainText ?? "")\(cause)")
+        }
+        return status?.settled.contains(state(of: item)) ?? true
+    }
+
+    func create(_ resource: Resource) throws -> String {
+        var body = try body(resource, resource.type.properties)
+        if case .marker(let field) = identity { body[given: field] = .string(resource.row.physicalName) }
+        if collection.service == "networking" { body[given: "tags"] = .none }
+        let item = try send("POST", resource, [], body)
+        guard let id = item[collection.singular]?[collection.idField]?.plainText else {
+            throw Fault(502, "The service returned no id.")
+        }
+        return id
+    }
+
+    func find(_ resource: Resource) throws -> String? {
+        let (session, collection) = (resource.session, try collection(of: resource))
+        switch identity {
+        case .marker(let field):
+            return try session.list(collection, where: [(field, resource.row.physicalName)]).first?["id"]?.string
+        case .key(let fields):
+            let body = try body(resource, resource.type.properties)
+            let given = fields.compactMap { field in body[given: field].map { (name: field, value: $0.plainText) } }
+            let items = try session.list(collection, where: given)
+            return items.first { item in fields.allSatisfy { body[given: $0] != .none || item[given: $0] == .none } }?[
+                "id"]?.string
+        }
+    }
+
+    func converge(_ resource: Resource) throws -> Bool {
+        if status != nil, try !isSettled(resource) { return false }
+        let schema = resource.type.properties.filter {
+            resource.changed.contains($0.name) && !special.contains($0.name)
+        }
+        var update: JSONValue = [:]
+        if resource.isCreating {
+            if case .marker(let field) = identity, resource.data["is_named"] != true {
+                let wanted = field == "name" ? resource.name : resource.string(field) ?? ""
+                if wanted != resource.row.physicalName { update[given: field] = .string(wanted) }
+            }
+        } else if !schema.isEmpty {
+            let reset = schema.filter { resource[$0.name] == .none }.compactMap { property in
+                let value = property.name == "name" ? .string(resource.name) : property.resetValue
+                return property.field.flatMap { field in value.map { JSONMember(field, $0) } }
+            }
+            update = try JSONValue.object(reset).with(body(resource, schema).entries)
+        }
+        if collection.service == "networking", schema.contains(where: { $0.name == "tags" }) {
+            try resource.session.send("PUT", collection, [resource.id, "tags"], body: ["tags": resource["tags"] ?? []])
+            update[given: "tags"] = .none
+        }
+        if update != [:] {
+            try send(collection.service == "identity" ? "PATCH" : "PUT", resource, [resource.id], update)
+        }
+        resource.changed.formIntersection(special)
+        resource.data[given: "is_named"] = true
+        return try (update == [:] || status == nil) && extra(resource)
+    }
+
+    func delete(_ resource: Resource) throws -> Bool {
+        if status != nil {
+            guard let item = try show(resource) else { return true }
+            let state = state(of: item)
+            if ["creating", "downloading", "deleting", "detaching"].contains(state) || state.hasPrefix("pending") {
+                return false
+            }
+        }
+        do { try send("DELETE", resource, [resource.id], .null) } catch let fault as Fault where fault.status == 404 {
+            return true
+        }
+        return status == nil
+    }
+
+    private func state(of item: JSONValue) -> String { status.flatMap { item[$0.field]?.string?.lowercased() } ?? "" }
+
+    private func collection(of resource: Resource) throws -> APICollection {
+        guard let parent else { return collection }
+        let id = try resource.data["parent"]?.string ?? resource.reference(parent.property, in: parent.collection) ?? ""
+        resource.data[given: "parent"] = .string(id)
+        var nested = collection
+        nested.path = collection.path.map { $0 == "{parent}" ? id : $0 }
+        return nested
+    }
+
+    private func body(_ resource: Resource, _ schema: [Property]) throws -> JSONValue {
+        var body = try Property.apiBody(resource.properties, schema, resource.session)
+        body = body.with(body["value_specs"]?.entries ?? [])
+        body[given: "value_specs"] = .none
+        try adjust(resource, &body)
+        return body
+    }
+
+    @discardableResult
+    private func send(_ method: String, _ resource: Resource, _ path: [String], _ fields: JSONValue) throws -> JSONValue
+    {
+        let body = fields == .null ? fields : JSONValue(pairs: [(collection.singular, fields)])
+        do {
+            return try resource.session.send(method, collection(of: resource), path, body: body)
+        } catch let fault as Fault where fault.status == 409 && fault.message.contains("immutable") && status != nil {
+            // A load balancer takes one change at a time.
+            throw Workflow.Wait(for: "the load balancer")
+        }
+    }
+}

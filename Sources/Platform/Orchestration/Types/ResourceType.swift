@@ -1,0 +1,110 @@
+import JSON
+import PlatformKit
+
+/// A kind of resource: its schema, and the calls that manage one. Most types are made by `RESTResource`.
+///
+/// No call waits. One that returns `Bool` is repeated until it returns true, also after a crash, so it looks at what is
+/// there before it acts. Changes to `Resource.data` and `Resource.changed` are saved after each call.
+struct ResourceType: Sendable {
+    typealias Progress = @Sendable (Resource) throws -> Bool
+
+    static let all: [String: ResourceType] = {
+        let families = [
+            basics, configs, signals, groups, volumes, networks, loadBalancers, servers, identity, [container],
+        ]
+        return Dictionary(families.joined().map { ($0.name, $0) }) { $1 }
+    }()
+
+    let name, description: String
+    let properties: [Property]
+    var attributes: [String] = []
+    /// The service that it calls.
+    var service: String?
+    var updatePolicy: [Property] = []
+    /// Types whose resources in the same template are created before it, and deleted after it.
+    var follows: [String] = []
+    /// Whether `find` goes by the properties rather than by the generated name. What it finds before the creation then
+    /// belongs to someone else.
+    var hasNaturalKey = false
+    var canSnapshot = false
+    /// Whether it is a template in the stack's files.
+    var isProvider = false
+    var acceptsAnything = false
+
+    /// Checks what the schema cannot express. Values may be unknown.
+    var validate: @Sendable (_ properties: JSONValue) throws -> Void = { _ in }
+    /// Whether a change of updatable properties needs a new resource after all.
+    var needsReplacement: @Sendable (_ properties: JSONValue, _ changed: Set<String>) -> Bool = { _, _ in false }
+    /// Whether a replacement cannot exist beside the old resource, which is then deleted first.
+    var conflicts: @Sendable (_ properties: JSONValue) -> Bool = { _ in false }
+    /// Makes the one request that creates it, and returns its id.
+    var create: @Sendable (Resource) throws -> String = { $0.row.id }
+    /// The id that an interrupted `create` would have returned, if it took effect.
+    var find: @Sendable (Resource) throws -> String? = { _ in nil }
+    /// Finishes a creation, or applies `Resource.changed`.
+    var converge: Progress = { _ in true }
+    var delete: Progress = { _ in true }
+    /// Removes what was made for it besides, even if it never came to exist.
+    var cleanUp: Progress = { _ in true }
+    /// Throws `Fault.unhealthy` if it is gone or broken.
+    var check: Progress = { _ in true }
+    var pause: @Sendable (Resource, _ isSuspending: Bool) throws -> Bool = { _, _ in true }
+    /// Its fields, which are its attributes unless `attribute` has others.
+    var show: @Sendable (Resource) throws -> JSONValue? = { $0.data }
+    var attribute: @Sendable (Resource, _ name: String, _ path: [JSONValue]) throws -> JSONValue? = { _, _, _ in .none }
+    /// What `get_resource` returns.
+    var reference: @Sendable (Resource) throws -> JSONValue = { .string($0.id) }
+    /// Handles a signal, and returns the reason for its event.
+    var signal: (@Sendable (Resource, JSONValue) throws -> String)?
+    /// For a type that owns a stack: its definition, given the one that it has so far.
+    var define: (@Sendable (Resource, Definition?) throws -> Definition)?
+    /// For a type that owns a stack: a definition to validate, and how many copies of its resources there may be.
+    var sample: (@Sendable (Desired, StackContext) throws -> (Definition, copies: Int)?)?
+    /// Whether attributes that are not listed are passed on to a nested stack.
+    var forwardsAttribute: @Sendable (String) -> Bool = { _ in false }
+
+    var isNested: Bool { define != nil }
+
+    init(_ name: String, _ description: String, _ properties: [Property], attributes: String = "") {
+        (self.name, self.description, self.properties) = (name, description, properties)
+        self.attributes = attributes.split(separator: " ").map(String.init)
+    }
+
+    func with(_ change: (inout ResourceType) -> Void) -> ResourceType {
+        var copy = self
+        change(&copy)
+        return copy
+    }
+
+    func hasAttribute(_ name: String) -> Bool {
+        acceptsAnything || name == "show" || attributes.contains(name) || forwardsAttribute(name)
+    }
+
+    func normalize(_ given: JSONValue) throws -> JSONValue {
+        if acceptsAnything { return [:] }
+        let normalized = try Property.normalize(given, properties)
+        if given != .unknown { try validate(normalized) }
+        return normalized
+    }
+
+    /// Properties as they may be shown.
+    func masking(_ values: JSONValue, _ secrets: Secrets) -> JSONValue {
+        let hidden = Set(properties.filter(\.isSecret).map(\.name))
+        return .object(
+            values.entries.map {
+                JSONMember($0.name, hidden.contains($0.name) ? .string(Secrets.mask) : secrets.masking($0.value))
+            })
+    }
+}
+
+extension JSONValue {
+    /// Throws unless exactly one of these properties is given.
+    func requireOne(of names: String...) throws {
+        guard names.count(where: { self[given: $0] != .none }) == 1 else {
+            throw Fault.invalid("Exactly one of \(names.joined(separator: ", ")) must be given.")
+        }
+    }
+
+    /// A map whose values are all strings, as metadata must be.
+    var withStringValues: JSONValue { .object(entries.map { JSONMember($0.name, .string($0.value.plainText)) }) }
+}

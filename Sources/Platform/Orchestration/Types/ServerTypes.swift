@@ -1,0 +1,87 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    static let servers = [Server.type, keyPair, serverGroup, flavor]
+
+    private static let keyPair: ResourceType = {
+        let api = RESTResource(collection: .keyPairs, identity: .key(["name"]))
+        let properties: [Property] = [
+            .string("name").required, .string("public_key"), .string("type").oneOf("ssh", "x509"),
+            .boolean("save_private_key").or(false).unsent,
+        ]
+        return api.type(
+            "OS::Nova::KeyPair", "An SSH key for servers.", properties, attributes: "public_key private_key"
+        ).with { type in
+            type.create = { key in
+                var body = try Property.apiBody(key.properties, properties, key.session)
+                if body["public_key"] == "" { body[given: "public_key"] = .none }
+                let made = try key.session.send("POST", .keyPairs, body: ["keypair": body])
+                if key["save_private_key"] == true { key.data[given: "private_key"] = made["keypair"]?["private_key"] }
+                return key.name
+            }
+            type.find = { key in
+                guard try key.session.show(key.name, in: .keyPairs) != .none else { return nil }
+                guard key.row.isInDoubt, key["save_private_key"] == true else { return key.name }
+                // The private key was lost with the response.
+                try key.session.sendUnlessGone("DELETE", .keyPairs, [key.name])
+                return nil
+            }
+            type.attribute = { key, name, _ in name == "private_key" ? key.data[name] ?? "" : .none }
+        }
+    }()
+
+    private static let serverGroup = RESTResource(
+        collection: .serverGroups, identity: .key(["name"]),
+        adjust: { group, body in
+            (body[given: "name"], body[given: "policy"]) = (.string(group.name), group["policies"]?.elements.first)
+        }
+    ).type(
+        "OS::Nova::ServerGroup", "Keeps servers together or apart.",
+        [
+            .string("name"), .list("policies").or(["anti-affinity"]).unsent,
+            .map("rules", [.integer("max_server_per_host")]),
+        ]
+    ).with { $0.conflicts = { $0["name"] != .none } }
+
+    private static let flavor: ResourceType = {
+        var api = RESTResource(collection: .flavors, identity: .key(["name"]), special: ["extra_specs"])
+        api.adjust = { flavor, body in
+            guard flavor.row.physicalID == nil else { return }
+            (body[given: "name"], body[given: "id"]) = (.string(flavor.name), body["id"] ?? .string(flavor.row.id))
+        }
+        api.extra = { flavor in
+            let (path, wanted) = ([flavor.id, "os-extra_specs"], flavor["extra_specs"]?.withStringValues ?? [:])
+            for old in try flavor.show()["extra_specs"]?.entries ?? [] where wanted[old.name] == .none {
+                try flavor.session.sendUnlessGone("DELETE", .flavors, path + [old.name])
+            }
+            if wanted != [:] { try flavor.session.send("POST", .flavors, path, body: ["extra_specs": wanted]) }
+            return true
+        }
+        let properties: [Property] = [
+            .string("name"), .string("flavorid").sent(as: "id"), .integer("ram").required, .integer("vcpus").required,
+            .integer("disk").or(0),
+            .integer("swap"), .integer("ephemeral").sent(as: "OS-FLV-EXT-DATA:ephemeral"),
+            .boolean("is_public").sent(as: "os-flavor-access:is_public"), .map("extra_specs").unsent.updatable,
+        ]
+        return api.type("OS::Nova::Flavor", "A size of servers.", properties, attributes: "is_public extra_specs").with
+        { type in
+            type.conflicts = { $0["name"] != .none || $0["flavorid"] != .none }
+            type.find = { try $0.session.show($0.string("flavorid") ?? $0.row.id, in: .flavors)?["id"]?.string }
+            type.attribute = { flavor, name, _ in
+                try name == "is_public" ? flavor.show()["os-flavor-access:is_public"] : .none
+            }
+        }
+    }()
+}
+
+extension Resource {
+    /// Makes a request that a server refuses while it is busy with another task, and waits in that case.
+    func waitingForServer(_ request: (Session) throws -> Void) throws {
+        do { try request(session) } catch let fault as Fault
+            where fault.status == 409 && fault.message.contains("task_state")
+        {
+            throw Workflow.Wait(for: "the server")
+        }
+    }
+}

@@ -1,0 +1,125 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    static let volumes = [volume, volumeAttachment]
+
+    private static let volume: ResourceType = {
+        var api = RESTResource(
+            collection: .volumes, status: ("status", ["available", "in-use", "reserved"]),
+            special: ["size", "volume_type", "read_only"])
+        api.adjust = { _, body in body[given: "metadata"] = body["metadata"]?.withStringValues }
+        api.extra = changeVolume
+        let properties: [Property] = [
+            .string("name").updatable, .string("description").updatable,
+            .integer("size").within(1...Int(Int32.max)).updatable,
+            .string("volume_type").naming(.volumeTypes).updatable, .map("metadata").updatable,
+            .string("availability_zone"),
+            .string("image").naming(.images).sent(as: "imageRef").formerly("imageRef"),
+            .reference("snapshot_id", .snapshots),
+            .string("source_volid").naming(.volumes), .reference("backup_id", .backups),
+            .boolean("read_only").unsent.updatable,
+        ]
+        let attributes =
+            "availability_zone size snapshot_id display_name display_description volume_type metadata metadata_values "
+            + "source_volid status created_at bootable encrypted attachments attachments_list multiattach"
+        return api.type("OS::Cinder::Volume", "A volume.", properties, attributes: attributes).with { [api] type in
+            type.canSnapshot = true
+            type.validate = { properties in
+                guard ["size", "snapshot_id", "source_volid", "backup_id"].contains(where: { properties[$0] != .none })
+                else {
+                    throw Fault.invalid(
+                        "size is required unless the volume comes from a snapshot, a volume or a backup.")
+                }
+            }
+            type.attribute = { resource, name, path in
+                let fields = [
+                    "display_name": "name", "display_description": "description", "metadata_values": "metadata",
+                    "attachments_list": "attachments",
+                ]
+                guard name != "show", let value = try resource.show()[fields[name] ?? name] else { return .none }
+                // Templates expect strings from the older attributes.
+                return fields[name] != nil || value == .null ? value.following(path) ?? .null : .string(value.plainText)
+            }
+            type.delete = {
+                try ($0.row.deletionPolicy != .snapshot || api.show($0) == .none || isBackedUp($0)) && api.delete($0)
+            }
+        }
+    }()
+
+    /// Makes one of the changes that are actions, and returns true when none is left.
+    private static func changeVolume(_ volume: Resource) throws -> Bool {
+        if volume.isCreating { volume.changed.formIntersection(["read_only"]) }
+        guard let property = volume.changed.min() else { return true }
+        let (session, shown) = (volume.session, try volume.show())
+        var action: JSONValue?
+        if property == "read_only" {
+            action = ["os-update_readonly_flag": ["readonly": volume["read_only"] ?? false]]
+        } else if property == "size", let size = volume["size"], size != shown["size"] {
+            action = ["os-extend": ["new_size": size]]
+        } else if property == "volume_type", let id = try volume.reference(property, in: .volumeTypes),
+            shown["volume_type_id"]?.string != id
+        {
+            action = ["os-retype": ["new_type": .string(id), "migration_policy": "on-demand"]]
+        }
+        guard let action else { return volume.changed.remove(property) != nil && volume.changed.isEmpty }
+        let attempt: JSONValue = [.integer(volume.row.generation), action]
+        guard volume.data["requested"] != attempt else {
+            throw Fault.conflict("The volume's \(property) could not be changed.")
+        }
+        try session.send("POST", .volumes, [volume.id, "action"], body: action)
+        volume.data[given: "requested"] = attempt
+        if property == "read_only" { volume.changed.remove(property) }
+        return false
+    }
+
+    private static func isBackedUp(_ volume: Resource) throws -> Bool {
+        let name = "\(volume.row.physicalName)-\(volume.row.generation)"
+        guard let id = try volume.session.list(.backups, where: [("name", name)]).first?["id"]?.string else {
+            let backup: JSONValue = ["volume_id": .string(volume.id), "name": .string(name), "force": true]
+            try volume.session.send("POST", .backups, body: ["backup": backup])
+            return false
+        }
+        let backup = try volume.session.show(id, in: .backups)
+        guard backup?["status"] != "error" else {
+            throw Fault.conflict("The backup failed: \(backup?["fail_reason"]?.plainText ?? "")")
+        }
+        return backup?["status"] == "available"
+    }
+
+    private static let volumeAttachment = ResourceType(
+        "OS::Cinder::VolumeAttachment", "Attaches a volume to a server.",
+        [.string("instance_uuid").required, .string("volume_id").required, .string("mountpoint")]
+    ).with { type in
+        @Sendable func path(_ resource: Resource) -> [String] {
+            [resource.string("instance_uuid") ?? "", "os-volume_attachments", resource.string("volume_id") ?? ""]
+        }
+        @Sendable func status(_ resource: Resource) throws -> String {
+            try resource.session.show(path(resource)[2], in: .volumes)?["status"]?.string ?? ""
+        }
+        @Sendable func show(_ resource: Resource) throws -> JSONValue? {
+            try resource.session.sendUnlessGone("GET", .servers, path(resource))?["volumeAttachment"]
+        }
+        (type.service, type.hasNaturalKey, type.conflicts, type.show) = ("compute", true, { _ in true }, show)
+        type.find = { try show($0) == .none ? nil : path($0)[2] }
+        type.create = { resource in
+            var body: JSONValue = ["volumeId": .string(path(resource)[2])]
+            body[given: "device"] = resource["mountpoint"]
+            try resource.waitingForServer {
+                try $0.send("POST", .servers, path(resource).dropLast(), body: ["volumeAttachment": body])
+            }
+            return path(resource)[2]
+        }
+        type.converge = { resource in
+            guard try show(resource) != .none else { throw Fault.unhealthy("The volume is not attached.") }
+            return try status(resource) == "in-use"
+        }
+        type.check = type.converge
+        type.delete = { resource in
+            guard try status(resource) != "detaching" else { return false }
+            guard try show(resource) != .none else { return true }
+            try resource.waitingForServer { try $0.sendUnlessGone("DELETE", .servers, path(resource)) }
+            return false
+        }
+    }
+}

@@ -1,0 +1,200 @@
+"""The template language of the orchestration service: what it computes, and what it refuses."""
+
+import email
+import hashlib
+import json
+
+import yaml
+from stack_api import Stack, ref, resource, template
+from test_identity import CloudTestCase
+from volume_api import VolumeAPI
+
+HEAD = "heat_template_version: 2021-04-16\n"
+
+
+class StackTestCase(CloudTestCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.api = VolumeAPI(cls.store, cls.store.cloud_port)
+
+    def create(self, *arguments, **fields):
+        return Stack(self.api).create(*arguments, **fields)
+
+
+class LanguageTests(StackTestCase):
+    def test_functions(self):
+        url = {"scheme": "https", "username": "a@b", "host": "::1", "port": 8443, "path": "x y", "query": {"k": "v&"}}
+        cases = [
+            ({"get_param": ["data", "list", 1]}, 2),
+            ({"get_param": ["data", "absent"]}, ""),
+            ({"get_param": "names"}, ["a", "b"]),
+            ({"get_file": "motd"}, "hello"),
+            ({"get_attr": ["value", "value", "k", -1]}, 3),
+            ({"get_attr": ["value"]}, {"value": {"k": [2, 3]}}),
+            ({"list_join": [", ", ["a", 1], [{"b": None}]]}, 'a, 1, {"b": null}'),
+            ({"str_replace": {"template": "$a $ab\r\n", "params": {"$a": "$ab", "$ab": [1], "\n": "!"}}}, "$ab [1]\r!"),
+            ({"str_split": [",", "a,,b"]}, ["a", "", "b"]),
+            ({"str_split": [",", "a,b", 1]}, "b"),
+            ({"digest": ["sha256", "x"]}, hashlib.sha256(b"x").hexdigest()),
+            ({"repeat": {"for_each": {"A": [1, 2], "B": ["x", "y"]}, "template": "AB"}}, ["1x", "1y", "2x", "2y"]),
+            (
+                {"repeat": {"for_each": {"A": [1], "B": ["x"]}, "template": {"A": "B"}, "permutations": False}},
+                [{"1": "x"}],
+            ),
+            ({"map_merge": [{"a": 1, "b": 1}, None, {"b": 2}]}, {"a": 1, "b": 2}),
+            ({"map_replace": [{"a": "x", "b": "y"}, {"keys": {"a": "c"}, "values": {"y": 1}}]}, {"c": "x", "b": 1}),
+            ({"filter": [[None, 2], [1, None, 2, 3]]}, [1, 3]),
+            ({"contains": ["b", {"get_param": "names"}]}, True),
+            ({"list_concat": [[1], None, [1, 2]]}, [1, 1, 2]),
+            ({"list_concat_unique": [[1], [1, 2]]}, [1, 2]),
+            ({"make_url": url}, "https://a%40b@[::1]:8443/x%20y?k=v%26"),
+            ([{"if": ["big", "yes", ref("small")]}, {"if": ["small", "dropped"]}], ["yes"]),
+        ]
+        document = template(
+            {"value": resource("Value", value={"k": [2, 3]}), "small": {**resource("None"), "condition": "small"}},
+            {str(index): expression for index, (expression, _) in enumerate(cases)},
+            parameters={"data": {"type": "json"}, "names": {"type": "comma_delimited_list"}, "n": {"type": "number"}},
+            conditions={"big": {"and": [{"equals": [{"get_param": "n"}, 7]}, True]}, "small": {"not": "big"}},
+        )
+        parameters = {"data": '{"list": [1, 2]}', "names": "a,b", "n": "7"}
+        stack = self.create(document, parameters=parameters, files={"motd": "hello"})
+        self.assertEqual(stack.outputs(), {str(index): value for index, (_, value) in enumerate(cases)})
+        self.assertEqual(list(stack.resources()), ["value"])
+
+    def test_yaml_as_people_save_it(self):
+        text = "\ufeff" + HEAD + "outputs:\n  a: {value: &base {day: 2024-01-31, version: 1.10, on: yes, n: 1.5}}\n"
+        text += "  b:\n    value:\n      <<: *base\n      n: 0x10\n      text: |\n        Grüße\n"
+        base = {"day": "2024-01-31", "version": "1.10", "on": True, "n": 1.5}
+        outputs = self.create(text.replace("\n", "\r\n")).outputs()
+        self.assertEqual(outputs, {"a": base, "b": {**base, "n": 16, "text": "Grüße\n"}})
+
+    def test_environments_and_provider_templates(self):
+        inner = template(
+            {"v": resource("Value", value={"list_join": ["-", [{"get_param": "a"}, {"get_param": "b"}]]})},
+            {"joined": {"get_attr": ["v", "value"]}, "facade": {"resource_facade": "metadata"}, "OS::stack_id": "mine"},
+            parameters={"a": {"type": "string"}, "b": {"type": "string"}},
+        )
+        document = template(
+            {
+                "one": {"type": "My::Pair", "properties": {"a": "x"}, "metadata": {"m": 1}},
+                "off": resource("Cinder::Volume", size=1),
+                "inline": resource("Stack", template={"get_file": "pair.yaml"}, parameters={"a": "z"}),
+            },
+            {
+                "all": [ref("one"), {"get_attr": ["one", "facade"]}, {"get_attr": ["one", "resource.v.value"]}],
+                "inline": {"get_attr": ["inline", "outputs", "joined"]},
+            },
+        )
+        environment = {"resource_registry": {"My::Pair": "pair.yaml", "OS::Cinder::*": "OS::Heat::None"}}
+        files = {"pair.yaml": yaml.safe_dump(inner), "site.yaml": "parameter_defaults: {b: y}"}
+        stack = self.create(document, environment=environment, files=files, environment_files=["site.yaml"])
+        self.assertEqual(stack.outputs(), {"all": ["mine", {"m": 1}, "x-y"], "inline": "z-y"})
+        self.assertEqual(self.api("GET", "volumes")["volumes"], [])
+        stack.update(environment={"parameter_defaults": {"b": "w"}})
+        self.assertEqual(stack.outputs()["inline"], "z-w")
+
+    def test_user_data(self):
+        config = {"write_files": [{"content": "yes\n😀", "permissions": "0644"}], "ssh_pwauth": False, "n": None}
+        parts = [{"config": ref("cloud")}, {"config": "#!/bin/sh\ntrue", "filename": "a\nb.sh"}]
+        resources = {
+            "cloud": resource("CloudConfig", cloud_config=config),
+            "all": resource("MultipartMime", parts=parts),
+        }
+        text = self.create(template(resources, {"text": {"get_attr": ["all", "config"]}})).outputs()["text"]
+        first, second = email.message_from_string(text).get_payload()
+        self.assertEqual(yaml.safe_load(first.get_payload(decode=True)), config)
+        self.assertEqual([first.get_content_subtype(), second.get_content_subtype()], ["cloud-config", "x-shellscript"])
+        self.assertEqual(second.get_filename(), "a\nb.sh")
+
+    def test_hidden_parameters_stay_hidden(self):
+        secret, hidden = "tell-nobody-about-this-value", {"type": "string", "hidden": True}
+        value = {"list_join": ["", ["x", {"get_param": "key"}]]}
+        inner = template(
+            {"t": resource("TestResource", value={"get_param": "p"})}, parameters={"p": {"type": "string"}}
+        )
+        document = template(
+            {
+                "group": resource("ResourceGroup", resource_def={"type": "inner.yaml", "properties": {"p": value}}),
+                "t": {**resource("TestResource", value=value), "metadata": {"m": value}},
+                "late": resource("Cinder::Volume", size=1, image={"get_attr": ["t", "output"]}, depends_on="group"),
+            },
+            parameters={"key": hidden, "other": {**hidden, "default": secret[::-1]}},
+        )
+        fields = {"parameters": {"key": secret}, "files": {"inner.yaml": json.dumps(inner)}}
+        stack = self.create(document, "CREATE_FAILED", **fields)
+        self.assertIn('No image has the name or id "x******"', stack.reason)
+        seen = [self.api("PATCH", f"{stack.path}/preview?show_nested=1", {})]
+        for one in (stack, stack.nested("group"), stack.nested("group").nested("0")):
+            seen += [one.get(rest) for rest in ("", "/template", "/environment", "/files", "/resources?with_detail=1")]
+            seen += [one.get(f"/resources/{name}/metadata") for name in one.resources()]
+            seen += [one.get(f"/resources/{e['resource_name']}/events/{e['id']}") for e in one.get("/events")["events"]]
+        stored = b"".join(path.read_bytes() for path in (self.store.data / "cloud").glob("stacks.db*"))
+        for text in (json.dumps(seen), self.store.tail(10_000), stored.decode("latin-1")):
+            self.assertFalse(secret[:12] in text or secret[::-1][:12] in text)
+
+
+class RefusalTests(StackTestCase):
+    def test_a_bad_template_is_refused_with_its_place_and_cause(self):
+        def one(kind, **properties):
+            return template({"r": resource(kind, **properties)})
+
+        def output(expression):
+            return template({"r": resource("Value", value=1)}, {"o": expression})
+
+        def parameter(**schema):
+            return template(parameters={"p": schema})
+
+        bomb = HEAD + "description:\n- &a0 [x, x]\n" + "".join(f"- &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40))
+        many = {"repeat": {"for_each": dict.fromkeys("ABCDEFGH", list(range(100))), "template": "A"}}
+        group = {
+            "type": "OS::Heat::ResourceGroup",
+            "properties": {"count": 99, "resource_def": {"type": "OS::Heat::None"}},
+        }
+        cases = [
+            (HEAD + "resources:\n  a: [1\n  b: 2\n", "line 4"),
+            (HEAD + "resources: {}\nresources: {}\n", 'line 3: The key "resources" occurs twice'),
+            (HEAD + "description: !!python/object x", "tag"),
+            (HEAD + 'description: "\\0"', "NUL"),
+            (HEAD + "---\n" + HEAD, "one document"),
+            (bomb, "expands to more than"),
+            (HEAD + "description: " + "[" * 100, "nested more than"),
+            (HEAD + "#" * 600_000, "size exceeds"),
+            ("", "heat_template_version is required"),
+            ({"heat_template_version": "2030-01-01"}, "version is invalid"),
+            (template(mappings={}), "section is invalid: mappings"),
+            (one("Nothing"), "resources.r: The Resource Type (OS::Heat::Nothing)"),
+            (one("Cinder::Volume", sise=1), "resources.r: properties: Unknown Property sise"),
+            (one("Cinder::Volume", size="big"), "size: The value must be an integer"),
+            (one("Cinder::Volume", size=1, image="absent"), 'image: No image has the name or id "absent"'),
+            (one("Value"), "Property value not assigned"),
+            (one("Value", value=ref("absent")), 'reference "absent" is incorrect'),
+            (one("Value", value=ref("r")), "Circular Dependency Found among: r"),
+            (one("ResourceGroup", count=99, resource_def=group), "at most 5000 resources"),
+            (one("ResourceGroup", count=0, resource_def={"type": "OS::Heat::Value"}), "resources.0: properties"),
+            (one("self.yaml"), "nested at most 5 levels"),
+            (output({"get_attr": ["r", "absent"]}), "outputs.o: get_attr: The Referenced Attribute (r absent)"),
+            (output({"yaql": {"expression": "1"}}), "yaql is not supported"),
+            (output({"Fn::Join": ["", []]}), "Fn::Join"),
+            (output({"get_file": "absent"}), "No content"),
+            (output({"str_split": [",", "a", 1 << 62]}), "out of range"),
+            (output({"str_replace_strict": {"template": "a", "params": {"b": 1}}}), "b was not found"),
+            (output(many), "expands to more than"),
+            (template(conditions={"c": {"not": "c"}}), "depends on itself"),
+            (parameter(type="string"), "The Parameter (p) was not provided"),
+            (parameter(type="number", default=3, constraints=[{"modulo": {"step": 2, "offset": 0}}]), "modulo"),
+            (
+                parameter(type="string", default="ab", constraints=[{"allowed_pattern": "a", "description": "Just a"}]),
+                "Just a",
+            ),
+            (parameter(type="string", default="1.2.3/8", constraints=[{"custom_constraint": "net_cidr"}]), "net_cidr"),
+            (parameter(type="boolean", default="maybe"), "parameters.p: Invalid default"),
+        ]
+        stack = Stack(self.api)
+        for document, expected in cases:
+            with self.subTest(expected):
+                self.assertIn(expected, stack.refusal(document, files={"self.yaml": json.dumps(one("self.yaml"))}))
+        self.assertIn("not defined in template", stack.refusal(template(), parameters={"p": 1}))
+        self.assertIn("template_url is not supported", stack.refusal(None, template_url="http://127.0.0.1:1/"))
+        self.assertIn("Invalid stack name", Stack(self.api, "a/b").refusal(template()))
+        self.assertEqual([self.store.count("stacks", "stack"), self.store.count("identity", "trust")], [0, 0])
