@@ -23,6 +23,12 @@ run:
 	swift build $(RELEASE) --product ringfort
 	.build/release/ringfort up --data "$(DATA)"
 
+# Boots a guest with a volume and a floating address, and prints the ssh command. The node runs as root, through sudo.
+.PHONY: demo
+demo: release
+	scripts/install-dependencies demo
+	scripts/demo .build/release/ringfort demo-data
+
 # Everything that has to pass: lint, unit tests, integration tests, simulated clusters. The same commit gets the same verdict.
 test:
 	@scripts/test
@@ -140,6 +146,13 @@ conformance-volumes: release
 conformance-compute: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/compute.py $(ARGS)
+
+# The compute API on simulated hosts; then, as root, the boot of real guests. `make bench-compute ARGS="--mebibytes 100"`.
+.PHONY: bench-compute
+bench-compute: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Compute/api.py
+	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
 
 # Keystone's and Glance's tests of who may do what. `make conformance-access ARGS=test_grant`.
 .PHONY: conformance-access

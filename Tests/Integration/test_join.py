@@ -18,7 +18,7 @@ from ringfort import BINARY, Client, Process, Store, call, free_port, ringfort, 
 PATIENCE = 60
 
 
-def eventually(check, what, seconds=PATIENCE):
+def eventually(check, what, seconds=PATIENCE, pause=0.1):
     """The first true value of `check`."""
     deadline = time.monotonic() + seconds
     while True:
@@ -27,7 +27,7 @@ def eventually(check, what, seconds=PATIENCE):
             return found
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {seconds} seconds: {what}")
-        time.sleep(0.1)
+        time.sleep(pause)
 
 
 class Node(Process):
