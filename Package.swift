@@ -58,6 +58,7 @@ let package = Package(
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
+        .target(name: "CNamespace", path: "Sources/CSystem/CNamespace"),
         .target(name: "CDigest", path: "Sources/CSystem/CDigest"),
 
         // Floor 0
@@ -69,6 +70,7 @@ let package = Package(
             name: "Ring", dependencies: ["JSON", "CCrypto", "CZlib"], path: "Sources/Ring",
             swiftSettings: settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]),
         target("Access", "Base/Access", ["Encoding", "Cryptography", "CCrypto", "CDigest"]),
+        target("Addressing", "Base/Addressing", []),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),
         target("Daemon", "Base/Daemon", ["CKernel", logging]),
         target("AMQP", "Base/AMQP", ["CRabbitMQ", "CSSL"]),
@@ -84,10 +86,11 @@ let package = Package(
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
+        target("OVSDB", "Platform/OVSDB", ["JSON", "CSSL"]),
         target("DiskImages", "Platform/DiskImages", ["JSON", "Daemon"]),
 
         // Floor 2
-        target("HostNetwork", "Platform/HostNetwork", []),
+        target("HostNetwork", "Platform/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
             "VolumeBackups", "Platform/VolumeBackups",
             ["JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
@@ -145,6 +148,15 @@ let package = Package(
             ]),
 
         target(
+            "Networking", "Platform/Networking",
+            ["Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "HostNetwork", logging]),
+        target(
+            "NetworkAgent", "Platform/NetworkAgent",
+            [
+                "Addressing", "JSON", "Cryptography", "Daemon", "DiskImages", "HTTPServer", "PlatformKit",
+                "HostNetwork", "CNamespace", nioCore, logging,
+            ]),
+        target(
             "Identity", "Platform/Identity",
             ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore]),
         target(
@@ -179,8 +191,7 @@ let package = Package(
                 "Hypervisor", "ComputeHost",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
-                // Networks
-                "HostNetwork",
+                "Addressing", "HostNetwork", "Networking", "NetworkAgent",
                 // Placement
                 "Placement",
                 // Servers

@@ -35,7 +35,7 @@ struct Ringfort: ParsableCommand {
             StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
             WorkersCommand.self,
             VerifyCommand.self, DoctorCommand.self, BackupCommand.self,
-            UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self,
+            UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
             ObjectCommand.self,
             RingCommand.self,
             StorageCommand.self, ProxyCommand.self,

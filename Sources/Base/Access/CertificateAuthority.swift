@@ -57,7 +57,7 @@ package struct CertificateAuthority: Sendable {
             valid: now - Self.day..<now + Self.lifetime - Self.day)
         try certificate.add(NID_basic_constraints, "critical,CA:FALSE", issuer: authority)
         try certificate.add(NID_key_usage, "critical,digitalSignature", issuer: authority)
-        try certificate.add(NID_ext_key_usage, "serverAuth", issuer: authority)
+        try certificate.add(NID_ext_key_usage, "serverAuth,clientAuth", issuer: authority)
         try certificate.add(NID_subject_key_identifier, "hash", issuer: authority)
         try certificate.add(NID_authority_key_identifier, "keyid:always", issuer: authority)
         try certificate.add(NID_subject_alt_name, names.joined(separator: ","), issuer: authority)

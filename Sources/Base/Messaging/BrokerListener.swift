@@ -123,7 +123,7 @@ final class BrokerListener: Sendable {
         guard old != problem else { return }
         changes.change()
         let metadata: Logger.Metadata = ["queue": "\(queues[0].name)", "reason": "\(problem ?? "")"]
-        if problem == nil {
+        if problem == nil || broker() == nil {
             logger.debug("Receiving messages", metadata: metadata)
         } else {
             logger.warning("Not receiving messages from the broker; retrying", metadata: metadata)

@@ -1,4 +1,5 @@
 import Daemon
+import HostNetwork
 import JSON
 import PlatformKit
 
@@ -13,15 +14,22 @@ struct HostSettings: StoredValue, Equatable {
     var externalNetwork: String?
     var ovnNorthbound: String?
     var ovnSouthbound: String?
+    var ovnCertificates: String?
     /// The address of this host's tunnels; `nil`: the advertised address.
     var tunnelAddress: String?
-    /// `NAME:BRIDGE` for each physical network.
-    var bridgeMappings: [String] = []
+    /// `NAME:INTERFACE[:ADDRESS/LENGTH]` for each, separated by commas.
+    var physicalNetworks: String?
 
     private static let maxFileSize = 1 << 16
 
     /// The name of this host in the compute and networking APIs.
     var name: String { hostName ?? MemberOptions.machineName }
+
+    /// The site's own OVN, if it has one.
+    var siteDatabases: OVNDatabases? {
+        guard let ovnNorthbound, let ovnSouthbound else { return nil }
+        return OVNDatabases(northbound: ovnNorthbound, southbound: ovnSouthbound, certificates: ovnCertificates)
+    }
 
     /// Reads the file, if there is one.
     init(_ directory: ClusterDirectory) throws {
@@ -29,7 +37,7 @@ struct HostSettings: StoredValue, Equatable {
         guard let bytes = try AtomicFile.read(path, limit: Self.maxFileSize) else { return }
         guard let json = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is damaged") }
         try json.requireVersion(version, of: path)
-        do { self = try ValueDecoder.decode(Self.self, from: json, named: "host", source: .row) } catch {
+        do { self = try ValueDecoder.decode(Self.self, from: json, named: "host", source: .lenientRequest) } catch {
             throw CommandError("\(path) is damaged")
         }
     }

@@ -5,8 +5,7 @@ import PlatformKit
 /// reverse order.
 let serviceAssemblies: [any ServiceAssembly.Type] = [
     BlockStorageAssembly.self,
-    // Networks
-
+    NetworkingAssembly.self,
     // Placement
     PlacementAssembly.self,
     // Servers

@@ -6,10 +6,10 @@ import Glibc
 package final class ChildProcess {
     private let id: pid_t
     private let output: Int32
+    private let maxOutputBytes: Int
     private var exitStatus: Int32?
     private var bytes: [UInt8] = []
 
-    private static let maxOutputBytes = 64 << 10
     private static let searchPath = getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
 
     /// Whether `program` is on the `PATH`.
@@ -17,7 +17,8 @@ package final class ChildProcess {
         searchPath.split(separator: ":").contains { access("\($0)/\(program)", X_OK) == 0 }
     }
 
-    package init(_ arguments: [String]) throws {
+    package init(_ arguments: [String], maxOutputBytes: Int = 64 << 10) throws {
+        self.maxOutputBytes = maxOutputBytes
         var ends: [Int32] = [0, 0]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
             throw FileError(operation: "start", path: arguments.first ?? "", code: errno)
@@ -32,6 +33,11 @@ package final class ChildProcess {
         }
         posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         for descriptor: Int32 in [1, 2] { posix_spawn_file_actions_adddup2(&actions, ends[1], descriptor) }
+        // A child that outlives this process must not keep its listeners and locks.
+        typealias CloseFrom = @convention(c) (UnsafeMutablePointer<posix_spawn_file_actions_t>, Int32) -> Int32
+        if let closeFrom = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np") {
+            _ = unsafeBitCast(closeFrom, to: CloseFrom.self)(&actions, 3)
+        }
         // Servers block the signals that stop them, and a child would inherit that.
         sigemptyset(&signals)
         posix_spawnattr_setsigmask(&attributes, &signals)
@@ -56,7 +62,7 @@ package final class ChildProcess {
         close(output)
     }
 
-    /// The first 64 KiB that the program has printed, on both of its streams.
+    /// The beginning of what the program has printed, on both of its streams.
     package var text: String { String(decoding: bytes, as: UTF8.self) }
 
     /// Asks the program to stop.
@@ -68,7 +74,7 @@ package final class ChildProcess {
         if exitStatus == nil, poll(&event, 1, milliseconds) > 0 {
             var piece = [UInt8](repeating: 0, count: 4096)
             let count = read(output, &piece, piece.count)
-            bytes += piece.prefix(min(max(0, count), Self.maxOutputBytes - bytes.count))
+            bytes += piece.prefix(min(max(0, count), maxOutputBytes - bytes.count))
             if count == 0 {
                 var status: Int32 = -1
                 while waitpid(id, &status, 0) < 0, errno == EINTR {}

@@ -27,6 +27,11 @@ package struct MetadataRequest: Sendable {
     /// Without the query, not decoded.
     package let path: String
     package let body: [UInt8]
+
+    package init(from port: PortIdentity, address: String, method: String, path: String, body: [UInt8]) {
+        (portID, deviceID, projectID) = (port.port, port.device, port.project)
+        (self.address, self.method, self.path, self.body) = (address, method, path, body)
+    }
 }
 
 /// The response to a `MetadataRequest`.

@@ -1,0 +1,126 @@
+import Access
+import Addressing
+import Daemon
+import Glibc
+import HostNetwork
+import JSON
+import Logging
+import Messaging
+import NetworkAgent
+import Networking
+import PlatformKit
+
+/// The networking and load balancer services and, on a hypervisor, the host's network agent.
+final class NetworkingAssembly: ServiceAssembly {
+    /// The name of its database file and of its schema on PostgreSQL.
+    static let database = "networks"
+
+    let services: [Service]
+    let catalog = [
+        CatalogEntry(type: "network", name: "neutron", path: "/networking"),
+        CatalogEntry(type: "load-balancer", name: "octavia", path: "/load-balancer"),
+    ]
+    let tasks: [PeriodicTask]
+    /// What to do when it closes, last first.
+    private let cleanups: [@Sendable () -> Void]
+
+    private static let topic = Topic("ringfort", "network-reports")
+
+    init(_ context: ServiceContext) throws {
+        var cleanups: [@Sendable () -> Void] = []
+        do {
+            let networking = try NetworkingService(
+                database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name, logger: context.logger)
+            let requests = WorkerPool(named: "network", threads: 4)
+            cleanups += [networking.close, requests.close]
+            try requests.start()
+            let endpoint = Endpoint(version: "1.0") { call in
+                guard call.method == "report" else { throw RemoteFailure.noSuchMethod(call.method) }
+                return try networking.receive(ValueDecoder.decode(HostReport.self, from: call["report"], named: "report", source: .lenientRequest)).json
+            }
+            if context.isShared {
+                let servers = try context.events.serve(Self.topic, as: context.nodeID, threads: 1, [endpoint])
+                cleanups.append { for server in servers { server.close() } }
+            }
+            let agent = context.host.isHypervisor ? try Self.makeAgent(context, networking) : nil
+            var tasks: [PeriodicTask] = []
+            if let agent {
+                cleanups.append(agent.close)
+                try Self.start(agent, networking, context)
+                let task = try agent.startTask(logger: context.logger)
+                cleanups.append(task.stop)
+                tasks = [task]
+                context.hostNetwork = agent
+            }
+            let site = context.host.siteDatabases
+            let own = try networking.startTasks(databases: { agent?.databases ?? site }, publish: context.events.publish)
+            cleanups.append { for task in own { task.stop() } }
+            self.tasks = tasks + own
+            services = networking.services(caller: context.caller).map {
+                var service = $0
+                (service.workers, service.formerCaller) = (requests, context.formerCaller)
+                return service
+            }
+        } catch {
+            for cleanup in cleanups.reversed() { cleanup() }
+            throw error
+        }
+        self.cleanups = cleanups
+    }
+
+    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
+        try NetworkingService.move(from: place(database).file, to: place(database).server)
+    }
+
+    func close() { for cleanup in cleanups.reversed() { cleanup() } }
+
+    /// Where a node keeps OVN's databases, logs and certificates.
+    static func ovnDirectory(_ directory: ClusterDirectory) throws -> String {
+        guard let path = realpath(directory.path, nil) else { throw FileError(operation: "resolve", path: directory.path, code: errno) }
+        defer { free(path) }
+        return String(cString: path) + "/ovn"
+    }
+
+    private static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws {
+        try VolumeCommand.reportingFaults {
+            try agent.synchronize()
+            // The first project has this id.
+            if let range = context.host.externalNetwork.flatMap({ IPPrefix($0) }) { try networking.ensureExternalNetwork(range, owner: "admin") }
+        }
+    }
+
+    private static func makeAgent(_ context: ServiceContext, _ networking: NetworkingService) throws -> NetworkAgent {
+        let host = context.host
+        guard let address = resolve(context.address) else { throw CommandError("cannot resolve \(context.address)") }
+        var configuration = AgentConfiguration(
+            directory: try ovnDirectory(context.directory), nodeID: context.nodeID, hostName: host.name, address: address,
+            tunnelAddress: host.tunnelAddress.flatMap { IPAddress($0) } ?? address)
+        configuration.physicalNetworks = (host.physicalNetworks ?? "").split(separator: ",").compactMap { PhysicalNetwork($0) }
+        configuration.externalNetwork = host.externalNetwork.flatMap { IPPrefix($0) }
+        (configuration.siteDatabases, configuration.isShared) = (host.siteDatabases, context.isShared)
+        let identity = try context.directory.open()
+        // Not the authority that clients trust: whoever holds one of these certificates controls every network.
+        let authority = CertificateAuthority(clusterKey: ClusterKey(secret: identity.accessKey.derive("ovn")), clusterID: identity.clusterID)
+        let links = NetworkAgent.Links(
+            report: { [events = context.events, isShared = context.isShared] report in
+                let call = MethodCall("report", [JSONMember("report", report.stored)])
+                // This node has the service too, so a broker that is down stops nothing.
+                guard isShared, let answer = try? events.bus.call(topic, call, within: .seconds(3)) else { return try networking.receive(report) }
+                return HostPlan(json: answer)
+            }, identify: networking.identify,
+            certificates: {
+                let own = try authority.issue(for: [address.description], now: Int(WallClock.system.seconds))
+                return ["ca.pem": try authority.certificate(), "cert.pem": own.chain, "key.pem": own.key]
+            })
+        return try NetworkAgent(configuration, links: links)
+    }
+
+    /// OVN takes no host names.
+    private static func resolve(_ host: String) -> IPAddress? {
+        var (found, text) = (UnsafeMutablePointer<addrinfo>?.none, [CChar](repeating: 0, count: 64))
+        guard getaddrinfo(host, nil, nil, &found) == 0, let found else { return nil }
+        defer { freeaddrinfo(found) }
+        getnameinfo(found.pointee.ai_addr, found.pointee.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST)
+        return IPAddress(String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))
+    }
+}

@@ -1,0 +1,114 @@
+package import Addressing
+package import JSON
+package import PlatformKit
+
+/// What a host's agent tells the networking service about itself, every few seconds.
+package struct HostReport: StoredValue {
+    package let host: String
+    package let nodeID: String
+    /// OVN's name for the host.
+    package let chassis: String
+    /// Where other nodes reach this one.
+    package let address: String
+    package let tunnelAddress: String
+    /// Separated by commas.
+    let physicalNetworkNames: String
+    /// Whether it was given the addresses of OVN's databases. If not, it can run them.
+    package let usesSiteDatabases: Bool
+    /// Seconds since 1970.
+    package let startedAt: Int64
+
+    package init(
+        host: String, nodeID: String, chassis: String, address: String, tunnelAddress: String, physicalNetworks: [String],
+        usesSiteDatabases: Bool, startedAt: Int64
+    ) {
+        (self.host, self.nodeID, self.chassis, self.address) = (host, nodeID, chassis, address)
+        (self.tunnelAddress, self.usesSiteDatabases, self.startedAt) = (tunnelAddress, usesSiteDatabases, startedAt)
+        physicalNetworkNames = physicalNetworks.joined(separator: ",")
+    }
+
+    package var physicalNetworks: [String] { physicalNetworkNames.split(separator: ",").map(String.init) }
+}
+
+/// What the service answers: all that a host needs beyond what OVN tells it.
+package struct HostPlan: Equatable, Sendable {
+    /// The node that runs OVN's databases, and its address; empty if none does.
+    package let centralNode, centralAddress: String
+    /// The tunnel addresses of the other hosts.
+    package let peers: [String]
+    /// The keys of the GRE networks, by the VLAN tag that stands for each on the GRE bridge.
+    package let greKeys: [Int: Int]
+    /// The networks that have ports on this host, by id.
+    package let networkMTUs: [String: Int]
+
+    /// OVN has no GRE, so it sees a GRE network as a VLAN on this physical network. Users' names have no dot.
+    package static let grePhysicalNetwork = "ringfort.gre"
+    /// The physical network of `--external-network`.
+    package static let externalPhysicalNetwork = "public"
+    package static let metadataAddress = "169.254.169.254"
+    package static let metadataMAC = "fa:16:3f:00:00:01"
+
+    /// The switch port of the metadata service on a network.
+    package static func metadataPort(of network: String) -> String { "metadata-\(network)" }
+
+    package init(centralNode: String, centralAddress: String, peers: [String], greKeys: [Int: Int], networkMTUs: [String: Int]) {
+        self.centralNode = centralNode
+        self.centralAddress = centralAddress
+        self.peers = peers
+        self.greKeys = greKeys
+        self.networkMTUs = networkMTUs
+    }
+
+    /// Drops what is malformed: these values go into commands.
+    package init(json: JSONValue) {
+        let keys = (json["gre_keys"]?.members ?? []).compactMap { pair in Int(pair.name).map { ($0, pair.value.integer ?? 0) } }
+        let networks = (json["network_mtus"]?.members ?? []).filter { UUIDText.isOne($0.name) }
+        self.init(
+            centralNode: json["central_node"]?.string ?? "", centralAddress: json["central_address"]?.string ?? "",
+            peers: (json["peers"]?.array ?? []).compactMap { IPAddress($0.string ?? "")?.description },
+            greKeys: Dictionary(keys) { $1 }, networkMTUs: Dictionary(networks.map { ($0.name, $0.value.integer ?? 1500) }) { $1 })
+    }
+
+    package var json: JSONValue {
+        [
+            "central_node": .string(centralNode), "central_address": .string(centralAddress), "peers": .array(peers.map { .string($0) }),
+            "gre_keys": .object(greKeys.map { JSONMember("\($0)", .integer($1)) }),
+            "network_mtus": .object(networkMTUs.map { JSONMember($0, .integer($1)) }),
+        ]
+    }
+}
+
+/// Where OVN's databases are: `unix:`, `tcp:` or `ssl:` addresses, separated by commas.
+package struct OVNDatabases: Equatable, Sendable {
+    package let northbound, southbound: String
+    /// For `ssl:`, a directory with `ca.pem`, `cert.pem` and `key.pem`.
+    package let certificates: String?
+
+    package init(northbound: String, southbound: String, certificates: String?) {
+        self.northbound = northbound
+        self.southbound = southbound
+        self.certificates = certificates
+    }
+}
+
+/// Where a request to the metadata service has come from.
+package struct MetadataSource: Sendable {
+    package let host: String
+    package let network: String
+    package let address: IPAddress
+    /// Where the response will go. A guest without port security could claim another's address.
+    package let mac: MACAddress
+
+    package init(host: String, network: String, address: IPAddress, mac: MACAddress) {
+        (self.host, self.network, self.address, self.mac) = (host, network, address, mac)
+    }
+}
+
+/// A port as the metadata service needs to know it.
+package struct PortIdentity: Sendable {
+    package let port, device, project: String
+
+    package init(port: String, device: String, project: String) {
+        (self.port, self.device, self.project) = (port, device, project)
+    }
+}

@@ -1,0 +1,123 @@
+import Daemon
+import Glibc
+
+/// The Open vSwitch and OVN processes of a node. They outlive it, so that packets flow while it restarts.
+///
+/// Where the system runs Open vSwitch or ovn-controller, those are used. Databases and logs are in the data directory,
+/// and sockets under `/run`, where their paths are short and a reboot removes them.
+struct Daemons: Sendable {
+    let directory: String
+    let runDirectory: String
+    let usesSystemSwitch: Bool
+
+    private static let systemDirectory = "/run/openvswitch"
+    static let centralNames = ["northd", "ovnnb", "ovnsb"]
+    static let hostNames = ["ovn-controller", "ovs-vswitchd", "ovsdb-server"]
+    /// A log beyond this size replaces the previous one.
+    private static let maxLogBytes = 16 << 20
+
+    init(directory: String, nodeID: String) {
+        self.directory = directory
+        runDirectory = "/run/ringfort-ovn/\(nodeID.prefix(12))"
+        usesSystemSwitch =
+            Self.process(in: "\(Self.systemDirectory)/ovs-vswitchd.pid") != nil && Self.process(in: "\(runDirectory)/ovs-vswitchd.pid") == nil
+    }
+
+    var switchDatabase: String { "unix:\(switchDirectory)/db.sock" }
+    var northbound: String { "unix:\(runDirectory)/ovnnb.sock" }
+    var southbound: String { "unix:\(runDirectory)/ovnsb.sock" }
+    private var switchDirectory: String { usesSystemSwitch ? Self.systemDirectory : runDirectory }
+
+    func isRunning(_ name: String) -> Bool { Self.process(in: "\(runDirectory)/\(name).pid") != nil }
+
+    /// Starts what is not running of Open vSwitch. Returns whether anything was started.
+    @discardableResult
+    func ensureSwitch() throws -> Bool {
+        guard !usesSystemSwitch else { return false }
+        let isNew = try ensureDatabase("ovsdb-server", schema: "/usr/share/openvswitch/vswitch.ovsschema", ["--remote=p\(switchDatabase)"])
+        if isNew { try Command.run(["ovs-vsctl", "--db=\(switchDatabase)", "--no-wait", "init"]) }
+        return try ensure("ovs-vswitchd", ["ovs-vswitchd", switchDatabase]) || isNew
+    }
+
+    /// `certificates` is a directory with `ca.pem`, `cert.pem` and `key.pem`.
+    func ensureController(certificates: String) throws {
+        if usesSystemSwitch, Self.process(in: "/run/ovn/ovn-controller.pid") != nil { return }
+        try ensure("ovn-controller", ["ovn-controller", switchDatabase] + Self.tlsOptions(certificates))
+    }
+
+    /// Starts OVN's databases and ovn-northd. Other hosts reach only the southbound one, at `listen`, with a certificate.
+    func ensureCentral(listen: String?, certificates: String) throws {
+        try ensureDatabase("ovnnb", schema: "/usr/share/ovn/ovn-nb.ovsschema", ["--remote=p\(northbound)"])
+        let remote = listen.map { ["--remote=pssl:\(NetworkAgent.southboundPort):\($0)"] + Self.tlsOptions(certificates) }
+        try ensureDatabase("ovnsb", schema: "/usr/share/ovn/ovn-sb.ovsschema", ["--remote=p\(southbound)"] + (remote ?? []))
+        try ensure("northd", ["ovn-northd", "--ovnnb-db=\(northbound)", "--ovnsb-db=\(southbound)"])
+    }
+
+    /// Ends processes and waits for them.
+    func stop(_ names: [String]) throws {
+        for name in names {
+            let path = "\(runDirectory)/\(name).pid"
+            for attempt in 0..<1500 {
+                guard let id = Self.process(in: path) else { break }
+                if attempt == 0 || attempt == 1000 { kill(id, attempt == 0 ? SIGTERM : SIGKILL) }
+                usleep(10_000)
+            }
+            guard !isRunning(name) else { throw HostNetworkError("\(name) does not end") }
+        }
+    }
+
+    func rotateLogs() {
+        for name in Self.centralNames + Self.hostNames {
+            var status = stat()
+            let log = "\(directory)/\(name).log"
+            guard stat(log, &status) == 0, status.st_size > Self.maxLogBytes, let id = Self.process(in: "\(runDirectory)/\(name).pid")
+            else { continue }
+            rename(log, log + ".1")
+            let socket = name == "ovn-controller" ? "\(name).\(id).ctl" : "\(name).ctl"
+            _ = try? Command.run(["ovs-appctl", "-t", "\(runDirectory)/\(socket)", "vlog/reopen"])
+        }
+    }
+
+    private static func tlsOptions(_ directory: String) -> [String] {
+        ["--private-key=\(directory)/key.pem", "--certificate=\(directory)/cert.pem", "--ca-cert=\(directory)/ca.pem"]
+    }
+
+    @discardableResult
+    private func ensureDatabase(_ name: String, schema: String, _ options: [String]) throws -> Bool {
+        let file = "\(directory)/\(name).db"
+        if !isRunning(name) {
+            if access(file, F_OK) != 0 {
+                try Command.run(["ovsdb-tool", "create", file, schema])
+            } else if try Command.run(["ovsdb-tool", "needs-conversion", file, schema]).hasSuffix("yes") {
+                try Command.run(["ovsdb-tool", "convert", file, schema])
+            }
+        }
+        return try ensure(name, ["ovsdb-server", file] + options)
+    }
+
+    /// Starts a process, or restarts it if it runs with other arguments. Returns whether it did.
+    @discardableResult
+    private func ensure(_ name: String, _ command: [String]) throws -> Bool {
+        let (base, wanted) = ("\(runDirectory)/\(name)", Array(command.joined(separator: "\n").utf8))
+        if isRunning(name), try AtomicFile.read("\(base).arguments", limit: 1 << 16) == wanted { return false }
+        try stop([name])
+        for path in ["/run/ringfort-ovn", runDirectory] { mkdir(path, 0o700) }
+        // ovn-controller has no option for its control socket.
+        let control = name == "ovn-controller" ? [] : ["--unixctl=\(base).ctl"]
+        try Command.run(
+            command + control + ["--pidfile=\(base).pid", "--log-file=\(directory)/\(name).log", "-vconsole:err", "-vsyslog:off", "--detach"],
+            environment: ["OVS_RUNDIR=\(switchDirectory)", "OVN_RUNDIR=\(runDirectory)", "OVS_SYSCONFDIR=\(directory)", "OVN_SYSCONFDIR=\(directory)"])
+        try AtomicFile.write(wanted, to: "\(base).arguments")
+        return true
+    }
+
+    /// These daemons lock their pid file, so a reused process id is never mistaken for one.
+    private static func process(in pidFile: String) -> pid_t? {
+        let file = open(pidFile, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        var lock = flock()
+        lock.l_type = Int16(F_WRLCK)
+        return fcntl(file, F_GETLK, &lock) == 0 && lock.l_type != Int16(F_UNLCK) && lock.l_pid > 0 ? lock.l_pid : nil
+    }
+}

@@ -1,0 +1,132 @@
+import Addressing
+import Daemon
+import Glibc
+import HostNetwork
+import JSON
+
+/// The bridges and ports of the host's Open vSwitch. What it creates carries the key `ringfort` in `external_ids`.
+package struct HostSwitch: Sendable {
+    let daemons: Daemons
+    /// Without the kernel module, ovs-vswitchd forwards packets itself.
+    let isUserspace = access("/sys/module/openvswitch", F_OK) != 0
+
+    static let (integrationBridge, greBridge) = ("br-int", "br-gre")
+
+    /// `directory` holds the node's OVN files.
+    package init(directory: String, nodeID: String) { daemons = Daemons(directory: directory, nodeID: nodeID) }
+
+    package var isRunning: Bool { daemons.usesSystemSwitch || daemons.isRunning("ovs-vswitchd") }
+
+    /// Connects a port to the device `device` in a named network namespace, which is created if it does not exist.
+    package func plug(port: String, mac: String, mtu: Int, namespace: String, device: String) throws {
+        if access("/run/netns/\(namespace)", F_OK) != 0 { try Command.run(["ip", "netns", "add", namespace]) }
+        try unplug(port: port)
+        try connect(Self.deviceName(of: port), to: port, mac: mac, mtu: mtu, namespace: "/run/netns/\(namespace)", device: device, role: "port")
+    }
+
+    /// Removes a port's device from the bridge and from the host.
+    package func unplug(port: String) throws { try remove([Self.deviceName(of: port)]) }
+
+    /// Removes the bridges, devices, firewall rules and processes of a node that is not running.
+    package func clean() throws {
+        try daemons.stop(["ovn-controller"] + Daemons.centralNames)
+        try ExternalNetwork(self).remove()
+        if access(daemons.directory, F_OK) == 0 { try HostFirewall.remove() }
+        // Only a running switch can delete the devices of its bridges.
+        if access("\(daemons.directory)/ovsdb-server.db", F_OK) == 0 { try daemons.ensureSwitch() }
+        if isRunning {
+            if daemons.usesSystemSwitch { try control("remove open . external_ids ovn-remote ovn-bridge-mappings ovn-chassis-mac-mappings") }
+            try remove(Array(marked("interface").keys))
+            for bridge in try marked("bridge").keys { try control("del-br \(bridge)") }
+        }
+        try daemons.stop(Daemons.hostNames)
+        if !daemons.usesSystemSwitch, isUserspace, Command.hasDevice("ovs-netdev"), access(daemons.runDirectory, F_OK) == 0 {
+            try Command.run(line: "ip link delete ovs-netdev")
+        }
+        // SQL has all that these databases had.
+        for directory in [daemons.runDirectory, daemons.directory] {
+            for name in (try? DirectoryListing.names(in: directory)) ?? [] { unlink("\(directory)/\(name)") }
+            rmdir(directory)
+        }
+    }
+
+    static func deviceName(of port: String) -> String { "tap" + port.prefix(11) }
+
+    /// Runs `ovs-vsctl` with the service's own words.
+    @discardableResult
+    func control(_ line: String) throws -> String {
+        try Command.run(["ovs-vsctl", "--db=\(daemons.switchDatabase)", "--timeout=30"] + Command.words(line))
+    }
+
+    /// The bridges or interfaces that Ringfort has created, with their roles.
+    func marked(_ table: String) throws -> [String: String] {
+        let rows = try JSONValue(parsing: control("--format=json --columns=name,external_ids list \(table)").utf8)["data"]?.array ?? []
+        return Dictionary(
+            rows.compactMap { row in
+                let pairs = row.array?.last?.array?.last?.array?.compactMap(\.array) ?? []
+                return pairs.first { $0.first?.string == "ringfort" }.map { (row.array?.first?.string ?? "", $0.last?.string ?? "") }
+            }
+        ) { $1 }
+    }
+
+    func ensureBridge(_ name: String, settings: String = "") throws {
+        guard (try? control("br-exists \(name)")) == nil else { return }
+        try control("add-br \(name) -- set bridge \(name) datapath_type=\(isUserspace ? "netdev" : "system") external_ids:ringfort=bridge \(settings)")
+    }
+
+    /// Creates a guest's tap device, unless it exists, and attaches it.
+    func plugTap(port: String, mtu: Int) throws -> String {
+        let name = Self.deviceName(of: port)
+        if !Command.hasDevice(name) { try Command.run(line: "ip tuntap add \(name) mode tap vnet_hdr") }
+        try attach(name, to: port, mtu: mtu, role: "port")
+        return name
+    }
+
+    /// Creates a veth pair from the integration bridge to `device` in the namespace at a path.
+    func connect(_ name: String, to port: String, mac: String, mtu: Int, namespace: String, device: String, role: String) throws {
+        try Command.run(line: "ip link add \(name) type veth peer name \(device) address \(mac) mtu \(mtu) netns \(namespace)")
+        // The userspace datapath does not fill in checksums.
+        if isUserspace { try Command.run(line: "nsenter --net=\(namespace) ethtool -K \(device) tx off") }
+        try Command.run(line: "nsenter --net=\(namespace) ip link set \(device) up")
+        try attach(name, to: port, mtu: mtu, role: role)
+    }
+
+    /// Removes interfaces from their bridges, and deletes their devices.
+    func remove(_ names: [String]) throws {
+        for start in stride(from: 0, to: names.count, by: 500) {
+            try control(names[start...].prefix(500).map { "-- --if-exists del-port \($0)" }.joined(separator: " "))
+        }
+        for name in names where Command.hasDevice(name) {
+            // A veth device goes by itself with its peer's namespace.
+            do { try Command.run(line: "ip link delete \(name)") } catch { if Command.hasDevice(name) { throw error } }
+        }
+    }
+
+    /// Keeps one tunnel for each GRE network and other host. Protected ports do not forward to each other, so this full
+    /// mesh has no loops.
+    func updateTunnels(_ plan: HostPlan) throws {
+        var wanted: [String: String] = [:]
+        for (tag, key) in plan.greKeys {
+            for peer in plan.peers.compactMap({ IPAddress($0) }) {
+                let name = "gre-\(tag)-\(key)-\(String(peer.value, radix: 16))"
+                wanted[name] =
+                    "-- --may-exist add-port \(Self.greBridge) \(name) tag=\(tag) protected=true -- set interface \(name) "
+                    + "type=\(peer.version == 4 ? "gre" : "ip6gre") options:remote_ip=\"\(peer)\" options:key=\(key) external_ids:ringfort=gre"
+            }
+        }
+        let present = try marked("interface").filter { $0.value == "gre" }
+        try remove(present.keys.filter { wanted[$0] == nil })
+        let missing = wanted.filter { present[$0.key] == nil }.map(\.value)
+        for start in stride(from: 0, to: missing.count, by: 200) { try control(missing[start...].prefix(200).joined(separator: " ")) }
+    }
+
+    private func attach(_ name: String, to port: String, mtu: Int, role: String) throws {
+        // Or the host itself would get a link-local address on the tenant's network.
+        _ = try? Command.run(line: "sysctl -q -w net.ipv6.conf.\(name).disable_ipv6=1")
+        try Command.run(line: "ip link set \(name) mtu \(mtu) arp off up")
+        if isUserspace { try HostFirewall.isolate(name) }
+        try control(
+            "-- --if-exists del-port \(name) -- add-port \(Self.integrationBridge) \(name) "
+                + "-- set interface \(name) external_ids:iface-id=\(port) external_ids:ringfort=\(role)")
+    }
+}

@@ -1,0 +1,162 @@
+import Addressing
+import CNamespace
+import Daemon
+import Glibc
+import HTTPServer
+import HostNetwork
+import NIOCore
+import Synchronization
+
+/// Serves 169.254.169.254 on each network that has ports on this host.
+///
+/// A network gets a namespace without a name, which holds only a listening socket and ends with this process. One thread
+/// reads requests without blocking, so a slow guest holds up no other.
+final class MetadataProxy: Sendable {
+    typealias Handler = @Sendable (_ network: String, _ address: IPAddress, _ mac: MACAddress, RequestHead, _ body: [UInt8]) -> MetadataResponse
+
+    /// Closes its descriptor with the last reference.
+    private final class Descriptor: Sendable {
+        let number: Int32
+        init(_ number: Int32) { self.number = number }
+        deinit { Glibc.close(number) }
+    }
+
+    private struct Endpoint {
+        let namespace, listener: Descriptor
+        let mtu: Int
+    }
+
+    private struct Connection {
+        let socket: Descriptor
+        let network: String
+        let address: UInt32
+        let deadline: UInt64
+        var parser = HTTPRequestParser()
+        var head: RequestHead?
+        var body: [UInt8] = []
+        var received = 0
+    }
+
+    private let endpoints = Mutex<[String: Endpoint]>([:])
+    private let isClosed = Atomic(false)
+    /// Requests that are being handled, by network and address.
+    private let busy = Mutex<[String: Int]>([:])
+    private let workers = WorkerPool(named: "metadata", threads: 4)
+    private let thread = Mutex<ServiceThread?>(nil)
+    private let hostSwitch: HostSwitch
+    private let handler: Handler
+
+    private static let device = "eth0"
+    private static let (maxRequestBytes, maxConnections, maxPerNetwork, maxPerGuest) = (32 << 10, 512, 64, 4)
+    private static let timeoutNanoseconds: UInt64 = 10_000_000_000
+
+    init(_ hostSwitch: HostSwitch, handler: @escaping Handler) throws {
+        self.hostSwitch = hostSwitch
+        self.handler = handler
+        try workers.start()
+        let started = try ServiceThread(named: "metadata") { [self] in serve() }
+        thread.withLock { $0 = started }
+    }
+
+    /// Serves exactly these networks, given with their MTU. For one thread.
+    func update(_ networks: [String: Int]) throws {
+        let present = try hostSwitch.marked("interface").filter { $0.value == "metadata" }
+        let kept = endpoints.withLock { all in
+            all = all.filter { networks[$0.key] == $0.value.mtu && present[Self.deviceName(of: $0.key)] != nil }
+            return Set(all.keys)
+        }
+        let missing = networks.filter { !kept.contains($0.key) }
+        try hostSwitch.remove(Array(Set(present.keys).subtracting(kept.map(Self.deviceName)).union(missing.keys.map(Self.deviceName))))
+        for (network, mtu) in missing {
+            var listener: Int32 = -1
+            let namespace = try FileError.check("create", "a network namespace") { namespace_create_listening(80, &listener) }
+            let endpoint = Endpoint(namespace: Descriptor(namespace), listener: Descriptor(listener), mtu: mtu)
+            let path = "/proc/\(getpid())/fd/\(namespace)"
+            try hostSwitch.connect(
+                Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC, mtu: mtu, namespace: path,
+                device: Self.device, role: "metadata")
+            try Command.run(line: "nsenter --net=\(path) ip address add \(HostPlan.metadataAddress)/32 dev \(Self.device)")
+            try Command.run(line: "nsenter --net=\(path) ip route add default dev \(Self.device)")
+            endpoints.withLock { $0[network] = endpoint }
+        }
+    }
+
+    func close() {
+        isClosed.store(true, ordering: .relaxed)
+        thread.withLock { $0.take() }?.join()
+        workers.close()
+        endpoints.withLock { $0 = [:] }
+    }
+
+    private static func deviceName(of network: String) -> String { "meta" + network.prefix(11) }
+
+    private func serve() {
+        var connections: [Connection] = []
+        while !isClosed.load(ordering: .relaxed) {
+            let listeners = endpoints.withLock { $0.map { (network: $0.key, socket: $0.value.listener) } }
+            var events = (connections.map(\.socket) + listeners.map(\.socket)).map { pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0) }
+            poll(&events, nfds_t(events.count), 200)
+            let (now, count) = (MonotonicClock.system.nanoseconds, connections.count)
+            connections = zip(connections, events).compactMap { $0.deadline < now ? nil : $1.revents == 0 ? $0 : read($0) }
+            for (listener, event) in zip(listeners, events[count...]) where event.revents != 0 {
+                var address: UInt32 = 0
+                let number = namespace_accept(listener.socket.number, &address)
+                guard number >= 0 else { continue }
+                let new = Connection(socket: Descriptor(number), network: listener.network, address: address, deadline: now + Self.timeoutNanoseconds)
+                let neighbors = connections.filter { $0.network == new.network }
+                let own = neighbors.count { $0.address == address } + busy.withLock { $0["\(new.network) \(address)"] ?? 0 }
+                if connections.count < Self.maxConnections, neighbors.count < Self.maxPerNetwork, own < Self.maxPerGuest {
+                    connections.append(new)
+                }
+            }
+        }
+    }
+
+    /// Returns the connection if its request is still incomplete.
+    private func read(_ waiting: Connection) -> Connection? {
+        var (connection, bytes) = (waiting, [UInt8](repeating: 0, count: 8192))
+        let count = recv(connection.socket.number, &bytes, bytes.count, 0)
+        guard count > 0 else { return count < 0 && errno == EAGAIN ? connection : nil }
+        connection.received += count
+        connection.parser.feed(ByteBuffer(bytes: bytes[..<count]))
+        while connection.received <= Self.maxRequestBytes {
+            switch connection.parser.next() {
+            case nil: return connection
+            case .head(let head): connection.head = head
+            case .body(let piece): connection.body += piece.readableBytesView
+            case .end:
+                submit(connection)
+                return nil
+            case .failure:
+                Self.send(MetadataResponse(status: 400), on: connection.socket)
+                return nil
+            }
+        }
+        Self.send(MetadataResponse(status: 413), on: connection.socket)
+        return nil
+    }
+
+    private func submit(_ connection: Connection) {
+        var mac = [UInt8](repeating: 0, count: 6)
+        guard let head = connection.head, namespace_neighbor(connection.socket.number, Self.device, connection.address, &mac) == 0 else { return }
+        let key = "\(connection.network) \(connection.address)"
+        busy.withLock { $0[key, default: 0] += 1 }
+        workers.submit { [self, mac] activity in
+            defer { busy.withLock { $0[key] = $0[key] == 1 ? nil : $0[key].map { $0 - 1 } } }
+            guard case .active = activity else { return }
+            let address = IPAddress(version: 4, value: UInt128(connection.address))
+            Self.send(handler(connection.network, address, MACAddress(bytes: mac), head, connection.body), on: connection.socket)
+        }
+    }
+
+    /// The socket's buffer is made to hold the whole response, so that a guest that does not read blocks nothing.
+    private static func send(_ response: MetadataResponse, on socket: Descriptor) {
+        let head =
+            "HTTP/1.1 \(response.status) \(response.status < 300 ? "OK" : "Error")\r\nContent-Type: \(response.contentType)\r\n"
+            + "Content-Length: \(response.body.count)\r\nConnection: close\r\n\r\n"
+        let bytes = Array(head.utf8) + response.body
+        var size = Int32(clamping: 2 * bytes.count + (64 << 10))
+        if setsockopt(socket.number, SOL_SOCKET, SO_SNDBUFFORCE, &size, 4) != 0 { setsockopt(socket.number, SOL_SOCKET, SO_SNDBUF, &size, 4) }
+        _ = Glibc.send(socket.number, bytes, bytes.count, Int32(MSG_NOSIGNAL))
+    }
+}

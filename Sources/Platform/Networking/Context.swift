@@ -1,0 +1,54 @@
+import Daemon
+import Glibc
+import PlatformKit
+import SQL
+
+/// The database of the service, and the signal that tells the reconciler about changes.
+final class Context: Sendable {
+    let database: Database
+    private let publisher: String
+    /// A pipe that is readable after a change on this node.
+    let changeSignal: Int32
+    private let signalWriter: Int32
+
+    init(database path: String, hostName: String) throws {
+        database = try Database(path: path, migrations: Schema.migrations)
+        publisher = "network.\(hostName)"
+        var ends: [Int32] = [0, 0]
+        let type = SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue
+        guard socketpair(AF_UNIX, Int32(type), 0, &ends) == 0 else {
+            throw FileError(operation: "create", path: "a socket pair", code: errno)
+        }
+        (changeSignal, signalWriter) = (ends[0], ends[1])
+    }
+
+    deinit {
+        close(changeSignal)
+        close(signalWriter)
+    }
+
+    /// Without a call, the service itself is the caller.
+    func read<Result: Sendable>(_ call: Call? = nil, _ body: (Transaction) throws -> Result) throws -> Result {
+        try database.read { try body(transaction($0, call)) }
+    }
+
+    @discardableResult
+    func write<Result: Sendable>(_ call: Call? = nil, _ body: (Transaction) throws -> Result) throws -> Result {
+        let result = try database.write { try body(transaction($0, call)) }
+        // A full pipe is readable too.
+        _ = Glibc.write(signalWriter, "!", 1)
+        return result
+    }
+
+    /// Empties `changeSignal`.
+    func clearSignal() {
+        var bytes = [UInt8](repeating: 0, count: 4096)
+        while Glibc.read(changeSignal, &bytes, bytes.count) > 0 {}
+    }
+
+    private func transaction(_ rows: SQLConnection, _ call: Call?) -> Transaction {
+        Transaction(
+            rows: rows, project: call?.caller?.project?.id ?? "", isAdmin: call == nil || call?.caller?.isAdmin == true,
+            readsAll: call == nil || call?.caller?.mayRead == true, now: WallClock.system.seconds, publisher: publisher)
+    }
+}

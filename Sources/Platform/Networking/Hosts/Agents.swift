@@ -1,0 +1,120 @@
+import Addressing
+import HostNetwork
+import JSON
+import PlatformKit
+import SQL
+
+/// The network agents of the hosts, known from their reports.
+enum Agents: Resource {
+    static let kind = Kind(
+        "agent", "agents", title: "Agent",
+        [
+            .adminStateUp, Attribute("host", .name, .readOnly), Attribute("started_at", .name, .readOnly),
+            Attribute("agent_type", .name, .readOnly, default: "OVN Controller Gateway agent"),
+            Attribute("availability_zone", .name, .readOnly, default: .string(zone)),
+            Attribute("node_id", .name, .hidden), Attribute("chassis", .name, .hidden),
+            Attribute("address", .name, .hidden), Attribute("tunnel_address", .name, .hidden),
+            Attribute("physical_networks", .list(.name, maxCount: 100), .hidden),
+            // It runs OVN's databases.
+            Attribute("is_central", .bool, .hidden, default: false),
+            Attribute("heartbeat", .integer(0...Int.max), .hidden),
+        ])
+    static let zone = "nova"
+    private static let program = "ovn-controller"
+    /// In seconds: between stored heartbeats, and until an agent without one counts as dead.
+    private static let (heartbeatInterval, timeout) = (15, 60)
+
+    static func isAlive(_ agent: Entity, _ tx: Transaction) -> Bool { Int(tx.now) - agent.number("heartbeat") < timeout }
+
+    static func complete(_ view: inout [String: JSONValue], of agent: Entity, _ tx: Transaction) {
+        func time(_ text: String) -> JSONValue { .string(String(text.dropLast().replacing("T", with: " "))) }
+        view["binary"] = .string(program)
+        view["topic"] = "n/a"
+        view["alive"] = .bool(isAlive(agent, tx))
+        view["heartbeat_timestamp"] = time(Moment.text(Int64(agent.number("heartbeat"))))
+        for name in ["created_at", "started_at"] { view[name] = time(agent.text(name)) }
+        view["configurations"] = [
+            "chassis_name": agent["chassis"], "physical_networks": agent["physical_networks"],
+            "tunnel_address": agent["tunnel_address"], "runs_ovn_databases": agent["is_central"],
+        ]
+        for name in ["project_id", "tenant_id", "tags", "revision_number", "updated_at"] { view.removeValue(forKey: name) }
+    }
+
+    static func filter(_ name: String, _ values: [String], _ tx: Transaction) throws -> Condition? {
+        switch name {
+        case "binary": return (values.contains(program) ? "1 = 1" : "1 = 0", [])
+        case "topic": return (values.contains("n/a") ? "1 = 1" : "1 = 0", [])
+        case "alive":
+            let isWanted = try ValueType.bool.convert(.string(values[0]), of: name) == true
+            return ("heartbeat \(isWanted ? ">" : "<=") ?", [.integer(tx.now - Int64(timeout))])
+        default: return nil
+        }
+    }
+
+    /// Gateways are spread over the enabled hosts.
+    static func invalidate(_ agent: Entity, _ tx: Transaction) throws {
+        try tx.markPending(.router, tx.texts("SELECT id FROM router WHERE gateway_port_id IS NOT NULL"))
+    }
+
+    /// Whether a host has a bridge for a network.
+    static func reaches(_ agent: Entity, _ network: Entity) -> Bool {
+        Networks.physicalNetwork(of: network).map { agent.texts("physical_networks").contains($0) } ?? true
+    }
+
+    /// Records a host's report and returns what the host should have.
+    static func receive(_ report: HostReport, _ context: Context) throws -> HostPlan {
+        let values: [String: JSONValue] = [
+            "node_id": .string(report.nodeID), "chassis": .string(report.chassis), "address": .string(report.address),
+            "tunnel_address": .string(report.tunnelAddress), "physical_networks": JSONValue(report.physicalNetworks),
+            "started_at": .string(Moment.text(report.startedAt)),
+        ]
+        let isCurrent = try context.read { tx in
+            guard let agent = try tx.first(Self.self, "host = ?", report.host) else { return false }
+            return try values.allSatisfy { agent[$0] == $1 } && Int(tx.now) - agent.number("heartbeat") < heartbeatInterval
+                && (report.usesSiteDatabases || tx.count("agent", "is_central = 1") > 0)
+        }
+        if !isCurrent { try context.write { try store(report, values, $0) } }
+        return try context.read { try plan(for: report.host, $0) }
+    }
+
+    /// The port behind a request to the metadata service.
+    static func identify(_ source: MetadataSource, _ tx: Transaction) throws -> PortIdentity? {
+        guard let id = try Allocations(tx).holder(of: source.address, onNetwork: source.network),
+            let port = try tx.find(Ports.self, id), port.text("mac_address") == source.mac.description,
+            PortBindings.hosts(of: port).contains(source.host)
+        else { return nil }
+        return PortIdentity(port: id, device: port.text("device_id"), project: port.project)
+    }
+
+    private static func store(_ report: HostReport, _ values: [String: JSONValue], _ tx: Transaction) throws {
+        var values = values
+        if try !report.usesSiteDatabases && tx.count("agent", "is_central = 1") == 0 { values["is_central"] = true }
+        guard let agent = try tx.first(Self.self, "host = ?", report.host) else {
+            values.merge(["host": .string(report.host), "project_id": "", "heartbeat": .integer(Int(tx.now))]) { $1 }
+            try tx.create(Self.self, .object([]), preset: values)
+            return
+        }
+        guard agent.text("node_id") == report.nodeID || !isAlive(agent, tx) else {
+            throw Fault.conflict("another node is the host \(report.host): give this one another --host-name")
+        }
+        if values.contains(where: { agent[$0] != $1 }) { try tx.set(Self.self, agent, values) }
+        try tx.rows.run("UPDATE agent SET heartbeat = ? WHERE id = ?", [.integer(tx.now), .text(agent.id)])
+    }
+
+    private static func plan(for host: String, _ tx: Transaction) throws -> HostPlan {
+        let agents = try tx.all(Self.self)
+        let central = agents.first { $0.flag("is_central") }
+        let gre = try tx.all(Networks.self, "provider_network_type = 'gre'")
+        let local = try tx.rows.rows(
+            """
+            SELECT id, mtu FROM network WHERE
+            EXISTS (SELECT 1 FROM port WHERE binding_host_id = ?1 AND network_id = network.id)
+            OR id IN (SELECT network_id FROM port WHERE inactive_host = ?1)
+            """, [.text(host)])
+        return HostPlan(
+            centralNode: central?.text("node_id") ?? "", centralAddress: central?.text("address") ?? "",
+            peers: agents.filter { $0.text("host") != host }.map { $0.text("tunnel_address") },
+            greKeys: Dictionary(gre.map { ($0.number("gre_tag"), $0.number("provider:segmentation_id")) }) { $1 },
+            networkMTUs: Dictionary(local.map { ($0.text("id") ?? "", Int($0.integer("mtu") ?? 1500)) }) { $1 })
+    }
+}

@@ -1,0 +1,108 @@
+package import Addressing
+package import HostNetwork
+package import JSON
+package import Logging
+package import PlatformKit
+import SQL
+
+/// OpenStack's networking (Neutron) and load balancer (Octavia) APIs on OVN.
+package final class NetworkingService: Sendable {
+    private let context: Context
+    private let leases: Leases
+    private let logger: Logger
+
+    private static let leaseName = "ovn"
+
+    /// `database` is a path or a URL; see `Database`.
+    package init(database: String, nodeID: String, hostName: String, logger: Logger) throws {
+        context = try Context(database: database, hostName: hostName)
+        leases = try Leases(database: context.database, node: nodeID)
+        self.logger = logger
+    }
+
+    /// Copies the tables from a file to a new schema on a PostgreSQL server.
+    package static func move(from path: String, to address: String) throws {
+        try Database.move(from: path, to: address, migrations: Schema.migrations)
+    }
+
+    /// The routes of both APIs and how their errors look.
+    package func services(caller: @escaping @Sendable (_ token: String) throws -> Caller?) -> [Service] {
+        let routes = Routes(context: context)
+        var networking = Service(name: "networking", routes: routes.networking, caller: caller, challenge: { _ in "Keystone" }) { fault, title in
+            let type = fault.name ?? (fault.status == 403 ? "PolicyNotAuthorized" : "HTTP" + title.filter(\.isLetter))
+            return ["NeutronError": ["type": .string(type), "message": .string(fault.message), "detail": ""]]
+        }
+        // Older clients name the format. A tag may end in the same way.
+        networking.path = { path in
+            guard let last = path.last, last.hasSuffix(".json"), path.dropLast().last != "tags" else { return path }
+            return path.dropLast() + [String(last.dropLast(5))]
+        }
+        var balancing = Service(name: "load-balancer", routes: routes.balancing, caller: caller, challenge: { _ in "Keystone" }) { fault, _ in
+            ["faultcode": fault.status < 500 ? "Client" : "Server", "faultstring": .string(fault.message), "debuginfo": nil]
+        }
+        balancing.path = { $0.first == "v2.0" ? ["v2"] + $0.dropFirst() : $0 }
+        return [networking, balancing]
+    }
+
+    /// Starts the background work. The caller stops the tasks before it closes the service.
+    ///
+    /// `databases` says where this node reaches OVN at the moment, if it does. One such node reconciles.
+    package func startTasks(
+        databases: @escaping @Sendable () -> OVNDatabases?, publish: @escaping @Sendable (JSONValue) -> Bool
+    ) throws -> [PeriodicTask] {
+        let reconciler = try PeriodicTask("network-reconciler", everySeconds: 1, logger: logger) { [self] goesOn in
+            guard let place = databases() else { return try dropPendingIfUnused() }
+            guard let lease = try leases.acquire(Self.leaseName) else { return }
+            defer { lease.release() }
+            try Reconciler(place, context: context, lease: lease, logger: logger).run { goesOn() && databases() == place }
+        }
+        do {
+            let events = try PeriodicTask("network-events", everySeconds: 1, logger: logger) { [self] _ in
+                try Outbox.deliver(from: context.database, leases: leases, publish: publish)
+            }
+            return [reconciler, events]
+        } catch {
+            reconciler.stop()
+            throw error
+        }
+    }
+
+    /// Records the report of a host's agent, and returns what that host should have.
+    package func receive(_ report: HostReport) throws -> HostPlan { try Agents.receive(report, context) }
+
+    /// The port that has sent a request to the metadata service.
+    package func identify(_ source: MetadataSource) throws -> PortIdentity? {
+        try context.read { try Agents.identify(source, $0) }
+    }
+
+    /// Creates the network `public` of `--external-network`, unless it exists.
+    package func ensureExternalNetwork(_ range: IPPrefix, owner project: String) throws {
+        try context.write { try AutomaticTopology.ensureExternalNetwork(range, owner: project, $0) }
+    }
+
+    /// Binds a port that no device uses to a host, or unbinds it with an empty host. `port` is an id or a unique name.
+    package func bind(_ port: String, to host: String) throws -> (id: String, mac: String, mtu: Int) {
+        try context.write { tx in
+            let found = try tx.all(Ports.self, "id = ? OR name = ?", port, port)
+            guard let entity = found.first, found.count == 1 else {
+                throw Fault.invalid(found.isEmpty ? "there is no port \(port)" : "several ports are named \(port): give an id")
+            }
+            guard entity.text("device_owner").isEmpty
+            else { throw Fault.conflict("port \(port) is in use by \(entity.text("device_owner")) \(entity.text("device_id"))") }
+            try tx.update(Ports.self, entity, ["binding:host_id": .string(host)])
+            return (entity.id, entity.text("mac_address"), try tx.get(Networks.self, entity.text("network_id")).number("mtu"))
+        }
+    }
+
+    /// Stops renewing this node's leases.
+    package func close() { leases.close() }
+
+    /// Keeps the table small in a cloud without OVN. A reconciler that starts later compares everything anyway.
+    private func dropPendingIfUnused() throws {
+        func isUnused(_ tx: Transaction) throws -> Bool {
+            try tx.rows.row("SELECT 1 FROM pending LIMIT 1 OFFSET 1000") != nil && !leases.isTaken(Self.leaseName, in: tx.rows)
+        }
+        guard try context.read(nil, isUnused) else { return }
+        try context.write { if try isUnused($0) { try $0.rows.run("DELETE FROM pending") } }
+    }
+}

@@ -1,0 +1,144 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// A list request: filters, sort order and one page, found by key.
+struct Listing {
+    /// Resources in a page, also when the request sets no limit.
+    static let maxLimit = 1000
+    private static let controls: Set<String> = [
+        "fields", "limit", "marker", "page_reverse", "sort_key", "sort_dir", "sort", "verbose",
+    ]
+
+    let type: any Resource.Type
+    let call: Call
+    let tx: Transaction
+
+    /// The response. `parent` narrows it to the children of the resource in the path.
+    func response(within parent: Condition?) throws -> JSONValue {
+        var conditions = try [tx.scope(type)] + filters() + (parent.map { [$0] } ?? [])
+        let wanted = try ValueType.integer(0...Int.max).convert(.string(call.query("limit") ?? "0"), of: "limit")
+        let limit = wanted == 0 ? Self.maxLimit : min(wanted.integer ?? 1, Self.maxLimit)
+        let isReversed = call.isWanted("page_reverse")
+        let order = try order().map { (attribute: $0.attribute, isAscending: $0.isAscending != isReversed) }
+        let marker = call.query("marker")
+        if let marker { conditions.append(after(try tx.visible(type, marker), in: order)) }
+        let sorting = order.map { "\(Self.key($0.attribute)) \($0.isAscending ? "ASC" : "DESC")" }
+        let sql = conditions.map(\.sql).joined(separator: " AND ") + " ORDER BY " + sorting.joined(separator: ", ")
+        var page = try tx.all(type, where: ("\(sql) LIMIT \(limit + 1)", conditions.flatMap(\.values)))
+        let hasMore = page.count > limit
+        page = isReversed ? page.prefix(limit).reversed() : Array(page.prefix(limit))
+
+        func link(_ relation: String, _ entity: Entity?, reverse: String?) -> JSONValue? {
+            entity.map {
+                let url = call.url(with: [("limit", "\(limit)"), ("marker", $0.id), ("page_reverse", reverse)])
+                return ["rel": .string(relation), "href": .string(url)]
+            }
+        }
+        let links = [
+            (isReversed ? marker != nil : hasMore) ? link("next", page.last, reverse: nil) : nil,
+            wanted != 0 || marker != nil ? link("previous", page.first, reverse: "True") : nil,
+        ].compactMap { $0 }
+        let fields = call.values("fields")
+        let list = JSONMember(type.kind.collection, .array(try page.map { try tx.view(type, $0, fields: fields) }))
+        return .object([list] + (links.isEmpty ? [] : [JSONMember("\(type.kind.collection)_links", .array(links))]))
+    }
+
+    private func filters() throws -> [Condition] {
+        try Set(call.query.map(\.name)).subtracting(Self.controls).sorted().map { name in
+            let values = call.values(name)
+            if let own = try type.filter(name, values, tx) { return own }
+            if ["tags", "tags-any", "not-tags", "not-tags-any"].contains(name) { return try tagFilter(name, values) }
+            if name == "changed_since" {
+                guard let seconds = values.first.flatMap(Moment.seconds) else {
+                    throw Fault.invalidInput("changed_since is a time such as 2026-01-31T12:00:00Z")
+                }
+                return ("updated_at >= ?", [.text(Moment.text(seconds))])
+            }
+            if name == "shared", type.isShareable {
+                let grant = RBACPolicies.grants("\(type.kind.table).id", to: tx.project, action: .shared)
+                let isWanted = try ValueType.bool.convert(.string(values[0]), of: name) == true
+                return ((isWanted ? "" : "NOT ") + grant.sql, grant.values)
+            }
+            guard let attribute = column(name) else {
+                throw Fault.named(400, "HTTPBadRequest", "[\(name.prefix(80))] is invalid attribute for filtering")
+            }
+            return try filter(attribute, values)
+        }
+    }
+
+    private func filter(_ attribute: Attribute, _ values: [String]) throws -> Condition {
+        if attribute.options.contains(.linked) { return (links(attribute.name, values, "> 0"), values.map { .text($0) }) }
+        let converted: [JSONValue] = try values.map { text in
+            switch attribute.type.base {
+            case .bool: return try attribute.type.convert(.string(text), of: attribute.name)
+            case .integer: return try ValueType.integer(.min ... .max).convert(.string(text), of: attribute.name)
+            case .list, .object, .document: throw Fault.invalidInput("\(attribute.name) is no filter")
+            default: return (try? attribute.type.convert(.string(text), of: attribute.name)) ?? .string(text)
+            }
+        }
+        let column = values.contains("") ? Self.key(attribute) : attribute.column
+        return ("\(column) IN (\(marks(values.count)))", converted.map(SQLValue.init(json:)))
+    }
+
+    private func tagFilter(_ name: String, _ values: [String]) throws -> Condition {
+        let tags = Array(Set(values.flatMap { $0.split(separator: ",").map(String.init) }))
+        guard (1...50).contains(tags.count) else { throw Fault.invalidInput("\(name) lists 1 to 50 tags") }
+        let tests = ["tags": "= \(tags.count)", "tags-any": "> 0", "not-tags": "< \(tags.count)"]
+        return (links("tags", tags, tests[name] ?? "= 0"), tags.map { .text($0) })
+    }
+
+    private func links(_ relation: String, _ targets: [String], _ test: String) -> String {
+        "(SELECT count(*) FROM link WHERE source_id = \(type.kind.table).id AND relation = '\(relation)' "
+            + "AND target IN (\(marks(targets.count)))) \(test)"
+    }
+
+    /// A stored attribute that the caller may see.
+    private func column(_ name: String) -> Attribute? {
+        type.kind[name].flatMap {
+            $0.options.contains(.transient) || $0.options.contains(.adminView) && !tx.readsAll ? nil : $0
+        }
+    }
+
+    private func order() throws -> [(attribute: Attribute, isAscending: Bool)] {
+        let pairs = call.values("sort").flatMap { $0.split(separator: ",") }.map { $0.split(separator: ":") }
+        let keys = call.values("sort_key") + pairs.map { String($0.first ?? "") }
+        let directions = call.values("sort_dir") + pairs.map { $0.count > 1 ? String($0[1]) : "asc" }
+        guard directions.isEmpty || directions.count == keys.count, keys.count <= 8,
+            directions.allSatisfy(["asc", "desc"].contains)
+        else { throw Fault.invalidInput("give up to 8 sort keys, each with the direction asc or desc") }
+        return try (keys + ["id"]).enumerated().map { index, key in
+            guard let attribute = column(key) else {
+                throw Fault.named(400, "HTTPBadRequest", "[\(key.prefix(80))] is invalid attribute for sort_keys")
+            }
+            return (attribute, index >= directions.count || directions[index] == "asc")
+        }
+    }
+
+    private func after(_ marker: Entity, in order: [(attribute: Attribute, isAscending: Bool)]) -> Condition {
+        order.reversed().reduce(("1 = 0", [])) { rest, entry in
+            let (key, value) = (Self.key(entry.attribute), marker[entry.attribute.name])
+            let bound = value == .null ? Self.null(entry.attribute) : SQLValue(json: value)
+            let beyond = "\(key) \(entry.isAscending ? ">" : "<") ?"
+            guard entry.attribute.name != "id" else { return (beyond, [bound]) }
+            return ("(\(beyond) OR \(key) = ? AND \(rest.sql))", [bound, bound] + rest.values)
+        }
+    }
+
+    /// What null sorts as.
+    private static func null(_ attribute: Attribute) -> SQLValue {
+        switch attribute.type.base {
+        case .integer, .bool: .integer(-1)
+        default: .text("")
+        }
+    }
+
+    private static func key(_ attribute: Attribute) -> String {
+        attribute.name == "id" ? "id" : "coalesce(\(attribute.column), \(null(attribute) == "" ? "''" : "-1"))"
+    }
+}
+
+extension Call {
+    /// All values of a query parameter.
+    func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
+}
