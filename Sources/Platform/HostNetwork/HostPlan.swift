@@ -1,6 +1,6 @@
 package import Addressing
 package import JSON
-package import PlatformKit
+import PlatformKit
 
 /// What a host's agent tells the networking service about itself, every few seconds.
 package struct HostReport: StoredValue {
