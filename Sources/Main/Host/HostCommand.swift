@@ -16,22 +16,29 @@ struct HostCommand: ParsableCommand {
     static func hostSwitch(of directory: ClusterDirectory) throws -> HostSwitch {
         guard geteuid() == 0 else { throw CommandError("this command needs root") }
         _ = try directory.open()
-        return HostSwitch(directory: try NetworkingAssembly.ovnDirectory(directory), nodeID: try MemberFile.openOrCreate(directory).node)
+        return HostSwitch(
+            directory: try NetworkingAssembly.ovnDirectory(directory),
+            nodeID: try MemberFile.openOrCreate(directory).node)
     }
 
     /// Binds a port to this host or unbinds it, and then changes its device.
     static func bind(
-        _ port: String, isBound: Bool, data: String, then: (HostSwitch, (id: String, mac: String, mtu: Int)) throws -> Void
+        _ port: String, isBound: Bool, data: String,
+        then: (HostSwitch, (id: String, mac: String, mtu: Int)) throws -> Void
     ) throws {
         let directory = ClusterDirectory(data)
         let (hostSwitch, settings) = (try hostSwitch(of: directory), try HostSettings(directory))
-        guard settings.isHypervisor, hostSwitch.isRunning else { throw CommandError("start this node with --hypervisor first") }
+        guard settings.isHypervisor, hostSwitch.isRunning else {
+            throw CommandError("start this node with --hypervisor first")
+        }
         let member = try MemberFile.openOrCreate(directory)
         let networking = try NetworkingService(
-            database: CloudAssembly.database(of: NetworkingAssembly.database, directory, server: member.cloudDatabase), nodeID: member.node,
+            database: CloudAssembly.database(of: NetworkingAssembly.database, directory, server: member.cloudDatabase),
+            nodeID: member.node,
             hostName: settings.name, logger: Logger(label: "host"))
         defer { networking.close() }
-        try then(hostSwitch, VolumeCommand.reportingFaults { try networking.bind(port, to: isBound ? settings.name : "") })
+        try then(
+            hostSwitch, VolumeCommand.reportingFaults { try networking.bind(port, to: isBound ? settings.name : "") })
     }
 }
 
@@ -60,8 +67,12 @@ struct HostPlugCommand: ParsableCommand {
     var interface = "eth0"
 
     func validate() throws {
-        guard [namespace, interface].allSatisfy({ MapNode.isName($0) && !"-.".contains($0.prefix(1)) }), interface.count <= 15 else {
-            throw ValidationError("--namespace and --interface have letters, digits, dots, dashes and underscores; an interface at most 15")
+        guard [namespace, interface].allSatisfy({ MapNode.isName($0) && !"-.".contains($0.prefix(1)) }),
+            interface.count <= 15
+        else {
+            throw ValidationError(
+                "--namespace and --interface have letters, digits, dots, dashes and underscores; an interface at most 15"
+            )
         }
     }
 
@@ -74,7 +85,8 @@ struct HostPlugCommand: ParsableCommand {
 
 /// `ringfort host unplug`
 struct HostUnplugCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "unplug", abstract: "Disconnect a port that `host plug` has connected.")
+    static let configuration = CommandConfiguration(
+        commandName: "unplug", abstract: "Disconnect a port that `host plug` has connected.")
 
     @Argument(help: "The id or name of the port.")
     var port: String
@@ -87,7 +99,8 @@ struct HostUnplugCommand: ParsableCommand {
 /// `ringfort host clean`
 struct HostCleanCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "clean", abstract: "Power off a stopped node's guests and remove its bridges, firewall rules and daemons.",
+        commandName: "clean",
+        abstract: "Power off a stopped node's guests and remove its bridges, firewall rules and daemons.",
         discussion: """
             Guests and packet forwarding outlive `ringfort up`. This ends them. Servers, volumes and networks stay in the \
             cloud's database and the store, and the next start with --hypervisor sets the host up again.
@@ -101,6 +114,8 @@ struct HostCleanCommand: ParsableCommand {
         let lock = try DirectoryLock(directory: directory.path)
         let guests = try HypervisorAssembly.clean(directory)
         try hostSwitch.clean()
-        withExtendedLifetime(lock) { print("Removed \(guests) guest\(guests == 1 ? "" : "s") and the host's networking.") }
+        withExtendedLifetime(lock) {
+            print("Removed \(guests) guest\(guests == 1 ? "" : "s") and the host's networking.")
+        }
     }
 }

@@ -33,17 +33,21 @@ struct HostOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Connect a physical network, for flat and VLAN networks; repeat for several.",
-            discussion: "The interface is put on the bridge br-NAME and must have no address. ADDRESS goes on the bridge.",
+            discussion:
+                "The interface is put on the bridge br-NAME and must have no address. ADDRESS goes on the bridge.",
             valueName: "name:interface[:address/length]"))
     var physicalNetwork: [String] = []
 
-    @Option(help: ArgumentHelp("The address of this host's Geneve and GRE tunnels (default: --advertise).", valueName: "address"))
+    @Option(
+        help: ArgumentHelp(
+            "The address of this host's Geneve and GRE tunnels (default: --advertise).", valueName: "address"))
     var tunnelAddress: String?
 
     @Option(
         help: ArgumentHelp(
             "Use an existing OVN: its northbound database, as unix:PATH, ssl:HOST:PORT or tcp:HOST:PORT.",
-            discussion: "Separate a cluster's addresses with commas. By default the first hypervisor runs OVN's databases.",
+            discussion:
+                "Separate a cluster's addresses with commas. By default the first hypervisor runs OVN's databases.",
             valueName: "address"))
     var ovnNorthbound: String?
 
@@ -95,12 +99,20 @@ struct HostOptions: ParsableArguments {
                 "--physical-network is NAME:INTERFACE or NAME:INTERFACE:ADDRESS/LENGTH. Each name is unique, has at most 12 "
                     + "letters, digits, dashes and underscores, and is not int or gre")
         }
-        if let text = Self.given(tunnelAddress), IPAddress(text) == nil { throw ValidationError("--tunnel-address is an IP address") }
-        for address in [ovnNorthbound, ovnSouthbound].compactMap(Self.given).flatMap({ $0.split(separator: ",", omittingEmptySubsequences: false) }) {
+        if let text = Self.given(tunnelAddress), IPAddress(text) == nil {
+            throw ValidationError("--tunnel-address is an IP address")
+        }
+        for address in [ovnNorthbound, ovnSouthbound].compactMap(Self.given).flatMap({
+            $0.split(separator: ",", omittingEmptySubsequences: false)
+        }) {
             let isPlain = address.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || ":/.-_[]".contains($0) }
-            let hasPort = address.split(separator: ":").count > 2 && UInt16(address.split(separator: ":").last ?? "") != nil
-            guard isPlain, address.hasPrefix("unix:/") || (address.hasPrefix("ssl:") || address.hasPrefix("tcp:")) && hasPort else {
-                throw ValidationError("--ovn-northbound and --ovn-southbound are unix:/PATH, ssl:HOST:PORT or tcp:HOST:PORT")
+            let hasPort =
+                address.split(separator: ":").count > 2 && UInt16(address.split(separator: ":").last ?? "") != nil
+            guard isPlain,
+                address.hasPrefix("unix:/") || (address.hasPrefix("ssl:") || address.hasPrefix("tcp:")) && hasPort
+            else {
+                throw ValidationError(
+                    "--ovn-northbound and --ovn-southbound are unix:/PATH, ssl:HOST:PORT or tcp:HOST:PORT")
             }
         }
     }
@@ -112,17 +124,28 @@ struct HostOptions: ParsableArguments {
             (physicalNetwork.isEmpty ? nil : physicalNetwork.joined(separator: ","), \.physicalNetworks),
         ]
         for (value, path) in options where value != nil { settings[keyPath: path] = Self.given(value) }
-        guard settings.isHypervisor || options.prefix(2).allSatisfy({ Self.given($0.0) == nil }) && physicalNetwork.compactMap(Self.given).isEmpty
+        guard
+            settings.isHypervisor
+                || options.prefix(2).allSatisfy({ Self.given($0.0) == nil })
+                    && physicalNetwork.compactMap(Self.given).isEmpty
         else { throw CommandError("--external-network, --physical-network and --tunnel-address require --hypervisor") }
         guard (settings.ovnNorthbound == nil) == (settings.ovnSouthbound == nil) else {
             throw CommandError("give both --ovn-northbound and --ovn-southbound")
         }
         let names = (settings.physicalNetworks ?? "").split(separator: ",").map { PhysicalNetwork($0)?.name }
         guard settings.externalNetwork == nil || !names.contains(HostPlan.externalPhysicalNetwork) else {
-            throw CommandError("--external-network uses the physical network \(HostPlan.externalPhysicalNetwork): choose another name")
+            throw CommandError(
+                "--external-network uses the physical network \(HostPlan.externalPhysicalNetwork): choose another name")
         }
-        guard [settings.ovnNorthbound, settings.ovnSouthbound].contains(where: { $0?.contains("ssl:") == true }) else { return }
-        guard let path = settings.ovnCertificates, path.hasPrefix("/"), ["ca", "cert", "key"].allSatisfy({ access("\(path)/\($0).pem", R_OK) == 0 })
-        else { throw CommandError("ssl: addresses need --ovn-certificates, the absolute path of a directory with ca.pem, cert.pem and key.pem") }
+        guard [settings.ovnNorthbound, settings.ovnSouthbound].contains(where: { $0?.contains("ssl:") == true }) else {
+            return
+        }
+        guard let path = settings.ovnCertificates, path.hasPrefix("/"),
+            ["ca", "cert", "key"].allSatisfy({ access("\(path)/\($0).pem", R_OK) == 0 })
+        else {
+            throw CommandError(
+                "ssl: addresses need --ovn-certificates, the absolute path of a directory with ca.pem, cert.pem and key.pem"
+            )
+        }
     }
 }

@@ -43,7 +43,6 @@ struct HostSettings: StoredValue, Equatable {
     }
 
     func write(to directory: ClusterDirectory) throws {
-        let json = stored.with([JSONMember("bridge_mappings", .array(bridgeMappings.map(\.stored)))])
-        try AtomicFile.write(json.encoded, to: directory.file("host.json"), mode: 0o600)
+        try AtomicFile.write(stored.encoded, to: directory.file("host.json"), mode: 0o600)
     }
 }

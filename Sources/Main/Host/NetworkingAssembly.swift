@@ -30,13 +30,16 @@ final class NetworkingAssembly: ServiceAssembly {
         var cleanups: [@Sendable () -> Void] = []
         do {
             let networking = try NetworkingService(
-                database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name, logger: context.logger)
+                database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
+                logger: context.logger)
             let requests = WorkerPool(named: "network", threads: 4)
             cleanups += [networking.close, requests.close]
             try requests.start()
             let endpoint = Endpoint(version: "1.0") { call in
                 guard call.method == "report" else { throw RemoteFailure.noSuchMethod(call.method) }
-                return try networking.receive(ValueDecoder.decode(HostReport.self, from: call["report"], named: "report", source: .lenientRequest)).json
+                return try networking.receive(
+                    ValueDecoder.decode(HostReport.self, from: call["report"], named: "report", source: .lenientRequest)
+                ).json
             }
             if context.isShared {
                 let servers = try context.events.serve(Self.topic, as: context.nodeID, threads: 1, [endpoint])
@@ -53,7 +56,8 @@ final class NetworkingAssembly: ServiceAssembly {
                 context.hostNetwork = agent
             }
             let site = context.host.siteDatabases
-            let own = try networking.startTasks(databases: { agent?.databases ?? site }, publish: context.events.publish)
+            let own = try networking.startTasks(
+                databases: { agent?.databases ?? site }, publish: context.events.publish)
             cleanups.append { for task in own { task.stop() } }
             self.tasks = tasks + own
             services = networking.services(caller: context.caller).map {
@@ -76,16 +80,21 @@ final class NetworkingAssembly: ServiceAssembly {
 
     /// Where a node keeps OVN's databases, logs and certificates.
     static func ovnDirectory(_ directory: ClusterDirectory) throws -> String {
-        guard let path = realpath(directory.path, nil) else { throw FileError(operation: "resolve", path: directory.path, code: errno) }
+        guard let path = realpath(directory.path, nil) else {
+            throw FileError(operation: "resolve", path: directory.path, code: errno)
+        }
         defer { free(path) }
         return String(cString: path) + "/ovn"
     }
 
-    private static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws {
+    private static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws
+    {
         try VolumeCommand.reportingFaults {
             try agent.synchronize()
             // The first project has this id.
-            if let range = context.host.externalNetwork.flatMap({ IPPrefix($0) }) { try networking.ensureExternalNetwork(range, owner: "admin") }
+            if let range = context.host.externalNetwork.flatMap({ IPPrefix($0) }) {
+                try networking.ensureExternalNetwork(range, owner: "admin")
+            }
         }
     }
 
@@ -93,19 +102,25 @@ final class NetworkingAssembly: ServiceAssembly {
         let host = context.host
         guard let address = resolve(context.address) else { throw CommandError("cannot resolve \(context.address)") }
         var configuration = AgentConfiguration(
-            directory: try ovnDirectory(context.directory), nodeID: context.nodeID, hostName: host.name, address: address,
+            directory: try ovnDirectory(context.directory), nodeID: context.nodeID, hostName: host.name,
+            address: address,
             tunnelAddress: host.tunnelAddress.flatMap { IPAddress($0) } ?? address)
-        configuration.physicalNetworks = (host.physicalNetworks ?? "").split(separator: ",").compactMap { PhysicalNetwork($0) }
+        configuration.physicalNetworks = (host.physicalNetworks ?? "").split(separator: ",").compactMap {
+            PhysicalNetwork($0)
+        }
         configuration.externalNetwork = host.externalNetwork.flatMap { IPPrefix($0) }
         (configuration.siteDatabases, configuration.isShared) = (host.siteDatabases, context.isShared)
         let identity = try context.directory.open()
         // Not the authority that clients trust: whoever holds one of these certificates controls every network.
-        let authority = CertificateAuthority(clusterKey: ClusterKey(secret: identity.accessKey.derive("ovn")), clusterID: identity.clusterID)
+        let authority = CertificateAuthority(
+            clusterKey: ClusterKey(secret: identity.accessKey.derive("ovn")), clusterID: identity.clusterID)
         let links = NetworkAgent.Links(
             report: { [events = context.events, isShared = context.isShared] report in
                 let call = MethodCall("report", [JSONMember("report", report.stored)])
                 // This node has the service too, so a broker that is down stops nothing.
-                guard isShared, let answer = try? events.bus.call(topic, call, within: .seconds(3)) else { return try networking.receive(report) }
+                guard isShared, let answer = try? events.bus.call(topic, call, within: .seconds(3)) else {
+                    return try networking.receive(report)
+                }
                 return HostPlan(json: answer)
             }, identify: networking.identify,
             certificates: {
@@ -120,7 +135,8 @@ final class NetworkingAssembly: ServiceAssembly {
         var (found, text) = (UnsafeMutablePointer<addrinfo>?.none, [CChar](repeating: 0, count: 64))
         guard getaddrinfo(host, nil, nil, &found) == 0, let found else { return nil }
         defer { freeaddrinfo(found) }
-        getnameinfo(found.pointee.ai_addr, found.pointee.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST)
+        getnameinfo(
+            found.pointee.ai_addr, found.pointee.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST)
         return IPAddress(String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))
     }
 }

@@ -19,7 +19,8 @@ package struct HostReport: StoredValue {
     package let startedAt: Int64
 
     package init(
-        host: String, nodeID: String, chassis: String, address: String, tunnelAddress: String, physicalNetworks: [String],
+        host: String, nodeID: String, chassis: String, address: String, tunnelAddress: String,
+        physicalNetworks: [String],
         usesSiteDatabases: Bool, startedAt: Int64
     ) {
         (self.host, self.nodeID, self.chassis, self.address) = (host, nodeID, chassis, address)
@@ -51,7 +52,9 @@ package struct HostPlan: Equatable, Sendable {
     /// The switch port of the metadata service on a network.
     package static func metadataPort(of network: String) -> String { "metadata-\(network)" }
 
-    package init(centralNode: String, centralAddress: String, peers: [String], greKeys: [Int: Int], networkMTUs: [String: Int]) {
+    package init(
+        centralNode: String, centralAddress: String, peers: [String], greKeys: [Int: Int], networkMTUs: [String: Int]
+    ) {
         self.centralNode = centralNode
         self.centralAddress = centralAddress
         self.peers = peers
@@ -61,17 +64,21 @@ package struct HostPlan: Equatable, Sendable {
 
     /// Drops what is malformed: these values go into commands.
     package init(json: JSONValue) {
-        let keys = (json["gre_keys"]?.members ?? []).compactMap { pair in Int(pair.name).map { ($0, pair.value.integer ?? 0) } }
+        let keys = (json["gre_keys"]?.members ?? []).compactMap { pair in
+            Int(pair.name).map { ($0, pair.value.integer ?? 0) }
+        }
         let networks = (json["network_mtus"]?.members ?? []).filter { UUIDText.isOne($0.name) }
         self.init(
             centralNode: json["central_node"]?.string ?? "", centralAddress: json["central_address"]?.string ?? "",
             peers: (json["peers"]?.array ?? []).compactMap { IPAddress($0.string ?? "")?.description },
-            greKeys: Dictionary(keys) { $1 }, networkMTUs: Dictionary(networks.map { ($0.name, $0.value.integer ?? 1500) }) { $1 })
+            greKeys: Dictionary(keys) { $1 },
+            networkMTUs: Dictionary(networks.map { ($0.name, $0.value.integer ?? 1500) }) { $1 })
     }
 
     package var json: JSONValue {
         [
-            "central_node": .string(centralNode), "central_address": .string(centralAddress), "peers": .array(peers.map { .string($0) }),
+            "central_node": .string(centralNode), "central_address": .string(centralAddress),
+            "peers": .array(peers.map { .string($0) }),
             "gre_keys": .object(greKeys.map { JSONMember("\($0)", .integer($1)) }),
             "network_mtus": .object(networkMTUs.map { JSONMember($0, .integer($1)) }),
         ]

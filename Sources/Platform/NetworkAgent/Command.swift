@@ -14,7 +14,9 @@ enum Command {
     private static let directories = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
     private static let timeoutNanoseconds: UInt64 = 60_000_000_000
 
-    static func isInstalled(_ program: String) -> Bool { directories.contains { access("\($0)/\(program)", X_OK) == 0 } }
+    static func isInstalled(_ program: String) -> Bool {
+        directories.contains { access("\($0)/\(program)", X_OK) == 0 }
+    }
 
     /// Returns what the program has printed, without the final line break.
     @discardableResult

@@ -20,7 +20,8 @@ struct Daemons: Sendable {
         self.directory = directory
         runDirectory = "/run/ringfort-ovn/\(nodeID.prefix(12))"
         usesSystemSwitch =
-            Self.process(in: "\(Self.systemDirectory)/ovs-vswitchd.pid") != nil && Self.process(in: "\(runDirectory)/ovs-vswitchd.pid") == nil
+            Self.process(in: "\(Self.systemDirectory)/ovs-vswitchd.pid") != nil
+            && Self.process(in: "\(runDirectory)/ovs-vswitchd.pid") == nil
     }
 
     var switchDatabase: String { "unix:\(switchDirectory)/db.sock" }
@@ -34,7 +35,8 @@ struct Daemons: Sendable {
     @discardableResult
     func ensureSwitch() throws -> Bool {
         guard !usesSystemSwitch else { return false }
-        let isNew = try ensureDatabase("ovsdb-server", schema: "/usr/share/openvswitch/vswitch.ovsschema", ["--remote=p\(switchDatabase)"])
+        let isNew = try ensureDatabase(
+            "ovsdb-server", schema: "/usr/share/openvswitch/vswitch.ovsschema", ["--remote=p\(switchDatabase)"])
         if isNew { try Command.run(["ovs-vsctl", "--db=\(switchDatabase)", "--no-wait", "init"]) }
         return try ensure("ovs-vswitchd", ["ovs-vswitchd", switchDatabase]) || isNew
     }
@@ -48,8 +50,11 @@ struct Daemons: Sendable {
     /// Starts OVN's databases and ovn-northd. Other hosts reach only the southbound one, at `listen`, with a certificate.
     func ensureCentral(listen: String?, certificates: String) throws {
         try ensureDatabase("ovnnb", schema: "/usr/share/ovn/ovn-nb.ovsschema", ["--remote=p\(northbound)"])
-        let remote = listen.map { ["--remote=pssl:\(NetworkAgent.southboundPort):\($0)"] + Self.tlsOptions(certificates) }
-        try ensureDatabase("ovnsb", schema: "/usr/share/ovn/ovn-sb.ovsschema", ["--remote=p\(southbound)"] + (remote ?? []))
+        let remote = listen.map {
+            ["--remote=pssl:\(NetworkAgent.southboundPort):\($0)"] + Self.tlsOptions(certificates)
+        }
+        try ensureDatabase(
+            "ovnsb", schema: "/usr/share/ovn/ovn-sb.ovsschema", ["--remote=p\(southbound)"] + (remote ?? []))
         try ensure("northd", ["ovn-northd", "--ovnnb-db=\(northbound)", "--ovnsb-db=\(southbound)"])
     }
 
@@ -70,7 +75,8 @@ struct Daemons: Sendable {
         for name in Self.centralNames + Self.hostNames {
             var status = stat()
             let log = "\(directory)/\(name).log"
-            guard stat(log, &status) == 0, status.st_size > Self.maxLogBytes, let id = Self.process(in: "\(runDirectory)/\(name).pid")
+            guard stat(log, &status) == 0, status.st_size > Self.maxLogBytes,
+                let id = Self.process(in: "\(runDirectory)/\(name).pid")
             else { continue }
             rename(log, log + ".1")
             let socket = name == "ovn-controller" ? "\(name).\(id).ctl" : "\(name).ctl"
@@ -105,8 +111,14 @@ struct Daemons: Sendable {
         // ovn-controller has no option for its control socket.
         let control = name == "ovn-controller" ? [] : ["--unixctl=\(base).ctl"]
         try Command.run(
-            command + control + ["--pidfile=\(base).pid", "--log-file=\(directory)/\(name).log", "-vconsole:err", "-vsyslog:off", "--detach"],
-            environment: ["OVS_RUNDIR=\(switchDirectory)", "OVN_RUNDIR=\(runDirectory)", "OVS_SYSCONFDIR=\(directory)", "OVN_SYSCONFDIR=\(directory)"])
+            command + control + [
+                "--pidfile=\(base).pid", "--log-file=\(directory)/\(name).log", "-vconsole:err", "-vsyslog:off",
+                "--detach",
+            ],
+            environment: [
+                "OVS_RUNDIR=\(switchDirectory)", "OVN_RUNDIR=\(runDirectory)", "OVS_SYSCONFDIR=\(directory)",
+                "OVN_SYSCONFDIR=\(directory)",
+            ])
         try AtomicFile.write(wanted, to: "\(base).arguments")
         return true
     }

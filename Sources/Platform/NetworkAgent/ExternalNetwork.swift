@@ -17,18 +17,26 @@ struct ExternalNetwork {
 
     func ensure(_ range: IPPrefix) throws {
         let (bridge, gateway) = (Self.bridge, range.address(range.hosts.lowerBound))
-        let routes = try Command.run(line: "ip -4 route show root \(range)") + "\n" + Command.run(line: "ip -4 route show match \(range)")
-        if let route = routes.split(separator: "\n").first(where: { $0.contains("scope link") && !$0.contains("dev \(bridge) ") }) {
-            throw HostNetworkError("--external-network \(range) overlaps a network of this machine (\(route)); choose another range")
+        let routes =
+            try Command.run(line: "ip -4 route show root \(range)") + "\n"
+            + Command.run(line: "ip -4 route show match \(range)")
+        if let route = routes.split(separator: "\n").first(where: {
+            $0.contains("scope link") && !$0.contains("dev \(bridge) ")
+        }) {
+            throw HostNetworkError(
+                "--external-network \(range) overlaps a network of this machine (\(route)); choose another range")
         }
         try hostSwitch.ensureBridge(bridge)
         try Command.run(line: "ip address replace \(gateway)/\(range.length) dev \(bridge)")
         try Command.run(line: "ip link set \(bridge) up")
         mkdir("/run/ringfort-ovn", 0o700)
         mkdir(hostSwitch.daemons.runDirectory, 0o700)
-        if access(record, F_OK) != 0 { try AtomicFile.write(Array(Command.run(line: "sysctl -n \(Self.forwarding)").utf8), to: record) }
+        if access(record, F_OK) != 0 {
+            try AtomicFile.write(Array(Command.run(line: "sysctl -n \(Self.forwarding)").utf8), to: record)
+        }
         // A machine that forwarded nothing must not start to route between its other networks.
-        let others = try formerSetting() == "0" ? "meta nfproto ipv4 iifname != \(bridge) oifname != \(bridge) drop;" : ""
+        let others =
+            try formerSetting() == "0" ? "meta nfproto ipv4 iifname != \(bridge) oifname != \(bridge) drop;" : ""
         try Command.run([
             "nft",
             """
@@ -60,5 +68,7 @@ struct ExternalNetwork {
         unlink(record)
     }
 
-    private func formerSetting() throws -> String? { try AtomicFile.read(record, limit: 16).map { String(decoding: $0, as: UTF8.self) } }
+    private func formerSetting() throws -> String? {
+        try AtomicFile.read(record, limit: 16).map { String(decoding: $0, as: UTF8.self) }
+    }
 }

@@ -21,7 +21,9 @@ package struct HostSwitch: Sendable {
     package func plug(port: String, mac: String, mtu: Int, namespace: String, device: String) throws {
         if access("/run/netns/\(namespace)", F_OK) != 0 { try Command.run(["ip", "netns", "add", namespace]) }
         try unplug(port: port)
-        try connect(Self.deviceName(of: port), to: port, mac: mac, mtu: mtu, namespace: "/run/netns/\(namespace)", device: device, role: "port")
+        try connect(
+            Self.deviceName(of: port), to: port, mac: mac, mtu: mtu, namespace: "/run/netns/\(namespace)",
+            device: device, role: "port")
     }
 
     /// Removes a port's device from the bridge and from the host.
@@ -35,12 +37,16 @@ package struct HostSwitch: Sendable {
         // Only a running switch can delete the devices of its bridges.
         if access("\(daemons.directory)/ovsdb-server.db", F_OK) == 0 { try daemons.ensureSwitch() }
         if isRunning {
-            if daemons.usesSystemSwitch { try control("remove open . external_ids ovn-remote ovn-bridge-mappings ovn-chassis-mac-mappings") }
+            if daemons.usesSystemSwitch {
+                try control("remove open . external_ids ovn-remote ovn-bridge-mappings ovn-chassis-mac-mappings")
+            }
             try remove(Array(marked("interface").keys))
             for bridge in try marked("bridge").keys { try control("del-br \(bridge)") }
         }
         try daemons.stop(Daemons.hostNames)
-        if !daemons.usesSystemSwitch, isUserspace, Command.hasDevice("ovs-netdev"), access(daemons.runDirectory, F_OK) == 0 {
+        if !daemons.usesSystemSwitch, isUserspace, Command.hasDevice("ovs-netdev"),
+            access(daemons.runDirectory, F_OK) == 0
+        {
             try Command.run(line: "ip link delete ovs-netdev")
         }
         // SQL has all that these databases had.
@@ -60,18 +66,24 @@ package struct HostSwitch: Sendable {
 
     /// The bridges or interfaces that Ringfort has created, with their roles.
     func marked(_ table: String) throws -> [String: String] {
-        let rows = try JSONValue(parsing: control("--format=json --columns=name,external_ids list \(table)").utf8)["data"]?.array ?? []
+        let rows =
+            try JSONValue(parsing: control("--format=json --columns=name,external_ids list \(table)").utf8)["data"]?
+            .array ?? []
         return Dictionary(
             rows.compactMap { row in
                 let pairs = row.array?.last?.array?.last?.array?.compactMap(\.array) ?? []
-                return pairs.first { $0.first?.string == "ringfort" }.map { (row.array?.first?.string ?? "", $0.last?.string ?? "") }
+                return pairs.first { $0.first?.string == "ringfort" }.map {
+                    (row.array?.first?.string ?? "", $0.last?.string ?? "")
+                }
             }
         ) { $1 }
     }
 
     func ensureBridge(_ name: String, settings: String = "") throws {
         guard (try? control("br-exists \(name)")) == nil else { return }
-        try control("add-br \(name) -- set bridge \(name) datapath_type=\(isUserspace ? "netdev" : "system") external_ids:ringfort=bridge \(settings)")
+        try control(
+            "add-br \(name) -- set bridge \(name) datapath_type=\(isUserspace ? "netdev" : "system") external_ids:ringfort=bridge \(settings)"
+        )
     }
 
     /// Creates a guest's tap device, unless it exists, and attaches it.
@@ -83,8 +95,11 @@ package struct HostSwitch: Sendable {
     }
 
     /// Creates a veth pair from the integration bridge to `device` in the namespace at a path.
-    func connect(_ name: String, to port: String, mac: String, mtu: Int, namespace: String, device: String, role: String) throws {
-        try Command.run(line: "ip link add \(name) type veth peer name \(device) address \(mac) mtu \(mtu) netns \(namespace)")
+    func connect(
+        _ name: String, to port: String, mac: String, mtu: Int, namespace: String, device: String, role: String
+    ) throws {
+        try Command.run(
+            line: "ip link add \(name) type veth peer name \(device) address \(mac) mtu \(mtu) netns \(namespace)")
         // The userspace datapath does not fill in checksums.
         if isUserspace { try Command.run(line: "nsenter --net=\(namespace) ethtool -K \(device) tx off") }
         try Command.run(line: "nsenter --net=\(namespace) ip link set \(device) up")
@@ -117,7 +132,9 @@ package struct HostSwitch: Sendable {
         let present = try marked("interface").filter { $0.value == "gre" }
         try remove(present.keys.filter { wanted[$0] == nil })
         let missing = wanted.filter { present[$0.key] == nil }.map(\.value)
-        for start in stride(from: 0, to: missing.count, by: 200) { try control(missing[start...].prefix(200).joined(separator: " ")) }
+        for start in stride(from: 0, to: missing.count, by: 200) {
+            try control(missing[start...].prefix(200).joined(separator: " "))
+        }
     }
 
     private func attach(_ name: String, to port: String, mtu: Int, role: String) throws {

@@ -12,7 +12,9 @@ import Synchronization
 /// A network gets a namespace without a name, which holds only a listening socket and ends with this process. One thread
 /// reads requests without blocking, so a slow guest holds up no other.
 final class MetadataProxy: Sendable {
-    typealias Handler = @Sendable (_ network: String, _ address: IPAddress, _ mac: MACAddress, RequestHead, _ body: [UInt8]) -> MetadataResponse
+    typealias Handler =
+        @Sendable (_ network: String, _ address: IPAddress, _ mac: MACAddress, RequestHead, _ body: [UInt8]) ->
+        MetadataResponse
 
     /// Closes its descriptor with the last reference.
     private final class Descriptor: Sendable {
@@ -66,16 +68,21 @@ final class MetadataProxy: Sendable {
             return Set(all.keys)
         }
         let missing = networks.filter { !kept.contains($0.key) }
-        try hostSwitch.remove(Array(Set(present.keys).subtracting(kept.map(Self.deviceName)).union(missing.keys.map(Self.deviceName))))
+        try hostSwitch.remove(
+            Array(Set(present.keys).subtracting(kept.map(Self.deviceName)).union(missing.keys.map(Self.deviceName))))
         for (network, mtu) in missing {
             var listener: Int32 = -1
-            let namespace = try FileError.check("create", "a network namespace") { namespace_create_listening(80, &listener) }
+            let namespace = try FileError.check("create", "a network namespace") {
+                namespace_create_listening(80, &listener)
+            }
             let endpoint = Endpoint(namespace: Descriptor(namespace), listener: Descriptor(listener), mtu: mtu)
             let path = "/proc/\(getpid())/fd/\(namespace)"
             try hostSwitch.connect(
-                Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC, mtu: mtu, namespace: path,
+                Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC,
+                mtu: mtu, namespace: path,
                 device: Self.device, role: "metadata")
-            try Command.run(line: "nsenter --net=\(path) ip address add \(HostPlan.metadataAddress)/32 dev \(Self.device)")
+            try Command.run(
+                line: "nsenter --net=\(path) ip address add \(HostPlan.metadataAddress)/32 dev \(Self.device)")
             try Command.run(line: "nsenter --net=\(path) ip route add default dev \(Self.device)")
             endpoints.withLock { $0[network] = endpoint }
         }
@@ -94,18 +101,26 @@ final class MetadataProxy: Sendable {
         var connections: [Connection] = []
         while !isClosed.load(ordering: .relaxed) {
             let listeners = endpoints.withLock { $0.map { (network: $0.key, socket: $0.value.listener) } }
-            var events = (connections.map(\.socket) + listeners.map(\.socket)).map { pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0) }
+            var events = (connections.map(\.socket) + listeners.map(\.socket)).map {
+                pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0)
+            }
             poll(&events, nfds_t(events.count), 200)
             let (now, count) = (MonotonicClock.system.nanoseconds, connections.count)
-            connections = zip(connections, events).compactMap { $0.deadline < now ? nil : $1.revents == 0 ? $0 : read($0) }
+            connections = zip(connections, events).compactMap {
+                $0.deadline < now ? nil : $1.revents == 0 ? $0 : read($0)
+            }
             for (listener, event) in zip(listeners, events[count...]) where event.revents != 0 {
                 var address: UInt32 = 0
                 let number = namespace_accept(listener.socket.number, &address)
                 guard number >= 0 else { continue }
-                let new = Connection(socket: Descriptor(number), network: listener.network, address: address, deadline: now + Self.timeoutNanoseconds)
+                let new = Connection(
+                    socket: Descriptor(number), network: listener.network, address: address,
+                    deadline: now + Self.timeoutNanoseconds)
                 let neighbors = connections.filter { $0.network == new.network }
-                let own = neighbors.count { $0.address == address } + busy.withLock { $0["\(new.network) \(address)"] ?? 0 }
-                if connections.count < Self.maxConnections, neighbors.count < Self.maxPerNetwork, own < Self.maxPerGuest {
+                let own =
+                    neighbors.count { $0.address == address } + busy.withLock { $0["\(new.network) \(address)"] ?? 0 }
+                if connections.count < Self.maxConnections, neighbors.count < Self.maxPerNetwork, own < Self.maxPerGuest
+                {
                     connections.append(new)
                 }
             }
@@ -138,14 +153,18 @@ final class MetadataProxy: Sendable {
 
     private func submit(_ connection: Connection) {
         var mac = [UInt8](repeating: 0, count: 6)
-        guard let head = connection.head, namespace_neighbor(connection.socket.number, Self.device, connection.address, &mac) == 0 else { return }
+        guard let head = connection.head,
+            namespace_neighbor(connection.socket.number, Self.device, connection.address, &mac) == 0
+        else { return }
         let key = "\(connection.network) \(connection.address)"
         busy.withLock { $0[key, default: 0] += 1 }
         workers.submit { [self, mac] activity in
             defer { busy.withLock { $0[key] = $0[key] == 1 ? nil : $0[key].map { $0 - 1 } } }
             guard case .active = activity else { return }
             let address = IPAddress(version: 4, value: UInt128(connection.address))
-            Self.send(handler(connection.network, address, MACAddress(bytes: mac), head, connection.body), on: connection.socket)
+            Self.send(
+                handler(connection.network, address, MACAddress(bytes: mac), head, connection.body),
+                on: connection.socket)
         }
     }
 
@@ -156,7 +175,9 @@ final class MetadataProxy: Sendable {
             + "Content-Length: \(response.body.count)\r\nConnection: close\r\n\r\n"
         let bytes = Array(head.utf8) + response.body
         var size = Int32(clamping: 2 * bytes.count + (64 << 10))
-        if setsockopt(socket.number, SOL_SOCKET, SO_SNDBUFFORCE, &size, 4) != 0 { setsockopt(socket.number, SOL_SOCKET, SO_SNDBUF, &size, 4) }
+        if setsockopt(socket.number, SOL_SOCKET, SO_SNDBUFFORCE, &size, 4) != 0 {
+            setsockopt(socket.number, SOL_SOCKET, SO_SNDBUF, &size, 4)
+        }
         _ = Glibc.send(socket.number, bytes, bytes.count, Int32(MSG_NOSIGNAL))
     }
 }

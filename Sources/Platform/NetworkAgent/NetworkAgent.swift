@@ -18,11 +18,14 @@ package struct PhysicalNetwork: Sendable {
     var bridge: String { "br-\(name)" }
 
     package init?(_ text: some StringProtocol) {
-        let parts = text.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
+        let parts = String(text).split(separator: ":" as Character, maxSplits: 2, omittingEmptySubsequences: false).map(
+            String.init)
         func isName(_ name: String, _ limit: Int, also: String) -> Bool {
-            (1...limit).contains(name.count) && name.first != "-" && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || also.contains($0) }
+            (1...limit).contains(name.count) && name.first != "-"
+                && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || also.contains($0) }
         }
-        guard parts.count >= 2, isName(parts[0], 12, also: "-_"), isName(parts[1], 15, also: "-_."), !["int", "gre"].contains(parts[0]),
+        guard parts.count >= 2, isName(parts[0], 12, also: "-_"), isName(parts[1], 15, also: "-_."),
+            !["int", "gre"].contains(parts[0]),
             parts.count == 2 || parts[2].contains("/") && IPPrefix(parts[2]) != nil
         else { return nil }
         (name, interface, address) = (parts[0], parts[1], parts.count > 2 ? parts[2] : nil)
@@ -58,7 +61,8 @@ package final class NetworkAgent: HostNetworking {
         let certificates: @Sendable () throws -> [String: [UInt8]]
 
         package init(
-            report: @escaping @Sendable (HostReport) throws -> HostPlan, identify: @escaping @Sendable (MetadataSource) throws -> PortIdentity?,
+            report: @escaping @Sendable (HostReport) throws -> HostPlan,
+            identify: @escaping @Sendable (MetadataSource) throws -> PortIdentity?,
             certificates: @escaping @Sendable () throws -> [String: [UInt8]]
         ) {
             (self.report, self.identify, self.certificates) = (report, identify, certificates)
@@ -76,8 +80,11 @@ package final class NetworkAgent: HostNetworking {
 
     static let southboundPort = 6642
     /// In seconds: between reports, between repairs of an unchanged plan, and between new certificates.
-    private static let (reportInterval, repairInterval, certificateInterval): (UInt64, Int64, Int64) = (2, 60, 30 * 86_400)
-    private static let packages = "apt-get install --no-install-recommends openvswitch-switch ovn-host ovn-central iproute2 ethtool nftables procps"
+    private static let (reportInterval, repairInterval, certificateInterval): (UInt64, Int64, Int64) = (
+        2, 60, 30 * 86_400
+    )
+    private static let packages =
+        "apt-get install --no-install-recommends openvswitch-switch ovn-host ovn-central iproute2 ethtool nftables procps"
 
     private let configuration: AgentConfiguration
     private let links: Links
@@ -92,7 +99,9 @@ package final class NetworkAgent: HostNetworking {
     /// Throws, with the command that helps, if this machine cannot forward guests' packets.
     package static func checkRequirements() throws {
         guard geteuid() == 0 else { throw HostNetworkError("--hypervisor needs root") }
-        let programs = ["ovs-vswitchd", "ovsdb-server", "ovn-controller", "ovn-northd", "ip", "ethtool", "nft", "nsenter", "sysctl"]
+        let programs = [
+            "ovs-vswitchd", "ovsdb-server", "ovn-controller", "ovn-northd", "ip", "ethtool", "nft", "nsenter", "sysctl",
+        ]
         guard let missing = programs.first(where: { !Command.isInstalled($0) }) else { return }
         throw HostNetworkError("--hypervisor needs \(missing). Install it with: \(packages)")
     }
@@ -111,30 +120,39 @@ package final class NetworkAgent: HostNetworking {
             try hostSwitch.control("set open . external_ids:system-id=\(chassis)")
         }
         report = HostReport(
-            host: configuration.hostName, nodeID: configuration.nodeID, chassis: chassis, address: "\(configuration.address)",
-            tunnelAddress: "\(configuration.tunnelAddress)", physicalNetworks: Self.mappings(configuration).map(\.network),
+            host: configuration.hostName, nodeID: configuration.nodeID, chassis: chassis,
+            address: "\(configuration.address)",
+            tunnelAddress: "\(configuration.tunnelAddress)",
+            physicalNetworks: Self.mappings(configuration).map(\.network),
             usesSiteDatabases: configuration.siteDatabases != nil, startedAt: WallClock.system.seconds)
         metadata = try MetadataProxy(hostSwitch) { [box] network, address, mac, head, body in
             guard let handler = box.handler.withLock({ $0 }) else { return MetadataResponse(status: 503) }
             do {
-                guard let port = try links.identify(MetadataSource(host: configuration.hostName, network: network, address: address, mac: mac))
+                guard
+                    let port = try links.identify(
+                        MetadataSource(host: configuration.hostName, network: network, address: address, mac: mac))
                 else { return MetadataResponse(status: 404) }
                 let path = String(decoding: head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }, as: UTF8.self)
                 return handler(
-                    MetadataRequest(from: port, address: "\(address)", method: String(decoding: head.methodBytes, as: UTF8.self), path: path, body: body))
+                    MetadataRequest(
+                        from: port, address: "\(address)", method: String(decoding: head.methodBytes, as: UTF8.self),
+                        path: path, body: body))
             } catch { return MetadataResponse(status: 503) }
         }
     }
 
     /// Where this node reaches both of OVN's databases, if it does.
     package var databases: OVNDatabases? {
-        let own = OVNDatabases(northbound: hostSwitch.daemons.northbound, southbound: hostSwitch.daemons.southbound, certificates: nil)
+        let own = OVNDatabases(
+            northbound: hostSwitch.daemons.northbound, southbound: hostSwitch.daemons.southbound, certificates: nil)
         return configuration.siteDatabases ?? (isCentral.load(ordering: .relaxed) ? own : nil)
     }
 
     /// Starts the heartbeat. The caller stops it before it closes the agent.
     package func startTask(logger: Logger) throws -> PeriodicTask {
-        try PeriodicTask("network-agent", everySeconds: Self.reportInterval, logger: logger) { [self] _ in try synchronize() }
+        try PeriodicTask("network-agent", everySeconds: Self.reportInterval, logger: logger) { [self] _ in
+            try synchronize()
+        }
     }
 
     /// Reports to the service, restarts processes that have ended, and applies the plan if it has changed.
@@ -146,7 +164,9 @@ package final class NetworkAgent: HostNetworking {
             let answer = Result { try links.report(report) }
             guard let plan = (try? answer.get()) ?? state.applied else { return try answer.map { _ in }.get() }
             if now - state.certifiedAt > Self.certificateInterval {
-                for (name, bytes) in try links.certificates() { try AtomicFile.write(bytes, to: "\(configuration.directory)/\(name)", mode: 0o600) }
+                for (name, bytes) in try links.certificates() {
+                    try AtomicFile.write(bytes, to: "\(configuration.directory)/\(name)", mode: 0o600)
+                }
                 state.certifiedAt = now
             }
             let isDue = plan != state.applied || !(0..<Self.repairInterval).contains(now - state.appliedAt)
@@ -166,22 +186,31 @@ package final class NetworkAgent: HostNetworking {
     package func close() { metadata.close() }
 
     package var needsOffloadsOff: Bool { hostSwitch.isUserspace }
-    package func plug(port: String, mac: String, mtu: Int) throws -> String { try hostSwitch.plugTap(port: port, mtu: mtu) }
+    package func plug(port: String, mac: String, mtu: Int) throws -> String {
+        try hostSwitch.plugTap(port: port, mtu: mtu)
+    }
     package func unplug(port: String) throws { try hostSwitch.unplug(port: port) }
-    package func serveMetadata(_ handler: @escaping @Sendable (MetadataRequest) -> MetadataResponse) { box.handler.withLock { $0 = handler } }
+    package func serveMetadata(_ handler: @escaping @Sendable (MetadataRequest) -> MetadataResponse) {
+        box.handler.withLock { $0 = handler }
+    }
 
     private static func mappings(_ configuration: AgentConfiguration) -> [(network: String, bridge: String)] {
-        configuration.physicalNetworks.map { ($0.name, $0.bridge) } + [(HostPlan.grePhysicalNetwork, HostSwitch.greBridge)]
+        configuration.physicalNetworks.map { ($0.name, $0.bridge) } + [
+            (HostPlan.grePhysicalNetwork, HostSwitch.greBridge)
+        ]
             + (configuration.externalNetwork == nil ? [] : [(HostPlan.externalPhysicalNetwork, ExternalNetwork.bridge)])
     }
 
     private func setUpBridges() throws {
         hostSwitch.daemons.rotateLogs()
         if hostSwitch.isUserspace { try HostFirewall.install() }
-        try hostSwitch.ensureBridge(HostSwitch.integrationBridge, settings: "fail-mode=secure other-config:disable-in-band=true")
+        try hostSwitch.ensureBridge(
+            HostSwitch.integrationBridge, settings: "fail-mode=secure other-config:disable-in-band=true")
         try hostSwitch.ensureBridge(HostSwitch.greBridge)
         for network in configuration.physicalNetworks {
-            guard Command.hasDevice(network.interface) else { throw HostNetworkError("this machine has no interface \(network.interface)") }
+            guard Command.hasDevice(network.interface) else {
+                throw HostNetworkError("this machine has no interface \(network.interface)")
+            }
             guard try Command.run(line: "ip -o address show dev \(network.interface) scope global").isEmpty else {
                 throw HostNetworkError(
                     "the interface \(network.interface) has an address, which would stop working on a bridge. Remove it, and give it as "
@@ -195,7 +224,11 @@ package final class NetworkAgent: HostNetworking {
             try Command.run(line: "ip address replace \(address) dev \(network.bridge)")
             try Command.run(line: "ip link set \(network.bridge) up")
         }
-        if let range = configuration.externalNetwork { try ExternalNetwork(hostSwitch).ensure(range) } else { try ExternalNetwork(hostSwitch).remove() }
+        if let range = configuration.externalNetwork {
+            try ExternalNetwork(hostSwitch).ensure(range)
+        } else {
+            try ExternalNetwork(hostSwitch).remove()
+        }
     }
 
     private func keepOVNRunning(_ plan: HostPlan, isDue: Bool) throws {
@@ -227,13 +260,17 @@ package final class NetworkAgent: HostNetworking {
         }
         let settings = [
             "hostname": configuration.hostName, "ovn-remote": southbound, "ovn-encap-type": "geneve",
-            "ovn-encap-ip": "\(configuration.tunnelAddress)", "ovn-bridge-datapath-type": hostSwitch.isUserspace ? "netdev" : "system",
-            "ovn-bridge-mappings": mappings.map { "\($0):\($1)" }.joined(separator: ","), "ovn-chassis-mac-mappings": macs.joined(separator: ","),
+            "ovn-encap-ip": "\(configuration.tunnelAddress)",
+            "ovn-bridge-datapath-type": hostSwitch.isUserspace ? "netdev" : "system",
+            "ovn-bridge-mappings": mappings.map { "\($0):\($1)" }.joined(separator: ","),
+            "ovn-chassis-mac-mappings": macs.joined(separator: ","),
             "ovn-remote-probe-interval": "60000", "ovn-openflow-probe-interval": "60",
         ]
         try hostSwitch.control("set open . " + settings.map { "external_ids:\($0)=\"\($1)\"" }.joined(separator: " "))
         guard hostSwitch.daemons.usesSystemSwitch, southbound.hasPrefix("ssl:") else { return }
         // The system's ovn-controller takes its certificates from there.
-        try Command.run(["ovs-vsctl", "--db=\(hostSwitch.daemons.switchDatabase)", "set-ssl"] + ["key", "cert", "ca"].map { "\(certificates)/\($0).pem" })
+        try Command.run(
+            ["ovs-vsctl", "--db=\(hostSwitch.daemons.switchDatabase)", "set-ssl"]
+                + ["key", "cert", "ca"].map { "\(certificates)/\($0).pem" })
     }
 }

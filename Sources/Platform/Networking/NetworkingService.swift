@@ -28,7 +28,9 @@ package final class NetworkingService: Sendable {
     /// The routes of both APIs and how their errors look.
     package func services(caller: @escaping @Sendable (_ token: String) throws -> Caller?) -> [Service] {
         let routes = Routes(context: context)
-        var networking = Service(name: "networking", routes: routes.networking, caller: caller, challenge: { _ in "Keystone" }) { fault, title in
+        var networking = Service(
+            name: "networking", routes: routes.networking, caller: caller, challenge: { _ in "Keystone" }
+        ) { fault, title in
             let type = fault.name ?? (fault.status == 403 ? "PolicyNotAuthorized" : "HTTP" + title.filter(\.isLetter))
             return ["NeutronError": ["type": .string(type), "message": .string(fault.message), "detail": ""]]
         }
@@ -37,8 +39,13 @@ package final class NetworkingService: Sendable {
             guard let last = path.last, last.hasSuffix(".json"), path.dropLast().last != "tags" else { return path }
             return path.dropLast() + [String(last.dropLast(5))]
         }
-        var balancing = Service(name: "load-balancer", routes: routes.balancing, caller: caller, challenge: { _ in "Keystone" }) { fault, _ in
-            ["faultcode": fault.status < 500 ? "Client" : "Server", "faultstring": .string(fault.message), "debuginfo": nil]
+        var balancing = Service(
+            name: "load-balancer", routes: routes.balancing, caller: caller, challenge: { _ in "Keystone" }
+        ) { fault, _ in
+            [
+                "faultcode": fault.status < 500 ? "Client" : "Server", "faultstring": .string(fault.message),
+                "debuginfo": nil,
+            ]
         }
         balancing.path = { $0.first == "v2.0" ? ["v2"] + $0.dropFirst() : $0 }
         return [networking, balancing]
@@ -54,7 +61,9 @@ package final class NetworkingService: Sendable {
             guard let place = databases() else { return try dropPendingIfUnused() }
             guard let lease = try leases.acquire(Self.leaseName) else { return }
             defer { lease.release() }
-            try Reconciler(place, context: context, lease: lease, logger: logger).run { goesOn() && databases() == place }
+            try Reconciler(place, context: context, lease: lease, logger: logger).run {
+                goesOn() && databases() == place
+            }
         }
         do {
             let events = try PeriodicTask("network-events", everySeconds: 1, logger: logger) { [self] _ in
@@ -85,12 +94,19 @@ package final class NetworkingService: Sendable {
         try context.write { tx in
             let found = try tx.all(Ports.self, "id = ? OR name = ?", port, port)
             guard let entity = found.first, found.count == 1 else {
-                throw Fault.invalid(found.isEmpty ? "there is no port \(port)" : "several ports are named \(port): give an id")
+                throw Fault.invalid(
+                    found.isEmpty ? "there is no port \(port)" : "several ports are named \(port): give an id")
             }
             guard entity.text("device_owner").isEmpty
-            else { throw Fault.conflict("port \(port) is in use by \(entity.text("device_owner")) \(entity.text("device_id"))") }
+            else {
+                throw Fault.conflict(
+                    "port \(port) is in use by \(entity.text("device_owner")) \(entity.text("device_id"))")
+            }
             try tx.update(Ports.self, entity, ["binding:host_id": .string(host)])
-            return (entity.id, entity.text("mac_address"), try tx.get(Networks.self, entity.text("network_id")).number("mtu"))
+            return (
+                entity.id, entity.text("mac_address"),
+                try tx.get(Networks.self, entity.text("network_id")).number("mtu")
+            )
         }
     }
 
@@ -100,7 +116,8 @@ package final class NetworkingService: Sendable {
     /// Keeps the table small in a cloud without OVN. A reconciler that starts later compares everything anyway.
     private func dropPendingIfUnused() throws {
         func isUnused(_ tx: Transaction) throws -> Bool {
-            try tx.rows.row("SELECT 1 FROM pending LIMIT 1 OFFSET 1000") != nil && !leases.isTaken(Self.leaseName, in: tx.rows)
+            try tx.rows.row("SELECT 1 FROM pending LIMIT 1 OFFSET 1000") != nil
+                && !leases.isTaken(Self.leaseName, in: tx.rows)
         }
         guard try context.read(nil, isUnused) else { return }
         try context.write { if try isUnused($0) { try $0.rows.run("DELETE FROM pending") } }

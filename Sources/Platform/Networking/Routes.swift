@@ -27,25 +27,38 @@ struct Routes: Sendable {
     var networking: [Route] {
         let (routers, pools) = (resource(Routers.self, "/routers"), resource(SubnetPools.self, "/subnetpools"))
         let (trunks, groups) = (resource(Trunks.self, "/trunks"), resource(AddressGroups.self, "/address-groups"))
-        let (rules, agents) = (resource(SecurityGroupRules.self, "/security-group-rules"), resource(Agents.self, "/agents", admin: true))
+        let (rules, agents) = (
+            resource(SecurityGroupRules.self, "/security-group-rules"), resource(Agents.self, "/agents", admin: true)
+        )
         let tagged = [
-            resource(Networks.self, "/networks"), resource(Subnets.self, "/subnets"), resource(Ports.self, "/ports"), routers, pools,
+            resource(Networks.self, "/networks"), resource(Subnets.self, "/subnets"), resource(Ports.self, "/ports"),
+            routers, pools,
             trunks, resource(FloatingIPs.self, "/floatingips"), resource(SecurityGroups.self, "/security-groups"),
             resource(QoSPolicies.self, "/qos/policies", admin: true),
         ]
-        var all = tagged.flatMap { $0.all + $0.tags } + groups.all + [rules.list, rules.create, rules.show, rules.delete]
+        var all =
+            tagged.flatMap { $0.all + $0.tags } + groups.all + [rules.list, rules.create, rules.show, rules.delete]
         all += [agents.list, agents.show, agents.update, agents.delete]
         all += resource(AddressScopes.self, "/address-scopes").all + resource(RBACPolicies.self, "/rbac-policies").all
-        all += resource(PortForwardings.self, "/floatingips/{parent}/port_forwardings", in: (FloatingIPs.self, "floatingip_id")).all
+        all +=
+            resource(
+                PortForwardings.self, "/floatingips/{parent}/port_forwardings", in: (FloatingIPs.self, "floatingip_id")
+            ).all
         for (verb, isAdding) in [("add", true), ("remove", false)] {
             all += [
                 routers.change("PUT", "/\(verb)_router_interface", "\(verb)_interface") {
                     try isAdding ? Routers.addInterface($0, $1.body, $2) : Routers.removeInterface($0, $1.body, $2)
                 },
                 routers.action("\(verb)_extraroutes") { try Routers.changeRoutes($0, $1, isAdding: isAdding, $2) },
-                groups.action("\(verb)_addresses") { try AddressGroups.changeAddresses($0, $1, isAdding: isAdding, $2) },
-                pools.change("PUT", "/\(verb)_prefixes", "update") { try SubnetPools.changePrefixes($0, $1.body, isAdding: isAdding, $2) },
-                trunks.change("PUT", "/\(verb)_subports", "update") { try Trunks.changeSubports($0, $1.body, isAdding: isAdding, $2) },
+                groups.action("\(verb)_addresses") {
+                    try AddressGroups.changeAddresses($0, $1, isAdding: isAdding, $2)
+                },
+                pools.change("PUT", "/\(verb)_prefixes", "update") {
+                    try SubnetPools.changePrefixes($0, $1.body, isAdding: isAdding, $2)
+                },
+                trunks.change("PUT", "/\(verb)_subports", "update") {
+                    try Trunks.changeSubports($0, $1.body, isAdding: isAdding, $2)
+                },
             ]
         }
         all.append(trunks.read("/get_subports") { trunk, _, _ in Reply(200, ["sub_ports": trunk["sub_ports"]]) })
@@ -76,10 +89,17 @@ struct Routes: Sendable {
                 Reply(200, ["providers": [["name": "ovn", "description": "Layer-4 load balancing in OVN"]]])
             },
         ]
-        all += ["/status", "/statuses"].map { balancers.read($0) { Reply(200, try LoadBalancers.statusTree(of: $0, $2)) } }
-        let missing = [("GET", "/loadbalancers/{id}/stats"), ("GET", "/listeners/{id}/stats"), ("PUT", "/loadbalancers/{id}/failover")]
+        all += ["/status", "/statuses"].map {
+            balancers.read($0) { Reply(200, try LoadBalancers.statusTree(of: $0, $2)) }
+        }
+        let missing = [
+            ("GET", "/loadbalancers/{id}/stats"), ("GET", "/listeners/{id}/stats"),
+            ("PUT", "/loadbalancers/{id}/failover"),
+        ]
         all += missing.map { method, path in
-            Route(method, path, .reader("get_loadbalancer")) { _ in throw Fault(501, "The ovn provider has no statistics and no failover.") }
+            Route(method, path, .reader("get_loadbalancer")) { _ in
+                throw Fault(501, "The ovn provider has no statistics and no failover.")
+            }
         }
         all += NetworkQuotas(context: context, defaults: NetworkQuotas.balancing).routes("/quotas", updateStatus: 202)
         return [versions((0...5).map { "v2.\($0)" }, at: "v2")] + all.map { $0.prefixed("/v2/lbaas", $0.handler) }
@@ -87,7 +107,8 @@ struct Routes: Sendable {
 
     private var qos: [Route] {
         QoSPolicies.ruleTypes.flatMap { name, type in
-            let nested = resource(type, "/qos/policies/{parent}/\(name)_rules", in: (QoSPolicies.self, "qos_policy_id"), admin: true)
+            let nested = resource(
+                type, "/qos/policies/{parent}/\(name)_rules", in: (QoSPolicies.self, "qos_policy_id"), admin: true)
             let aliases = ["alias_\(name)_rules", "alias-\(name.replacing("_", with: "-"))-rules"].map {
                 var routes = resource(type, "/qos/\($0)", admin: true)
                 routes.member = "alias_\(name)_rule"
@@ -107,21 +128,28 @@ struct Routes: Sendable {
     private var discovery: [Route] {
         @Sendable func describe(_ alias: String) -> JSONValue {
             [
-                "alias": .string(alias), "name": .string(alias), "description": .string("The \(alias) extension."), "links": [],
+                "alias": .string(alias), "name": .string(alias), "description": .string("The \(alias) extension."),
+                "links": [],
                 "updated": "2026-01-01T00:00:00-00:00",
             ]
         }
         return [
             Route("GET", "", .anybody("get_resources")) { call in
                 let resources: [JSONValue] = ["network", "subnet", "subnetpool", "port"].map {
-                    ["name": .string($0), "collection": .string($0 + "s"), "links": [["rel": "self", "href": .string("\(call.base)/v2.0/\($0)s")]]]
+                    [
+                        "name": .string($0), "collection": .string($0 + "s"),
+                        "links": [["rel": "self", "href": .string("\(call.base)/v2.0/\($0)s")]],
+                    ]
                 }
                 return Reply(200, ["resources": .array(resources)])
             },
-            Route("GET", "/extensions", .anybody("get_extensions")) { _ in Reply(200, ["extensions": .array(Self.extensions.map(describe))]) },
+            Route("GET", "/extensions", .anybody("get_extensions")) { _ in
+                Reply(200, ["extensions": .array(Self.extensions.map(describe))])
+            },
             Route("GET", "/extensions/{alias}", .anybody("get_extensions")) { call in
                 guard Self.extensions.contains(call["alias"]) else {
-                    throw Fault.named(404, "HTTPNotFound", "Extension with alias \(call["alias"].prefix(80)) does not exist")
+                    throw Fault.named(
+                        404, "HTTPNotFound", "Extension with alias \(call["alias"].prefix(80)) does not exist")
                 }
                 return Reply(200, ["extension": describe(call["alias"])])
             },
@@ -134,15 +162,24 @@ struct Routes: Sendable {
     private func versions(_ ids: [String], at path: String) -> Route {
         Route("GET", "/", .open) { call in
             let links: JSONValue = [["rel": "self", "href": .string("\(call.base)/\(path)")]]
-            return Reply(200, ["versions": .array(ids.map { ["id": .string($0), "status": $0 == ids.last ? "CURRENT" : "SUPPORTED", "links": links] })])
+            return Reply(
+                200,
+                [
+                    "versions": .array(
+                        ids.map {
+                            ["id": .string($0), "status": $0 == ids.last ? "CURRENT" : "SUPPORTED", "links": links]
+                        })
+                ])
         }
     }
 
     private func resource(
-        _ type: any Resource.Type, _ path: String, in parent: (type: any Resource.Type, attribute: String)? = nil, admin: Bool = false
+        _ type: any Resource.Type, _ path: String, in parent: (type: any Resource.Type, attribute: String)? = nil,
+        admin: Bool = false
     ) -> ResourceRoutes {
         ResourceRoutes(
-            context: context, type: type, path: path, parent: parent.map { .init(type: $0.type, attribute: $0.attribute) },
+            context: context, type: type, path: path,
+            parent: parent.map { .init(type: $0.type, attribute: $0.attribute) },
             isAdminOnly: admin)
     }
 }

@@ -89,7 +89,8 @@ enum Schema {
             owns_port INTEGER
             """, indexes: ["vip_port_id"]),
         table(
-            "listener", "\(balancing), loadbalancer_id TEXT, protocol TEXT, protocol_port INTEGER, default_pool_id TEXT",
+            "listener",
+            "\(balancing), loadbalancer_id TEXT, protocol TEXT, protocol_port INTEGER, default_pool_id TEXT",
             indexes: ["loadbalancer_id"]),
         table(
             "pool", "\(balancing), loadbalancer_id TEXT, protocol TEXT, lb_algorithm TEXT, session_persistence TEXT",

@@ -46,7 +46,8 @@ struct Allocations {
         }
         // A guest configures these itself, whatever was requested.
         let isGateway = port.text("device_owner") == DeviceOwner.gateway
-        for subnet in eligible where Subnets.isAutomatic(subnet) && !result.contains(where: { $0.subnet == subnet.id }) {
+        for subnet in eligible where Subnets.isAutomatic(subnet) && !result.contains(where: { $0.subnet == subnet.id })
+        {
             let isKept = previous.contains { $0.subnet == subnet.id } && requests?.isEmpty == false
             guard requests == nil || isKept, isGateway || DeviceOwner.getsAutomaticAddresses(port) else { continue }
             result.append(try takeAutomatic(in: subnet, for: port))
@@ -70,7 +71,9 @@ struct Allocations {
         for (index, request) in requests.enumerated() {
             let subnet = try subnet(for: request, among: subnets, of: port)
             guard let address = IPAddress(request.text("ip_address")) else { continue }
-            if Subnets.isAutomatic(subnet), !DeviceOwner.isRouter(port), address != automaticAddress(of: port, in: subnet) {
+            if Subnets.isAutomatic(subnet), !DeviceOwner.isRouter(port),
+                address != automaticAddress(of: port, in: subnet)
+            {
                 guard previous.contains(FixedIP(subnet: subnet.id, address: address)) else {
                     throw Fault.invalidInput(
                         "IPv6 address \(address) cannot be assigned to a port: subnet \(subnet.id) is configured for "
@@ -97,7 +100,8 @@ struct Allocations {
     private func subnet(for request: JSONValue, among subnets: [Entity], of port: Entity) throws -> Entity {
         let (id, address) = (request.text("subnet_id"), IPAddress(request.text("ip_address")))
         func fits(_ subnet: Entity) -> Bool {
-            address.map { subnet.cidr.contains($0) && ($0.version == 6 || subnet.cidr.hosts.contains($0.value)) } ?? true
+            address.map { subnet.cidr.contains($0) && ($0.version == 6 || subnet.cidr.hosts.contains($0.value)) }
+                ?? true
         }
         guard !id.isEmpty else {
             guard let address else { throw Fault.invalidInput("IP allocation requires subnet_id or ip_address") }

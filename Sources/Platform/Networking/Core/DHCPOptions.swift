@@ -58,14 +58,17 @@ enum DHCPOptions {
         let candidates = known[version] ?? []
         guard let entry = candidates.first(where: { $0.names.contains(name) || $0.ovn == name }) else {
             throw Fault.invalidInput(
-                "the supported DHCP options for IPv\(version) are \(candidates.map { $0.names[0] }.joined(separator: ", "))")
+                "the supported DHCP options for IPv\(version) are \(candidates.map { $0.names[0] }.joined(separator: ", "))"
+            )
         }
         let parts = value.split(separator: ",").map { $0.filter { $0 != " " } }
         let addresses = parts.compactMap { IPAddress($0) }.filter { $0.version == version }
         var text: String?
         switch entry.form {
         case .address where parts.count == 1, .addresses where !parts.isEmpty:
-            if addresses.count == parts.count { text = "{" + addresses.map(\.description).joined(separator: ", ") + "}" }
+            if addresses.count == parts.count {
+                text = "{" + addresses.map(\.description).joined(separator: ", ") + "}"
+            }
         case .number(let maximum): text = Int(value).flatMap { (0...maximum).contains($0) ? "\($0)" : nil }
         case .string where !value.isEmpty:
             // OVN pastes the value into a flow action.

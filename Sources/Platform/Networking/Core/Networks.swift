@@ -142,7 +142,8 @@ enum Networks: Resource {
         let same = "provider_network_type = ? AND coalesce(provider_physical_network, '') = ?"
         if id == nil, isTunnel {
             network["provider:segmentation_id"] = .integer(try firstFree("provider_segmentation_id", type, tx))
-        } else if try tx.count("network", "\(same) AND coalesce(provider_segmentation_id, 0) = \(id ?? 0)", type, physical)
+        } else if try tx.count(
+            "network", "\(same) AND coalesce(provider_segmentation_id, 0) = \(id ?? 0)", type, physical)
             > 0
         {
             let name = isTunnel ? "TunnelIdInUse" : type == "vlan" ? "VlanIdInUse" : "FlatNetworkInUse"
@@ -150,7 +151,9 @@ enum Networks: Resource {
         }
         guard type == "gre" else { return }
         let tag = try firstFree("gre_tag", type, tx)
-        guard tag <= 4094 else { throw Fault.named(503, "NoNetworkAvailable", "A cloud has at most 4094 GRE networks.") }
+        guard tag <= 4094 else {
+            throw Fault.named(503, "NoNetworkAvailable", "A cloud has at most 4094 GRE networks.")
+        }
         network["gre_tag"] = .integer(tag)
     }
 

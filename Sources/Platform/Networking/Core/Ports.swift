@@ -69,7 +69,8 @@ enum Ports: Resource {
             port["security_groups"] = [try SecurityGroups.defaultGroup(of: port.project, tx)["id"]]
         }
         try settle(&port, from: blank, on: network, tx)
-        port.fixedIPs = try Allocations(tx).assign(port.given.contains("fixed_ips") ? port.list("fixed_ips") : nil, to: port)
+        port.fixedIPs = try Allocations(tx).assign(
+            port.given.contains("fixed_ips") ? port.list("fixed_ips") : nil, to: port)
     }
 
     static func update(_ port: inout Entity, from old: Entity, _ tx: Transaction) throws {
@@ -82,7 +83,8 @@ enum Ports: Resource {
         if port.changes("mac_address", from: old), !old.text("binding:host_id").isEmpty {
             throw Fault.named(409, "PortBound", "Port \(port.id) is bound, so its MAC address cannot change.")
         }
-        if port.changes("device_id", "device_owner", "binding:host_id", from: old), old.text("device_owner") == DeviceOwner.subport,
+        if port.changes("device_id", "device_owner", "binding:host_id", from: old),
+            old.text("device_owner") == DeviceOwner.subport,
             old["trunk_id"] != .null
         {
             throw Fault.named(409, "PortInUseAsSubPort", "Port \(port.id) is a subport of a trunk.")
@@ -116,7 +118,9 @@ enum Ports: Resource {
     static func createManaged(
         _ owner: String, device: String, on network: String, project: String, fixedIPs: JSONValue?, _ tx: Transaction
     ) throws -> Entity {
-        let body: JSONValue = ["network_id": .string(network), "device_owner": .string(owner), "device_id": .string(device)]
+        let body: JSONValue = [
+            "network_id": .string(network), "device_owner": .string(owner), "device_id": .string(device),
+        ]
         return try tx.elevated.create(
             Self.self, body.with(fixedIPs.map { [JSONMember("fixed_ips", $0)] } ?? []),
             preset: ["id": .string(UUIDText.make()), "project_id": .string(project)])
@@ -138,10 +142,14 @@ enum Ports: Resource {
             port.list("fixed_ips").map { entry in
                 let generated = "host-" + String(entry.text("ip_address").map { ".:".contains($0) ? "-" : $0 })
                 let host = hostName(of: port) ?? generated
-                return ["hostname": .string(host), "ip_address": entry["ip_address"] ?? .null, "fqdn": .string("\(host).\(domain)")]
+                return [
+                    "hostname": .string(host), "ip_address": entry["ip_address"] ?? .null,
+                    "fqdn": .string("\(host).\(domain)"),
+                ]
             })
         if tx.readsAll { view["binding:vif_details"] = PortBindings.details(port.text("binding:vif_type")) }
-        if port.text("device_owner") != DeviceOwner.subport, let trunk = try tx.find(Trunks.self, port.text("trunk_id")) {
+        if port.text("device_owner") != DeviceOwner.subport, let trunk = try tx.find(Trunks.self, port.text("trunk_id"))
+        {
             view["trunk_details"] = try Trunks.details(of: trunk, tx)
         }
     }
@@ -226,7 +234,10 @@ enum Ports: Resource {
             ("mac_address", port.changes("mac_address", from: old)),
             ("port_security_enabled", port.changes("port_security_enabled", from: old)),
             ("allowed_address_pairs", port.changes("allowed_address_pairs", from: old)),
-            ("device_owner", port.text("device_owner").hasPrefix("network:") && port.changes("device_owner", from: old)),
+            (
+                "device_owner",
+                port.text("device_owner").hasPrefix("network:") && port.changes("device_owner", from: old)
+            ),
             ("fixed_ips:ip_address", port.list("fixed_ips").contains { !known.contains($0.text("ip_address")) }),
         ]
         if let (name, _) = refused.first(where: \.1) { throw Fault.notAuthorized("update_port:\(name)") }
@@ -280,7 +291,8 @@ enum Ports: Resource {
         guard !port.flag("port_security_enabled") else { return }
         guard pairs.isEmpty else {
             throw Fault.named(
-                409, "AddressPairAndPortSecurityRequired", "Port security must be enabled to have allowed address pairs.")
+                409, "AddressPairAndPortSecurityRequired",
+                "Port security must be enabled to have allowed address pairs.")
         }
         guard !groups.isEmpty else { return }
         guard port.given.contains("security_groups") else {
@@ -293,7 +305,8 @@ enum Ports: Resource {
     }
 
     private static func isTaken(_ mac: String, on network: String, _ tx: Transaction) throws -> Bool {
-        try mac == SwitchTranslation.serviceMAC || tx.count("port", "network_id = ? AND mac_address = ?", network, mac) > 0
+        try mac == SwitchTranslation.serviceMAC
+            || tx.count("port", "network_id = ? AND mac_address = ?", network, mac) > 0
     }
 
     private static func unusedMAC(_ tx: Transaction) throws -> String {
@@ -305,7 +318,8 @@ enum Ports: Resource {
     }
 
     private static func reservedOwner(_ port: Entity) -> Fault {
-        .named(409, "UnsupportedPortDeviceOwner", "Only the service sets the device owner \(port.text("device_owner")).")
+        .named(
+            409, "UnsupportedPortDeviceOwner", "Only the service sets the device owner \(port.text("device_owner")).")
     }
 
     private static func inService(_ port: Entity) -> Fault {

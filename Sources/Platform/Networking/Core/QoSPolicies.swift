@@ -13,7 +13,9 @@ enum QoSPolicies: Resource {
     ]
 
     static func prepare(_ policy: inout Entity, _ tx: Transaction) throws { try checkDefault(policy, tx) }
-    static func update(_ policy: inout Entity, from old: Entity, _ tx: Transaction) throws { try checkDefault(policy, tx) }
+    static func update(_ policy: inout Entity, from old: Entity, _ tx: Transaction) throws {
+        try checkDefault(policy, tx)
+    }
 
     static func delete(_ policy: Entity, _ tx: Transaction) throws {
         for type in [Networks.self, Ports.self] as [any Resource.Type] {
@@ -54,12 +56,16 @@ enum QoSPolicies: Resource {
             default: return nil
             }
         }
-        return ["type": .string(name), "drivers": [["name": "OVNQosDriver", "supported_parameters": .array(parameters)]]]
+        return [
+            "type": .string(name), "drivers": [["name": "OVNQosDriver", "supported_parameters": .array(parameters)]],
+        ]
     }
 
     private static func checkDefault(_ policy: Entity, _ tx: Transaction) throws {
         let other = "project_id = ? AND is_default = 1 AND id <> ?"
-        guard policy.flag("is_default"), try tx.count("qos_policy", other, policy.project, policy.id) > 0 else { return }
+        guard policy.flag("is_default"), try tx.count("qos_policy", other, policy.project, policy.id) > 0 else {
+            return
+        }
         throw Fault.named(409, "QoSPolicyDefaultAlreadyExists", "The project already has a default QoS policy.")
     }
 }

@@ -44,7 +44,9 @@ enum SubnetPools: Resource {
 
     static func complete(_ view: inout [String: JSONValue], of pool: Entity, _ tx: Transaction) {
         // Neutron sends these as strings.
-        for name in ["default_prefixlen", "min_prefixlen", "max_prefixlen"] { view[name] = .string("\(pool.number(name))") }
+        for name in ["default_prefixlen", "min_prefixlen", "max_prefixlen"] {
+            view[name] = .string("\(pool.number(name))")
+        }
     }
 
     /// Address scopes decide where routers translate addresses.
@@ -105,12 +107,14 @@ enum SubnetPools: Resource {
         let (used, wanted) = (others.map(\.cidr), subnet.cidr)
         let found: IPPrefix? =
             if hasCIDR {
-                prefixes(of: pool).contains { $0.contains(wanted) } && !used.contains(where: wanted.overlaps) ? wanted : nil
+                prefixes(of: pool).contains { $0.contains(wanted) } && !used.contains(where: wanted.overlaps)
+                    ? wanted : nil
             } else {
                 prefixes(of: pool).lazy.compactMap { $0.firstFree(length: length, used: used) }.first
             }
         guard let found else {
-            throw Fault.named(409, "SubnetAllocationError", "Failed to allocate subnet: the pool has no such free range.")
+            throw Fault.named(
+                409, "SubnetAllocationError", "Failed to allocate subnet: the pool has no such free range.")
         }
         // The quota counts IPv4 addresses and IPv6 /64 networks.
         let project = subnet.project

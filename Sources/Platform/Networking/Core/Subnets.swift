@@ -72,7 +72,9 @@ enum Subnets: Resource {
                 "Subnets hosted on the same network must be allocated from the same subnet pool.")
         }
         guard version == 4 || network.number("mtu") >= 1280 else { throw mtuConflict }
-        if !subnet.given.contains("gateway_ip") { subnet["gateway_ip"] = JSONValue(cidr.address(cidr.hosts.lowerBound)) }
+        if !subnet.given.contains("gateway_ip") {
+            subnet["gateway_ip"] = JSONValue(cidr.address(cidr.hosts.lowerBound))
+        }
         if subnet.list("allocation_pools").isEmpty { subnet["allocation_pools"] = defaultPools(of: subnet) }
         try check(subnet)
         try tx.touch(Networks.self, network.id)
@@ -148,7 +150,9 @@ enum Subnets: Resource {
             if gateway.value < hosts.upperBound { ranges.append(gateway.value + 1...hosts.upperBound) }
         }
         return .array(
-            ranges.map { ["start": JSONValue(cidr.address($0.lowerBound)), "end": JSONValue(cidr.address($0.upperBound))] })
+            ranges.map {
+                ["start": JSONValue(cidr.address($0.lowerBound)), "end": JSONValue(cidr.address($0.upperBound))]
+            })
     }
 
     private static func check(_ subnet: Entity) throws {
@@ -182,12 +186,14 @@ enum Subnets: Resource {
             }
             guard isHost(start), isHost(end) else {
                 throw Fault.named(
-                    400, "OutOfBoundsAllocationPool", "The allocation pool \(range) spans beyond the subnet cidr \(cidr).")
+                    400, "OutOfBoundsAllocationPool",
+                    "The allocation pool \(range) spans beyond the subnet cidr \(cidr).")
             }
         }
         let pools = pools(of: subnet).sorted { $0.lowerBound < $1.lowerBound }
         guard !zip(pools, pools.dropFirst()).contains(where: { $0.overlaps($1) }) else {
-            throw Fault.named(409, "OverlappingAllocationPools", "Found overlapping allocation pools for subnet \(cidr).")
+            throw Fault.named(
+                409, "OverlappingAllocationPools", "Found overlapping allocation pools for subnet \(cidr).")
         }
         guard let gateway = subnet.address("gateway_ip") else { return }
         guard isHost(gateway) || cidr.version == 6 && cidr.contains(gateway) else {

@@ -12,7 +12,8 @@ enum Trunks: Resource {
         ])
     static let quota: String? = "trunk"
     private static let subports = ValueType.list(
-        .object([("port_id", .id), ("segmentation_type?", .choice(["vlan"])), ("segmentation_id?", .integer(1...4094))]),
+        .object([("port_id", .id), ("segmentation_type?", .choice(["vlan"])), ("segmentation_id?", .integer(1...4094))]
+        ),
         maxCount: 4094)
 
     static func prepare(_ trunk: inout Entity, _ tx: Transaction) throws {
@@ -29,7 +30,11 @@ enum Trunks: Resource {
     static func delete(_ trunk: Entity, _ tx: Transaction) throws {
         try requireEnabled(trunk)
         for port in try tx.all(Ports.self, "trunk_id = ?", trunk.id) {
-            if port.id == trunk.text("port_id") { try tx.set(Ports.self, port, ["trunk_id": nil]) } else { try detach(port, tx) }
+            if port.id == trunk.text("port_id") {
+                try tx.set(Ports.self, port, ["trunk_id": nil])
+            } else {
+                try detach(port, tx)
+            }
         }
     }
 
@@ -87,7 +92,8 @@ enum Trunks: Resource {
             }
             trunk["sub_ports"] = .array(trunk.list("sub_ports") + [entry])
             try tx.set(
-                Ports.self, port, ["trunk_id": trunk["id"], "device_id": trunk["id"], "device_owner": .string(DeviceOwner.subport)])
+                Ports.self, port,
+                ["trunk_id": trunk["id"], "device_id": trunk["id"], "device_owner": .string(DeviceOwner.subport)])
         }
     }
 

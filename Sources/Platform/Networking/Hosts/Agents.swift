@@ -24,7 +24,9 @@ enum Agents: Resource {
     /// In seconds: between stored heartbeats, and until an agent without one counts as dead.
     private static let (heartbeatInterval, timeout) = (15, 60)
 
-    static func isAlive(_ agent: Entity, _ tx: Transaction) -> Bool { Int(tx.now) - agent.number("heartbeat") < timeout }
+    static func isAlive(_ agent: Entity, _ tx: Transaction) -> Bool {
+        Int(tx.now) - agent.number("heartbeat") < timeout
+    }
 
     static func complete(_ view: inout [String: JSONValue], of agent: Entity, _ tx: Transaction) {
         func time(_ text: String) -> JSONValue { .string(String(text.dropLast().replacing("T", with: " "))) }
@@ -37,7 +39,9 @@ enum Agents: Resource {
             "chassis_name": agent["chassis"], "physical_networks": agent["physical_networks"],
             "tunnel_address": agent["tunnel_address"], "runs_ovn_databases": agent["is_central"],
         ]
-        for name in ["project_id", "tenant_id", "tags", "revision_number", "updated_at"] { view.removeValue(forKey: name) }
+        for name in ["project_id", "tenant_id", "tags", "revision_number", "updated_at"] {
+            view.removeValue(forKey: name)
+        }
     }
 
     static func filter(_ name: String, _ values: [String], _ tx: Transaction) throws -> Condition? {
@@ -70,7 +74,8 @@ enum Agents: Resource {
         ]
         let isCurrent = try context.read { tx in
             guard let agent = try tx.first(Self.self, "host = ?", report.host) else { return false }
-            return try values.allSatisfy { agent[$0] == $1 } && Int(tx.now) - agent.number("heartbeat") < heartbeatInterval
+            return try values.allSatisfy { agent[$0] == $1 }
+                && Int(tx.now) - agent.number("heartbeat") < heartbeatInterval
                 && (report.usesSiteDatabases || tx.count("agent", "is_central = 1") > 0)
         }
         if !isCurrent { try context.write { try store(report, values, $0) } }

@@ -36,14 +36,17 @@ enum PortBindings {
     }
 
     private static func create(_ port: Entity, _ call: Call, _ tx: Transaction) throws -> Reply {
-        let shape = ValueType.object([("host", .hostName), ("vnic_type?", .choice(["normal"])), ("profile?", .document)])
+        let shape = ValueType.object([
+            ("host", .hostName), ("vnic_type?", .choice(["normal"])), ("profile?", .document),
+        ])
         let request = try shape.convert(call.body["binding"] ?? .null, of: "binding")
         let host = request.text("host")
         guard !host.isEmpty, request["profile"]?.members?.isEmpty ?? true else {
             throw Fault.invalidInput("a binding needs a host, and shares the port's profile")
         }
         guard !hosts(of: port).contains(host), port["inactive_host"] == .null else {
-            throw Fault.named(409, "PortBindingAlreadyExists", "Port \(port.id) has a binding on \(host) or an inactive one.")
+            throw Fault.named(
+                409, "PortBindingAlreadyExists", "Port \(port.id) has a binding on \(host) or an inactive one.")
         }
         let changed =
             port.text("binding:host_id").isEmpty
@@ -55,7 +58,8 @@ enum PortBindings {
     private static func activate(_ port: Entity, _ call: Call, _ tx: Transaction) throws -> Reply {
         let (host, former) = (try host(call, of: port), port.text("binding:host_id"))
         guard host != former else {
-            throw Fault.named(409, "PortBindingAlreadyActive", "Binding for port \(port.id) on host \(host) is already active.")
+            throw Fault.named(
+                409, "PortBindingAlreadyActive", "Binding for port \(port.id) on host \(host) is already active.")
         }
         let moved = try tx.update(Ports.self, port, ["binding:host_id": .string(host)])
         let changed = try tx.set(Ports.self, moved, ["inactive_host": former.isEmpty ? .null : .string(former)])
@@ -64,7 +68,9 @@ enum PortBindings {
 
     private static func delete(_ port: Entity, _ call: Call, _ tx: Transaction) throws -> Reply {
         let isActive = try host(call, of: port) == port.text("binding:host_id")
-        try tx.set(Ports.self, port, isActive ? ["binding:host_id": "", "binding:vif_type": "unbound"] : ["inactive_host": .null])
+        try tx.set(
+            Ports.self, port,
+            isActive ? ["binding:host_id": "", "binding:vif_type": "unbound"] : ["inactive_host": .null])
         return .done
     }
 

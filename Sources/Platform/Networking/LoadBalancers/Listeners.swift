@@ -3,7 +3,8 @@ import PlatformKit
 
 /// TCP and UDP ports of a load balancer.
 enum Listeners: LoadBalancerPart {
-    static let kind = Kind("listener", "listeners", title: "Listener", hasWritableTags: true, Attribute.balancing + own + lacking)
+    static let kind = Kind(
+        "listener", "listeners", title: "Listener", hasWritableTags: true, Attribute.balancing + own + lacking)
     private static let own: [Attribute] = [
         Attribute("loadbalancer_id", .id, [.required, .fixed]), Attribute("protocol", .name, [.required, .fixed]),
         Attribute("protocol_port", .port, [.required, .fixed]), Attribute("default_pool_id", .nullable(.id)),
@@ -45,7 +46,8 @@ enum Listeners: LoadBalancerPart {
         let nested = listener["default_pool"]
         if nested != .null {
             // A name alone refers to one of the pools in the same request.
-            let named = nested.members?.count == 1
+            let named =
+                nested.members?.count == 1
                 ? try tx.first(Pools.self, "loadbalancer_id = ? AND name = ?", balancer.id, nested.text("name")) : nil
             let pool = try named ?? tx.create(Pools.self, nested.with([JSONMember("loadbalancer_id", balancer["id"])]))
             listener["default_pool_id"] = pool["id"]

@@ -60,13 +60,17 @@ enum LoadBalancers: Resource {
         } else {
             port = try createPort(for: balancer, tx)
         }
-        let fixed = port.fixedIPs.first { (subnet == nil || subnet == $0.subnet) && (address == nil || address == $0.address) }
+        let fixed = port.fixedIPs.first {
+            (subnet == nil || subnet == $0.subnet) && (address == nil || address == $0.address)
+        }
         guard let fixed, [.null, port["network_id"]].contains(balancer["vip_network_id"]) else {
-            throw Fault.invalid("The VIP's network, subnet, address and port do not belong together, or have no address.")
+            throw Fault.invalid(
+                "The VIP's network, subnet, address and port do not belong together, or have no address.")
         }
         let values: [String: JSONValue] = [
             "owns_port": .bool(balancer["vip_port_id"] == .null), "vip_port_id": port["id"], "provider": "ovn",
-            "vip_network_id": port["network_id"], "vip_subnet_id": .string(fixed.subnet), "vip_address": JSONValue(fixed.address),
+            "vip_network_id": port["network_id"], "vip_subnet_id": .string(fixed.subnet),
+            "vip_address": JSONValue(fixed.address),
         ]
         balancer.values.merge(values) { $1 }
     }
@@ -94,7 +98,8 @@ enum LoadBalancers: Resource {
     static func invalidate(_ balancer: Entity, _ tx: Transaction) throws {
         try markChanged(balancer.id, tx)
         try tx.markPending(.port, [balancer.text("vip_port_id")])
-        try tx.markPending(.floatingIP, tx.texts("SELECT id FROM floatingip WHERE port_id = ?", balancer.text("vip_port_id")))
+        try tx.markPending(
+            .floatingIP, tx.texts("SELECT id FROM floatingip WHERE port_id = ?", balancer.text("vip_port_id")))
     }
 
     /// Marks the load balancers that a router may carry, when one of its ports changes.
@@ -125,18 +130,27 @@ enum LoadBalancers: Resource {
 
     /// `[{"id": …}]` of the rows that have a value in a column.
     static func references(_ table: String, _ column: String, _ value: String, _ tx: Transaction) throws -> JSONValue {
-        .array(try tx.texts("SELECT id FROM \(table) WHERE \(column) = ? ORDER BY created_at, id", value).map { ["id": .string($0)] })
+        .array(
+            try tx.texts("SELECT id FROM \(table) WHERE \(column) = ? ORDER BY created_at, id", value).map {
+                ["id": .string($0)]
+            })
     }
 
     /// `GET /lbaas/loadbalancers/{id}/status`
     static func statusTree(of balancer: Entity, _ tx: Transaction) throws -> JSONValue {
         func node(_ entity: Entity, _ more: [String] = [], _ children: [JSONMember] = []) -> JSONValue {
-            .object((["id", "name", "provisioning_status", "operating_status"] + more).map { JSONMember($0, entity[$0]) } + children)
+            .object(
+                (["id", "name", "provisioning_status", "operating_status"] + more).map { JSONMember($0, entity[$0]) }
+                    + children)
         }
         let listeners = try tx.all(Listeners.self, "loadbalancer_id = ?", balancer.id).map { listener in
             let pools = try tx.all(Pools.self, "id = ?", listener.text("default_pool_id")).map { pool in
-                let members = try tx.all(Members.self, "pool_id = ?", pool.id).map { node($0, ["address", "protocol_port"]) }
-                let monitors = try tx.all(HealthMonitors.self, "pool_id = ?", pool.id).map { JSONMember("health_monitor", node($0, ["type"])) }
+                let members = try tx.all(Members.self, "pool_id = ?", pool.id).map {
+                    node($0, ["address", "protocol_port"])
+                }
+                let monitors = try tx.all(HealthMonitors.self, "pool_id = ?", pool.id).map {
+                    JSONMember("health_monitor", node($0, ["type"]))
+                }
                 return node(pool, [], [JSONMember("members", .array(members))] + monitors)
             }
             return node(listener, [], [JSONMember("pools", .array(pools))])
@@ -150,11 +164,16 @@ enum LoadBalancers: Resource {
             throw Fault.invalid("VIP must contain one of: vip_port_id, vip_network_id, vip_subnet_id.")
         }
         var body: JSONValue = [
-            "name": .string("ovn-lb-vip-\(balancer.id)"), "network_id": .string(network), "project_id": balancer["project_id"],
-            "device_owner": .string(DeviceOwner.loadBalancer), "device_id": .string("lb-\(balancer.id)"), "security_groups": [],
+            "name": .string("ovn-lb-vip-\(balancer.id)"), "network_id": .string(network),
+            "project_id": balancer["project_id"],
+            "device_owner": .string(DeviceOwner.loadBalancer), "device_id": .string("lb-\(balancer.id)"),
+            "security_groups": [],
         ]
         if subnet != nil || balancer["vip_address"] != .null {
-            body = body.with([JSONMember("fixed_ips", [["subnet_id": balancer["vip_subnet_id"], "ip_address": balancer["vip_address"]]])])
+            body = body.with([
+                JSONMember(
+                    "fixed_ips", [["subnet_id": balancer["vip_subnet_id"], "ip_address": balancer["vip_address"]]])
+            ])
         }
         return try tx.create(Ports.self, body)
     }

@@ -7,7 +7,8 @@ import SQL
 enum Pools: LoadBalancerPart {
     static let kind = Kind("pool", "pools", title: "Pool", hasWritableTags: true, Attribute.balancing + own + lacking)
     private static let own: [Attribute] = [
-        Attribute("loadbalancer_id", .nullable(.id), .fixed), Attribute("listener_id", .nullable(.id), [.fixed, .transient]),
+        Attribute("loadbalancer_id", .nullable(.id), .fixed),
+        Attribute("listener_id", .nullable(.id), [.fixed, .transient]),
         Attribute("protocol", .name, [.required, .fixed]),
         Attribute("lb_algorithm", .choice(["SOURCE_IP_PORT", "SOURCE_IP"]), .required),
         Attribute("session_persistence", .nullable(.object([("type", .choice(["SOURCE_IP"]))]))),
@@ -15,7 +16,8 @@ enum Pools: LoadBalancerPart {
         Attribute("healthmonitor", .nullable(.nested), [.fixed, .transient]), .unsupported("tls_enabled", false),
     ]
     private static let lacking: [Attribute] = [
-        "alpn_protocols", "ca_tls_container_ref", "crl_container_ref", "tls_ciphers", "tls_container_ref", "tls_versions",
+        "alpn_protocols", "ca_tls_container_ref", "crl_container_ref", "tls_ciphers", "tls_container_ref",
+        "tls_versions",
     ].map { .unsupported($0) }
 
     static func prepare(_ pool: inout Entity, _ tx: Transaction) throws {
@@ -28,7 +30,9 @@ enum Pools: LoadBalancerPart {
         guard try tx.count("pool", "loadbalancer_id = ?", id) < LoadBalancers.maxListeners else {
             throw Fault.conflict("A load balancer has at most \(LoadBalancers.maxListeners) pools.")
         }
-        guard listener?.text("default_pool_id").isEmpty ?? true else { throw Fault.conflict("The listener already has a pool.") }
+        guard listener?.text("default_pool_id").isEmpty ?? true else {
+            throw Fault.conflict("The listener already has a pool.")
+        }
     }
 
     static func created(_ pool: Entity, _ tx: Transaction) throws {
@@ -53,7 +57,8 @@ enum Pools: LoadBalancerPart {
         view["loadbalancers"] = [["id": pool["loadbalancer_id"]]]
         view["listeners"] = try LoadBalancers.references("listener", "default_pool_id", pool.id, tx)
         view["members"] = try LoadBalancers.references("member", "pool_id", pool.id, tx)
-        view["healthmonitor_id"] = JSONValue(try tx.texts("SELECT id FROM healthmonitor WHERE pool_id = ?", pool.id).first)
+        view["healthmonitor_id"] = JSONValue(
+            try tx.texts("SELECT id FROM healthmonitor WHERE pool_id = ?", pool.id).first)
     }
 }
 
@@ -63,7 +68,8 @@ enum Members: LoadBalancerPart {
         "member", "members", title: "Member", hasWritableTags: true,
         Attribute.balancing + [
             Attribute("loadbalancer_id", .id, .hidden), Attribute("pool_id", .id, .hidden),
-            Attribute("address", .address, [.required, .fixed]), Attribute("protocol_port", .port, [.required, .fixed]),
+            Attribute("address", .address, [.required, .fixed]),
+            Attribute("protocol_port", .port, [.required, .fixed]),
             Attribute("subnet_id", .nullable(.id), .fixed),
             // 0 takes no new connections. OVN has no other weights.
             Attribute("weight", .integer(0...1), default: 1), .unsupported("backup", false),
@@ -102,9 +108,13 @@ enum Members: LoadBalancerPart {
 
     /// `PUT /lbaas/pools/{id}/members`: members are matched by address and port.
     static func replace(in pool: Entity, _ call: Call, _ tx: Transaction) throws {
-        let wanted = try ValueType.list(.nested, maxCount: maxPerPool).convert(call.body["members"] ?? "missing", of: "members")
+        let wanted = try ValueType.list(.nested, maxCount: maxPerPool).convert(
+            call.body["members"] ?? "missing", of: "members")
         func key(_ address: JSONValue?, _ port: JSONValue?) throws -> [JSONValue] {
-            try [ValueType.address.convert(address ?? .null, of: "address"), ValueType.port.convert(port ?? .null, of: "protocol_port")]
+            try [
+                ValueType.address.convert(address ?? .null, of: "address"),
+                ValueType.port.convert(port ?? .null, of: "protocol_port"),
+            ]
         }
         let requests = try (wanted.array ?? []).map { (key: try key($0["address"], $0["protocol_port"]), body: $0) }
         var present: [[JSONValue]: Entity] = [:]
@@ -131,20 +141,27 @@ enum Members: LoadBalancerPart {
         let network = balancer.text("vip_network_id")
         let routed = try Routers.ports(on: network, tx).filter { $0.text("device_owner") == DeviceOwner.interface }
             .flatMap { try Routers.subnets(of: Routers.ports(of: $0.text("device_id"), tx), tx) }
-        return try (tx.all(Subnets.self, "network_id = ?", network) + routed.filter(tx.owns)).first { $0.cidr.contains(address) }?.id
+        return try (tx.all(Subnets.self, "network_id = ?", network) + routed.filter(tx.owns)).first {
+            $0.cidr.contains(address)
+        }?.id
     }
 }
 
 /// Probes that OVN sends to the members of a pool.
 enum HealthMonitors: LoadBalancerPart {
-    static let kind = Kind("healthmonitor", "healthmonitors", title: "HealthMonitor", hasWritableTags: true, Attribute.balancing + own + lacking)
+    static let kind = Kind(
+        "healthmonitor", "healthmonitors", title: "HealthMonitor", hasWritableTags: true,
+        Attribute.balancing + own + lacking)
     private static let own: [Attribute] = [
         Attribute("loadbalancer_id", .id, .hidden), Attribute("pool_id", .id, [.required, .fixed]),
         Attribute("type", .choice(["TCP", "UDP-CONNECT"]), [.required, .fixed]),
         Attribute("delay", .integer(1...86_400), .required), Attribute("timeout", .integer(1...86_400), .required),
-        Attribute("max_retries", .integer(1...10), .required), Attribute("max_retries_down", .integer(1...10), default: 3),
+        Attribute("max_retries", .integer(1...10), .required),
+        Attribute("max_retries_down", .integer(1...10), default: 3),
     ]
-    private static let lacking: [Attribute] = ["http_method", "url_path", "expected_codes", "http_version", "domain_name"].map { .unsupported($0) }
+    private static let lacking: [Attribute] = [
+        "http_method", "url_path", "expected_codes", "http_version", "domain_name",
+    ].map { .unsupported($0) }
 
     static func prepare(_ monitor: inout Entity, _ tx: Transaction) throws {
         let pool = try tx.owned(Pools.self, monitor.text("pool_id"))
@@ -181,7 +198,9 @@ enum HealthMonitors: LoadBalancerPart {
     static func settleSource(in subnetID: String, without leaving: String = "", _ tx: Transaction) throws {
         guard let subnet = try tx.find(Subnets.self, subnetID) else { return }
         let monitored = "subnet_id = ? AND id <> ? AND pool_id IN (SELECT pool_id FROM healthmonitor WHERE id <> ?)"
-        let (isNeeded, port) = (try tx.count("member", monitored, subnet.id, leaving, leaving) > 0, try source(in: subnet.id, tx))
+        let (isNeeded, port) = (
+            try tx.count("member", monitored, subnet.id, leaving, leaving) > 0, try source(in: subnet.id, tx)
+        )
         if let port, !isNeeded { try Ports.deleteManaged(port.id, tx) }
         guard port == nil, isNeeded else { return }
         _ = try Ports.createManaged(

@@ -55,8 +55,12 @@ struct BalancerTranslation {
         for pool in pools {
             let parts = try members.filter { $0.text("pool_id") == pool.id }.map { member in
                 guard member.number("weight") > 0 else { return add(member, "DRAINING") }
-                guard monitor(of: pool) != nil, let target = try probe(of: member, in: pool) else { return add(member, "NO_MONITOR") }
-                return add(member, ["online": "ONLINE", "offline": "ERROR", "error": "ERROR"][health[target.probe] ?? ""] ?? "OFFLINE")
+                guard monitor(of: pool) != nil, let target = try probe(of: member, in: pool) else {
+                    return add(member, "NO_MONITOR")
+                }
+                return add(
+                    member,
+                    ["online": "ONLINE", "offline": "ERROR", "error": "ERROR"][health[target.probe] ?? ""] ?? "OFFLINE")
             }
             ofPools[pool.id] = add(pool, combine(parts))
         }
@@ -68,23 +72,32 @@ struct BalancerTranslation {
 
     private func rows(of listener: Entity, at address: IPAddress, in parents: [RowKey]) throws -> [DesiredRow] {
         let pool = pools.first { $0.id == listener.text("default_pool_id") && $0.flag("admin_state_up") }
-        let active = members.filter { $0.text("pool_id") == pool?.id && $0.flag("admin_state_up") && $0.number("weight") > 0 }
+        let active = members.filter {
+            $0.text("pool_id") == pool?.id && $0.flag("admin_state_up") && $0.number("weight") > 0
+        }
         let front = address.with(port: listener.number("protocol_port"))
         let backends = active.compactMap { $0.address("address")?.with(port: $0.number("protocol_port")) }
-        let isSticky = pool.map { $0.text("lb_algorithm") == "SOURCE_IP" || $0["session_persistence"] != .null } ?? false
+        let isSticky =
+            pool.map { $0.text("lb_algorithm") == "SOURCE_IP" || $0["session_persistence"] != .null } ?? false
         var row = DesiredRow(
             RowKey(.loadBalancer, "\(listener.id)-\(address)"),
             [
-                "protocol": Datum(listener.text("protocol").lowercased()), "vips": Datum([front: backends.joined(separator: ",")]),
+                "protocol": Datum(listener.text("protocol").lowercased()),
+                "vips": Datum([front: backends.joined(separator: ",")]),
                 "selection_fields": Datum(isSticky ? ["ip_src"] : ["ip_src", "ip_dst", "tp_src", "tp_dst"]),
                 "options": Datum(["reject": "true"]),
             ], in: parents.map { ($0, "load_balancer") })
         guard let pool, let monitor = monitor(of: pool) else { return [row] }
         let targets = try active.compactMap { try probe(of: $0, in: pool) }
-        row.columns["ip_port_mappings"] = Datum(Dictionary(targets.map { ($0.probe.address, "\($0.probe.port):\($0.source)") }) { $1 })
-        let settings = ["interval": "delay", "timeout": "timeout", "success_count": "max_retries", "failure_count": "max_retries_down"]
+        row.columns["ip_port_mappings"] = Datum(
+            Dictionary(targets.map { ($0.probe.address, "\($0.probe.port):\($0.source)") }) { $1 })
+        let settings = [
+            "interval": "delay", "timeout": "timeout", "success_count": "max_retries",
+            "failure_count": "max_retries_down",
+        ]
         let check = DesiredRow(
-            RowKey(.healthCheck, row.key.name), ["vip": Datum(front), "options": Datum(settings.mapValues { "\(monitor.number($0))" })],
+            RowKey(.healthCheck, row.key.name),
+            ["vip": Datum(front), "options": Datum(settings.mapValues { "\(monitor.number($0))" })],
             in: [(row.key, "health_check")])
         return [row, check]
     }
@@ -95,12 +108,16 @@ struct BalancerTranslation {
 
     /// Probes pass security groups, so they go only to ports of the load balancer's own project.
     private func probe(of member: Entity, in pool: Entity) throws -> (probe: Probe, source: IPAddress)? {
-        guard let address = member.address("address"), let id = try Allocations(tx).holder(of: address, in: member.text("subnet_id")),
+        guard let address = member.address("address"),
+            let id = try Allocations(tx).holder(of: address, in: member.text("subnet_id")),
             try tx.find(Ports.self, id)?.project == balancer.project,
             let source = try HealthMonitors.source(in: member.text("subnet_id"), tx)?.fixedIPs.first?.address
         else { return nil }
         let transport = pool.text("protocol").lowercased()
-        return (Probe(port: id, address: "\(address)", protocolPort: member.number("protocol_port"), transport: transport), source)
+        return (
+            Probe(port: id, address: "\(address)", protocolPort: member.number("protocol_port"), transport: transport),
+            source
+        )
     }
 
     /// The routers with an interface on the VIP's subnet, or with a gateway there and a member behind them.
@@ -109,13 +126,17 @@ struct BalancerTranslation {
         return try Routers.ports(on: balancer.text("vip_network_id"), tx).filter { port in
             guard port.fixedIPs.contains(where: { $0.subnet == balancer.text("vip_subnet_id") }) else { return false }
             return try port.text("device_owner") == DeviceOwner.interface
-                || Routers.ports(of: port.text("device_id"), tx).contains { $0.id != port.id && $0.fixedIPs.contains { behind.contains($0.subnet) } }
+                || Routers.ports(of: port.text("device_id"), tx).contains {
+                    $0.id != port.id && $0.fixedIPs.contains { behind.contains($0.subnet) }
+                }
         }.map { $0.text("device_id") }
     }
 
     /// Connections are balanced on the client's own switch, and on a router only when they come through its gateway.
     private func parents(_ routers: [String]) throws -> [RowKey] {
-        let interfaces = try routers.flatMap { try Routers.ports(of: $0, tx) }.filter { $0.text("device_owner") == DeviceOwner.interface }
+        let interfaces = try routers.flatMap { try Routers.ports(of: $0, tx) }.filter {
+            $0.text("device_owner") == DeviceOwner.interface
+        }
         let networks = Set(interfaces.map { $0.text("network_id") } + [balancer.text("vip_network_id")])
         return networks.map(RowKey.network) + Set(routers).map(RowKey.router)
     }
@@ -126,10 +147,14 @@ struct BalancerTranslation {
         let length = try tx.get(Subnets.self, balancer.text("vip_subnet_id")).cidr.length
         let mac = try tx.get(Ports.self, balancer.text("vip_port_id")).text("mac_address")
         return [
-            DesiredRow(router), DesiredRow(port, ["mac": Datum(mac), "networks": Datum(["\(vip)/\(length)"])], in: [(router, "ports")]),
+            DesiredRow(router),
+            DesiredRow(port, ["mac": Datum(mac), "networks": Datum(["\(vip)/\(length)"])], in: [(router, "ports")]),
             DesiredRow(
                 RowKey(.switchPort, "vip-\(balancer.id)"),
-                ["type": Datum("router"), "addresses": Datum(["router"]), "options": Datum(["router-port": port.name])],
+                [
+                    "type": Datum("router"), "addresses": Datum(["router"]),
+                    "options": Datum(["router-port": port.name]),
+                ],
                 in: [(.network(balancer.text("vip_network_id")), "ports")]),
         ]
     }

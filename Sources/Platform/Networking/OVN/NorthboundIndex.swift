@@ -22,7 +22,9 @@ struct NorthboundIndex {
     /// The columns that the index needs in the replica, by table.
     static var monitoredColumns: [String: [String]] {
         var columns: [String: [String]] = [Table.switchPort.rawValue: ["up"]]
-        for table in Table.allCases { columns[table.rawValue, default: []] += table.columns + table.memberColumns + ["external_ids"] }
+        for table in Table.allCases {
+            columns[table.rawValue, default: []] += table.columns + table.memberColumns + ["external_ids"]
+        }
         return columns
     }
 
@@ -52,7 +54,11 @@ struct NorthboundIndex {
             guard let table = Table(rawValue: change.table) else { continue }
             for (column, uuid, isAdded) in change.references {
                 let membership = Membership(table: table, parent: change.uuid, column: column)
-                if isAdded { memberships[uuid, default: []].insert(membership) } else { memberships.remove(membership, from: uuid) }
+                if isAdded {
+                    memberships[uuid, default: []].insert(membership)
+                } else {
+                    memberships.remove(membership, from: uuid)
+                }
                 if let owner = rows[uuid]?.owner { touched.insert(owner) }
             }
         }
@@ -85,38 +91,54 @@ struct NorthboundIndex {
             writes += write(columns, to: row.key, id, of: owner, in: replica)
             for (key, column) in row.parents {
                 guard let parent = resolve(key) else { return nil }
-                if case .uuid(let uuid) = parent, obsolete.remove(Membership(table: key.table, parent: uuid, column: column)) != nil {
+                if case .uuid(let uuid) = parent,
+                    obsolete.remove(Membership(table: key.table, parent: uuid, column: column)) != nil
+                {
                     continue
                 }
                 links.append(Self.mutate(key.table, parent, column, "insert", id))
             }
-            links += obsolete.filter { rows[$0.parent] != nil }.map { Self.mutate($0.table, .uuid($0.parent), $0.column, "delete", id) }
+            links += obsolete.filter { rows[$0.parent] != nil }.map {
+                Self.mutate($0.table, .uuid($0.parent), $0.column, "delete", id)
+            }
         }
         for uuid in stale {
             guard let table = rows[uuid]?.key.table else { continue }
-            links += (memberships[uuid] ?? []).map { Self.mutate($0.table, .uuid($0.parent), $0.column, "delete", .uuid(uuid)) }
+            links += (memberships[uuid] ?? []).map {
+                Self.mutate($0.table, .uuid($0.parent), $0.column, "delete", .uuid(uuid))
+            }
             links.append(Self.operation("delete", table, .uuid(uuid)))
         }
         return writes + links
     }
 
-    private func write(_ given: [String: Datum], to key: RowKey, _ id: Atom, of owner: Owner, in replica: Replica) -> [JSONValue] {
+    private func write(_ given: [String: Datum], to key: RowKey, _ id: Atom, of owner: Owner, in replica: Replica)
+        -> [JSONValue]
+    {
         var columns = given
         if key.table.columns.contains("name") { columns["name"] = Datum(key.name) }
         guard case .uuid(let uuid) = id else {
             columns["external_ids"] = Datum([Self.ownerMark: owner.description, Self.nameMark: key.name])
             let row = JSONValue.object(columns.map { JSONMember($0, $1.json) })
-            return [["op": "insert", "table": .string(key.table.rawValue), "uuid-name": id.json.array?.last ?? .null, "row": row]]
+            return [
+                [
+                    "op": "insert", "table": .string(key.table.rawValue), "uuid-name": id.json.array?.last ?? .null,
+                    "row": row,
+                ]
+            ]
         }
         let present = replica.tables[key.table.rawValue]?[uuid] ?? [:]
         let changes: [JSONMember] = key.table.columns.compactMap { column in
             let wanted = columns[column] ?? replica.defaultValue(key.table.rawValue, column)
             return present[column] == wanted ? nil : JSONMember(column, wanted.json)
         }
-        return changes.isEmpty ? [] : [Self.operation("update", key.table, id).with([JSONMember("row", .object(changes))])]
+        return changes.isEmpty
+            ? [] : [Self.operation("update", key.table, id).with([JSONMember("row", .object(changes))])]
     }
 
-    private static func mutate(_ table: Table, _ row: Atom, _ column: String, _ verb: String, _ member: Atom) -> JSONValue {
+    private static func mutate(_ table: Table, _ row: Atom, _ column: String, _ verb: String, _ member: Atom)
+        -> JSONValue
+    {
         operation("mutate", table, row).with([JSONMember("mutations", [[.string(column), .string(verb), member.json]])])
     }
 

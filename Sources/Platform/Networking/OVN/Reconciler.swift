@@ -35,7 +35,8 @@ final class Reconciler {
     private static let pollMilliseconds: Int32 = 200
     private static let (retryNanoseconds, pingNanoseconds): (UInt64, UInt64) = (1_000_000_000, 15_000_000_000)
     private static let types: [Unit: any Resource.Type] = [
-        .network: Networks.self, .subnet: Subnets.self, .addressGroup: AddressGroups.self, .securityGroup: SecurityGroups.self,
+        .network: Networks.self, .subnet: Subnets.self, .addressGroup: AddressGroups.self,
+        .securityGroup: SecurityGroups.self,
         .rule: SecurityGroupRules.self, .router: Routers.self, .port: Ports.self, .floatingIP: FloatingIPs.self,
         .loadBalancer: LoadBalancers.self,
     ]
@@ -49,7 +50,8 @@ final class Reconciler {
             databases.southbound, certificates: databases.certificates, database: "OVN_Southbound",
             monitoring: ["Service_Monitor": ["logical_port", "ip", "port", "protocol", "status"]])
         for unit in Self.types.keys {
-            dirty.formUnion(try context.read { try $0.texts("SELECT id FROM \(unit.rawValue)") }.map { Owner(unit, $0) })
+            dirty.formUnion(
+                try context.read { try $0.texts("SELECT id FROM \(unit.rawValue)") }.map { Owner(unit, $0) })
         }
     }
 
@@ -90,7 +92,9 @@ final class Reconciler {
 
     private func readPending() throws -> [Owner: Int64] {
         let rows = try context.read { try $0.rows.rows("SELECT owner, serial FROM pending") }
-        return Dictionary(rows.compactMap { row in Owner(row.text("owner") ?? "").map { ($0, row.integer("serial") ?? 0) } }) { $1 }
+        return Dictionary(
+            rows.compactMap { row in Owner(row.text("owner") ?? "").map { ($0, row.integer("serial") ?? 0) } }
+        ) { $1 }
     }
 
     private func receive() throws {
@@ -103,12 +107,15 @@ final class Reconciler {
         health = [:]
         for row in (southbound.replica.tables["Service_Monitor"] ?? [:]).values {
             let probe = BalancerTranslation.Probe(
-                port: row["logical_port"]?.string ?? "", address: row["ip"]?.string ?? "", protocolPort: row["port"]?.integer ?? 0,
+                port: row["logical_port"]?.string ?? "", address: row["ip"]?.string ?? "",
+                protocolPort: row["port"]?.integer ?? 0,
                 transport: row["protocol"]?.string ?? "tcp")
             health[probe] = row["status"]?.string
         }
         let addresses = Set(Set(before.keys).union(health.keys).filter { before[$0] != health[$0] }.map(\.address))
-        let ids = try context.read { tx in try addresses.flatMap { try tx.texts("SELECT loadbalancer_id FROM member WHERE address = ?", $0) } }
+        let ids = try context.read { tx in
+            try addresses.flatMap { try tx.texts("SELECT loadbalancer_id FROM member WHERE address = ?", $0) }
+        }
         dirty.formUnion(ids.map { Owner(.loadBalancer, $0) })
     }
 
@@ -131,10 +138,13 @@ final class Reconciler {
         try context.database.write { [lease] rows in
             try lease.check(in: rows)
             for owner in done {
-                try rows.run("DELETE FROM pending WHERE owner = ? AND serial = ?", [.text("\(owner)"), .integer(pending[owner] ?? 0)])
+                try rows.run(
+                    "DELETE FROM pending WHERE owner = ? AND serial = ?",
+                    [.text("\(owner)"), .integer(pending[owner] ?? 0)])
             }
             // An owner that has changed again gets its status in the next pass.
-            for status in statuses where try rows.row("SELECT 1 FROM pending WHERE owner = ?", [.text("\(status.owner)")]) == nil {
+            for status in statuses
+            where try rows.row("SELECT 1 FROM pending WHERE owner = ?", [.text("\(status.owner)")]) == nil {
                 try rows.run(status.sql, status.values)
             }
         }
@@ -154,12 +164,15 @@ final class Reconciler {
         }
         do {
             if !operations.isEmpty { try northbound.transact(operations) }
-        } catch let error where error.isRefusal {
+        } catch {
+            guard error.isRefusal else { throw error }
             try receive()
             guard ready.count == 1 else { return try ready.flatMap { try apply([$0]) } }
             postponed.formUnion(ready)
             if reported.insert(ready[0]).inserted {
-                logger.error("OVN refused a change; it will be retried", metadata: ["resource": "\(ready[0])", "reason": "\(error)"])
+                logger.error(
+                    "OVN refused a change; it will be retried",
+                    metadata: ["resource": "\(ready[0])", "reason": "\(error)"])
             }
             return []
         }
@@ -191,7 +204,11 @@ final class Reconciler {
         guard let type = Self.types[owner.unit], let entity = try tx.find(type, owner.id) else { return [] }
         func set(_ column: String, of entity: Entity, to value: String) -> [Status] {
             guard entity.text(column) != value else { return [] }
-            return [Status(owner: owner, sql: "UPDATE \(entity.kind.table) SET \(column) = ? WHERE id = ?", values: [.text(value), .text(entity.id)])]
+            return [
+                Status(
+                    owner: owner, sql: "UPDATE \(entity.kind.table) SET \(column) = ? WHERE id = ?",
+                    values: [.text(value), .text(entity.id)])
+            ]
         }
         if owner.unit == .loadBalancer {
             return try BalancerTranslation(entity, tx).statuses(health: health).flatMap {
@@ -199,7 +216,9 @@ final class Reconciler {
             }
         }
         let row = index.row(RowKey(.switchPort, entity.id), in: northbound.replica)
-        let isActive = owner.unit == .port ? row?["up"]?.isTrue == true && row?["enabled"]?.isTrue == true : entity["router_id"] != .null
+        let isActive =
+            owner.unit == .port
+            ? row?["up"]?.isTrue == true && row?["enabled"]?.isTrue == true : entity["router_id"] != .null
         return set("status", of: entity, to: isActive ? "ACTIVE" : "DOWN")
     }
 }

@@ -20,39 +20,55 @@ enum RouterTranslation {
         var routes = router.list("routes").map { ($0.text("destination"), $0.text("nexthop")) }
         if let gateway {
             rows += try gatewayHosts(of: gateway, tx)
-            for (version, everything) in [(4, "0.0.0.0/0"), (6, "::/0")] where !routes.contains(where: { $0.0 == everything }) {
-                let subnet = try gateway.fixedIPs.first { $0.address.version == version }.map { try tx.get(Subnets.self, $0.subnet) }
+            for (version, everything) in [(4, "0.0.0.0/0"), (6, "::/0")]
+            where !routes.contains(where: { $0.0 == everything }) {
+                let subnet = try gateway.fixedIPs.first { $0.address.version == version }.map {
+                    try tx.get(Subnets.self, $0.subnet)
+                }
                 if let hop = subnet?["gateway_ip"].string { routes.append((everything, hop)) }
             }
-            if router.flag("enable_snat") { rows += try sourceNAT(for: ports.filter { $0.id != gateway.id }, at: gateway, in: key, tx) }
+            if router.flag("enable_snat") {
+                rows += try sourceNAT(for: ports.filter { $0.id != gateway.id }, at: gateway, in: key, tx)
+            }
         }
         return rows
             + routes.map { prefix, hop in
                 DesiredRow(
-                    RowKey(.staticRoute, "\(router.id) \(prefix) \(hop)"), ["ip_prefix": Datum(prefix), "nexthop": Datum(hop)],
+                    RowKey(.staticRoute, "\(router.id) \(prefix) \(hop)"),
+                    ["ip_prefix": Datum(prefix), "nexthop": Datum(hop)],
                     in: [(key, "static_routes")])
             }
     }
 
     static func rows(ofFloatingIP floating: Entity, _ tx: Transaction) throws -> [DesiredRow] {
-        guard let router = floating["router_id"].string, let external = floating.address("floating_ip_address") else { return [] }
+        guard let router = floating["router_id"].string, let external = floating.address("floating_ip_address") else {
+            return []
+        }
         if let port = floating["port_id"].string {
             // A load balancer takes the floating IP of its VIP as a second VIP.
             guard try tx.count("loadbalancer", "vip_port_id = ?", port) == 0 else { return [] }
             return [nat(floating.id, "dnat_and_snat", external, floating.text("fixed_ip_address"), in: .router(router))]
         }
-        let rules = Dictionary(grouping: try tx.all(PortForwardings.self, "floatingip_id = ?", floating.id)) { $0.text("protocol") }
+        let rules = Dictionary(grouping: try tx.all(PortForwardings.self, "floatingip_id = ?", floating.id)) {
+            $0.text("protocol")
+        }
         return rules.map { name, rules in
             let targets = rules.map {
-                (external.with(port: $0.number("external_port")), "\($0.text("internal_ip_address")):\($0.number("internal_port"))")
+                (
+                    external.with(port: $0.number("external_port")),
+                    "\($0.text("internal_ip_address")):\($0.number("internal_port"))"
+                )
             }
             return DesiredRow(
-                RowKey(.loadBalancer, "pf-\(floating.id)-\(name)"), ["protocol": Datum(name), "vips": Datum(Dictionary(targets) { $1 })],
+                RowKey(.loadBalancer, "pf-\(floating.id)-\(name)"),
+                ["protocol": Datum(name), "vips": Datum(Dictionary(targets) { $1 })],
                 in: [(.router(router), "load_balancer")])
         }
     }
 
-    private static func row(of port: Entity, in router: RowKey, hasGateway: Bool, _ tx: Transaction) throws -> DesiredRow {
+    private static func row(of port: Entity, in router: RowKey, hasGateway: Bool, _ tx: Transaction) throws
+        -> DesiredRow
+    {
         let network = try tx.get(Networks.self, port.text("network_id"))
         let subnets = try port.fixedIPs.map { try tx.get(Subnets.self, $0.subnet) }
         var columns = [
@@ -61,10 +77,13 @@ enum RouterTranslation {
         ]
         if port.text("device_owner") == DeviceOwner.interface {
             // Packets to the outside then reach the gateway's host on the physical network, at its full MTU.
-            if hasGateway, Networks.physicalNetwork(of: network) != nil { columns["options"] = Datum(["reside-on-redirect-chassis": "true"]) }
+            if hasGateway, Networks.physicalNetwork(of: network) != nil {
+                columns["options"] = Datum(["reside-on-redirect-chassis": "true"])
+            }
             if let mode = subnets.compactMap({ $0["ipv6_ra_mode"].string }).first {
                 columns["ipv6_ra_configs"] = Datum([
-                    "address_mode": mode.replacing("-", with: "_"), "send_periodic": "true", "mtu": "\(network.number("mtu"))",
+                    "address_mode": mode.replacing("-", with: "_"), "send_periodic": "true",
+                    "mtu": "\(network.number("mtu"))",
                 ])
             }
         }
@@ -79,14 +98,18 @@ enum RouterTranslation {
             (chassis + gateway.id).utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
         }
         let hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
-        return Set(hosts.map { $0.text("chassis") }).sorted { rank($0) < rank($1) }.prefix(maxGatewayHosts).enumerated().map {
-            DesiredRow(
-                RowKey(.gatewayChassis, "lrp-\(gateway.id)_\($1)"), ["chassis_name": Datum($1), "priority": Datum(maxGatewayHosts - $0)],
-                in: [(portKey(gateway.id), "gateway_chassis")])
-        }
+        return Set(hosts.map { $0.text("chassis") }).sorted { rank($0) < rank($1) }.prefix(maxGatewayHosts).enumerated()
+            .map {
+                DesiredRow(
+                    RowKey(.gatewayChassis, "lrp-\(gateway.id)_\($1)"),
+                    ["chassis_name": Datum($1), "priority": Datum(maxGatewayHosts - $0)],
+                    in: [(portKey(gateway.id), "gateway_chassis")])
+            }
     }
 
-    private static func sourceNAT(for interfaces: [Entity], at gateway: Entity, in router: RowKey, _ tx: Transaction) throws -> [DesiredRow] {
+    private static func sourceNAT(for interfaces: [Entity], at gateway: Entity, in router: RowKey, _ tx: Transaction)
+        throws -> [DesiredRow]
+    {
         guard let external = gateway.fixedIPs.first(where: { $0.address.version == 4 }) else { return [] }
         let scope = try SubnetPools.addressScope(of: tx.get(Subnets.self, external.subnet), tx)
         return try Routers.subnets(of: interfaces, tx)
@@ -94,9 +117,12 @@ enum RouterTranslation {
             .map { nat("\(router.name) \($0.id)", "snat", external.address, $0.text("cidr"), in: router) }
     }
 
-    private static func nat(_ name: String, _ type: String, _ external: IPAddress, _ inner: String, in router: RowKey) -> DesiredRow {
+    private static func nat(_ name: String, _ type: String, _ external: IPAddress, _ inner: String, in router: RowKey)
+        -> DesiredRow
+    {
         DesiredRow(
-            RowKey(.nat, name), ["type": Datum(type), "external_ip": Datum(external.description), "logical_ip": Datum(inner)],
+            RowKey(.nat, name),
+            ["type": Datum(type), "external_ip": Datum(external.description), "logical_ip": Datum(inner)],
             in: [(router, "nat")])
     }
 }

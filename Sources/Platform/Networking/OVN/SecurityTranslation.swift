@@ -31,7 +31,8 @@ enum SecurityTranslation {
     static func rows(ofAddressGroup group: Entity) -> [DesiredRow] {
         [4, 6].map { version in
             let addresses = group.texts("addresses").filter { IPPrefix($0)?.version == version }
-            return DesiredRow(RowKey(.addressSet, "\(addressSet(group.id))_ip\(version)"), ["addresses": Datum(addresses)])
+            return DesiredRow(
+                RowKey(.addressSet, "\(addressSet(group.id))_ip\(version)"), ["addresses": Datum(addresses)])
         }
     }
 
@@ -39,7 +40,9 @@ enum SecurityTranslation {
         let (isIngress, ip) = (rule.text("direction") == "ingress", rule.text("ethertype") == "IPv6" ? "ip6" : "ip4")
         let remote = "\(ip).\(isIngress ? "src" : "dst")"
         var terms = ["\(isIngress ? "outport" : "inport") == @\(portGroup(rule.text("security_group_id")).name)", ip]
-        if let prefix = IPPrefix(rule.text("remote_ip_prefix")), prefix.length > 0 { terms.append("\(remote) == \(prefix)") }
+        if let prefix = IPPrefix(rule.text("remote_ip_prefix")), prefix.length > 0 {
+            terms.append("\(remote) == \(prefix)")
+        }
         if let id = rule["remote_group_id"].string { terms.append("\(remote) == $\(portGroup(id).name)_\(ip)") }
         if let id = rule["remote_address_group_id"].string { terms.append("\(remote) == $\(addressSet(id))_\(ip)") }
         let (low, high) = (rule["port_range_min"].integer, rule["port_range_max"].integer)
@@ -62,11 +65,16 @@ enum SecurityTranslation {
 
     private static func addressSet(_ id: String) -> String { "ag_" + id.replacing("-", with: "_") }
 
-    private static func acl(_ name: String, in group: RowKey, _ priority: Int, _ match: String, _ action: String) -> DesiredRow {
+    private static func acl(_ name: String, in group: RowKey, _ priority: Int, _ match: String, _ action: String)
+        -> DesiredRow
+    {
         let direction = match.hasPrefix("inport") ? "from-lport" : "to-lport"
         return DesiredRow(
             RowKey(.acl, name),
-            ["priority": Datum(priority), "direction": Datum(direction), "match": Datum(match), "action": Datum(action)],
+            [
+                "priority": Datum(priority), "direction": Datum(direction), "match": Datum(match),
+                "action": Datum(action),
+            ],
             in: [(group, "acls")])
     }
 }

@@ -15,13 +15,15 @@ enum SwitchTranslation {
         // A local port exists on every host, and its packets never leave the host.
         let metadata = DesiredRow(
             RowKey(.switchPort, HostPlan.metadataPort(of: network.id)),
-            ["type": Datum("localport"), "addresses": Datum(["\(serviceMAC) \(HostPlan.metadataAddress)"])], in: [(key, "ports")])
+            ["type": Datum("localport"), "addresses": Datum(["\(serviceMAC) \(HostPlan.metadataAddress)"])],
+            in: [(key, "ports")])
         guard let physical = Networks.physicalNetwork(of: network) else { return [DesiredRow(key), metadata] }
         var uplink = DesiredRow(
             RowKey(.switchPort, "provnet-\(network.id)"),
             ["type": Datum("localnet"), "addresses": Datum(["unknown"]), "options": Datum(["network_name": physical])],
             in: [(key, "ports")])
-        uplink.columns["tag_request"] = (network["gre_tag"].integer ?? network["provider:segmentation_id"].integer).map { Datum($0) }
+        uplink.columns["tag_request"] = (network["gre_tag"].integer ?? network["provider:segmentation_id"].integer).map
+        { Datum($0) }
         return [DesiredRow(key), metadata, uplink]
     }
 
@@ -42,7 +44,9 @@ enum SwitchTranslation {
         guard !DeviceOwner.isRouter(port) else {
             var options = ["router-port": RouterTranslation.portKey(port.id).name]
             if port.text("device_owner") == DeviceOwner.gateway { options["nat-addresses"] = "router" }
-            row.columns.merge(["type": Datum("router"), "addresses": Datum(["router"]), "options": Datum(options)]) { $1 }
+            row.columns.merge(["type": Datum("router"), "addresses": Datum(["router"]), "options": Datum(options)]) {
+                $1
+            }
             return [row]
         }
         setAddresses(of: port, in: &row)
@@ -55,19 +59,23 @@ enum SwitchTranslation {
         let (mac, own) = (port.text("mac_address"), port.fixedIPs.map(\.address.description))
         // Without any address, OVN would let the port use all.
         var allowed = [mac: own.isEmpty ? ["0.0.0.0"] : own]
-        for pair in port.list("allowed_address_pairs") { allowed[pair.text("mac_address"), default: []].append(pair.text("ip_address")) }
+        for pair in port.list("allowed_address_pairs") {
+            allowed[pair.text("mac_address"), default: []].append(pair.text("ip_address"))
+        }
         let isSecured = port.flag("port_security_enabled")
         let others = !isSecured || allowed.count > 1 ? ["unknown"] : []
         row.columns["addresses"] = Datum([([mac] + own).joined(separator: " ")] + others)
         guard isSecured else { return }
         row.columns["port_security"] = Datum(allowed.map { ([$0] + $1).joined(separator: " ") })
-        row.parents += ([SecurityTranslation.dropGroup] + port.texts("security_groups").map(SecurityTranslation.portGroup))
+        row.parents +=
+            ([SecurityTranslation.dropGroup] + port.texts("security_groups").map(SecurityTranslation.portGroup))
             .map { ($0, "ports") }
     }
 
     private static func setBinding(of port: Entity, in row: inout DesiredRow, _ tx: Transaction) throws {
         let hosts = PortBindings.hosts(of: port)
-        if port.text("device_owner") == DeviceOwner.subport, let trunk = try tx.find(Trunks.self, port.text("trunk_id")) {
+        if port.text("device_owner") == DeviceOwner.subport, let trunk = try tx.find(Trunks.self, port.text("trunk_id"))
+        {
             let entry = trunk.list("sub_ports").first { $0.text("port_id") == port.id }
             row.columns["parent_name"] = Datum(trunk.text("port_id"))
             row.columns["tag_request"] = entry?["segmentation_id"]?.integer.map { Datum($0) }
@@ -87,7 +95,9 @@ enum SwitchTranslation {
     }
 
     /// Points a port to its subnets' DHCP options, or returns a copy of them with the port's own.
-    private static func dhcpRows(of port: Entity, on network: Entity, for row: inout DesiredRow, _ tx: Transaction) throws -> [DesiredRow] {
+    private static func dhcpRows(of port: Entity, on network: Entity, for row: inout DesiredRow, _ tx: Transaction)
+        throws -> [DesiredRow]
+    {
         var rows: [DesiredRow] = []
         for fixed in port.fixedIPs {
             let (version, subnet) = (fixed.address.version, try tx.get(Subnets.self, fixed.subnet))
@@ -97,7 +107,9 @@ enum SwitchTranslation {
             row.references[column] = RowKey(.dhcpOptions, subnet.id)
             guard !extra.isEmpty else { continue }
             var own = options.merging(extra) { $1 }
-            if let router = extra["router"]?.dropFirst().prefix(while: { !",}".contains($0) }), extra["classless_static_route"] == nil {
+            if let router = extra["router"]?.dropFirst().prefix(while: { !",}".contains($0) }),
+                extra["classless_static_route"] == nil
+            {
                 own["classless_static_route"] = routes(of: subnet, gateway: String(router))
             }
             rows.append(dhcpRow("\(port.id)-v\(version)", subnet, own))
@@ -134,7 +146,9 @@ enum SwitchTranslation {
     /// Clients that take these routes ignore the router option (RFC 3442), so the default route is among them.
     private static func routes(of subnet: Entity, gateway: String?) -> String {
         var routes = subnet.list("host_routes").map { "\($0.text("destination")),\($0.text("nexthop"))" }
-        if let gateway, !routes.contains(where: { $0.hasPrefix("0.0.0.0/0,") }) { routes.append("0.0.0.0/0,\(gateway)") }
+        if let gateway, !routes.contains(where: { $0.hasPrefix("0.0.0.0/0,") }) {
+            routes.append("0.0.0.0/0,\(gateway)")
+        }
         return "{" + (["\(HostPlan.metadataAddress)/32,0.0.0.0"] + routes).joined(separator: ", ") + "}"
     }
 
@@ -146,14 +160,17 @@ enum SwitchTranslation {
         for fixed in port.fixedIPs where fixed.address.version == 4 {
             records["\(fixed.address)".split(separator: ".").reversed().joined(separator: ".") + ".in-addr.arpa"] = full
         }
-        return [DesiredRow(RowKey(.dns, port.id), ["records": Datum(records)], in: [(.network(network.id), "dns_records")])]
+        return [
+            DesiredRow(RowKey(.dns, port.id), ["records": Datum(records)], in: [(.network(network.id), "dns_records")])
+        ]
     }
 
     private static func qosRows(of port: Entity, on network: Entity, _ tx: Transaction) throws -> [DesiredRow] {
         guard let policy = port["qos_policy_id"].string ?? network["qos_policy_id"].string else { return [] }
         let limits = try tx.all(BandwidthLimitRules.self, "qos_policy_id = ?", policy)
         let mark = try tx.first(DSCPMarkingRules.self, "qos_policy_id = ?", policy)
-        return [("egress", "from-lport", "inport"), ("ingress", "to-lport", "outport")].compactMap { name, direction, field in
+        return [("egress", "from-lport", "inport"), ("ingress", "to-lport", "outport")].compactMap {
+            name, direction, field in
             var columns: [String: Datum] = [:]
             if let limit = limits.first(where: { $0.text("direction") == name }) {
                 let values = ["rate": limit.number("max_kbps"), "burst": limit.number("max_burst_kbps")]
@@ -161,7 +178,10 @@ enum SwitchTranslation {
             }
             if let mark, name == "egress" { columns["action"] = Datum(numbers: ["dscp": mark.number("dscp_mark")]) }
             guard !columns.isEmpty else { return nil }
-            columns.merge(["priority": Datum(qosPriority), "direction": Datum(direction), "match": Datum("\(field) == \"\(port.id)\"")]) { $1 }
+            columns.merge([
+                "priority": Datum(qosPriority), "direction": Datum(direction),
+                "match": Datum("\(field) == \"\(port.id)\""),
+            ]) { $1 }
             return DesiredRow(RowKey(.qos, "\(port.id)-\(name)"), columns, in: [(.network(network.id), "qos_rules")])
         }
     }

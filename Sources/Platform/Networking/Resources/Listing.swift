@@ -68,7 +68,9 @@ struct Listing {
     }
 
     private func filter(_ attribute: Attribute, _ values: [String]) throws -> Condition {
-        if attribute.options.contains(.linked) { return (links(attribute.name, values, "> 0"), values.map { .text($0) }) }
+        if attribute.options.contains(.linked) {
+            return (links(attribute.name, values, "> 0"), values.map { .text($0) })
+        }
         let converted: [JSONValue] = try values.map { text in
             switch attribute.type.base {
             case .bool: return try attribute.type.convert(.string(text), of: attribute.name)

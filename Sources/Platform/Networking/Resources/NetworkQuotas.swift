@@ -49,15 +49,19 @@ struct NetworkQuotas: Sendable {
 
     private func view(_ limits: [String: Int]) -> JSONValue {
         let older = Self.aliases.compactMap { alias, name in limits[name].map { (key: alias, value: $0) } }
-        return .object((Array(limits) + older).sorted { $0.key < $1.key }.map { JSONMember($0.key, .integer($0.value)) })
+        return .object(
+            (Array(limits) + older).sorted { $0.key < $1.key }.map { JSONMember($0.key, .integer($0.value)) })
     }
 
     private func list(_ call: Call) throws -> Reply {
         try context.read(call) { tx in
             let names = defaults.keys.map { "'\($0)'" }.joined(separator: ", ")
-            let projects = try tx.texts("SELECT DISTINCT project_id FROM quota WHERE resource IN (\(names)) ORDER BY project_id")
+            let projects = try tx.texts(
+                "SELECT DISTINCT project_id FROM quota WHERE resource IN (\(names)) ORDER BY project_id")
             let views = try projects.filter { call.query("project_id") ?? $0 == $0 }.map {
-                view(try limits(of: $0, tx)).with([JSONMember("project_id", .string($0)), JSONMember("tenant_id", .string($0))])
+                view(try limits(of: $0, tx)).with([
+                    JSONMember("project_id", .string($0)), JSONMember("tenant_id", .string($0)),
+                ])
             }
             return Reply(200, ["quotas": .array(views)])
         }
@@ -89,7 +93,8 @@ struct NetworkQuotas: Sendable {
                 }
                 let used = try tx.count(name, "project_id = ?", project)
                 guard limit < 0 || limit >= used || body["force"] == true || body["check_limit"] == false else {
-                    throw Fault.badRequest("Quota limit \(limit) for \(name) is below the \(used) in use. Use force to set it.")
+                    throw Fault.badRequest(
+                        "Quota limit \(limit) for \(name) is below the \(used) in use. Use force to set it.")
                 }
                 try Quotas.set([name: limit], of: project, in: tx.rows)
             }

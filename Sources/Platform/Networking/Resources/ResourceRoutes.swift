@@ -131,7 +131,8 @@ struct ResourceRoutes: Sendable {
             change("PUT", "/tags", "update_tags") { Reply(200, try store(requested($1), $0, $2)) },
             change("POST", "/tags", "create_tags") { Reply(200, try store($0.list("tags") + requested($1), $0, $2)) },
             change("PUT", "/tags/{tag}", "update_tags") { entity, call, tx in
-                _ = try store(entity.list("tags").filter { $0.string != call["tag"] } + [.string(call["tag"])], entity, tx)
+                _ = try store(
+                    entity.list("tags").filter { $0.string != call["tag"] } + [.string(call["tag"])], entity, tx)
                 return Reply(201)
             },
             change("DELETE", "/tags", "delete_tags") { entity, _, tx in

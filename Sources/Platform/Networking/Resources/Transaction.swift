@@ -97,7 +97,9 @@ struct Transaction {
         for attribute in type.kind.stored where !attribute.options.contains(.hidden) {
             if readsAll || !attribute.options.contains(.adminView) { view[attribute.name] = entity[attribute.name] }
         }
-        for attribute in type.kind.attributes { if case .only(let value) = attribute.type { view[attribute.name] = value } }
+        for attribute in type.kind.attributes {
+            if case .only(let value) = attribute.type { view[attribute.name] = value }
+        }
         if type.isShareable, !entity.flag("shared"), entity.project != project {
             view["shared"] = .bool(try RBACPolicies.isShared(entity.id, with: project, self))
         }

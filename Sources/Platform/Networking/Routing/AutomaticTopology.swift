@@ -20,9 +20,11 @@ enum AutomaticTopology {
         var subnets: [Entity] = []
         for version in Set(versions + [4]).sorted() {
             let range =
-                versions.contains(version) ? JSONMember("use_default_subnetpool", true) : JSONMember("cidr", fallbackRange)
+                versions.contains(version)
+                ? JSONMember("use_default_subnetpool", true) : JSONMember("cidr", fallbackRange)
             let body: JSONValue = [
-                "name": .string("auto_allocated_subnet_v\(version)"), "network_id": network["id"], "ip_version": .integer(version),
+                "name": .string("auto_allocated_subnet_v\(version)"), "network_id": network["id"],
+                "ip_version": .integer(version),
             ]
             subnets.append(try own.create(Subnets.self, body.with([range])))
         }
@@ -70,6 +72,9 @@ enum AutomaticTopology {
         }
         try own.create(
             Subnets.self,
-            ["name": "public", "network_id": network["id"], "ip_version": 4, "cidr": JSONValue(range), "enable_dhcp": false])
+            [
+                "name": "public", "network_id": network["id"], "ip_version": 4, "cidr": JSONValue(range),
+                "enable_dhcp": false,
+            ])
     }
 }

@@ -24,14 +24,16 @@ enum FloatingIPs: Resource {
         try Routers.requireExternal(network, tx)
         let subnets = try tx.all(Subnets.self, "network_id = ? AND ip_version = 4", network)
         let (subnet, address) = (floating["subnet_id"].string, floating.address("floating_ip_address"))
-        guard !subnets.isEmpty, subnet == nil || subnets.contains(where: { $0.id == subnet }), address?.version ?? 4 == 4
+        guard !subnets.isEmpty, subnet == nil || subnets.contains(where: { $0.id == subnet }),
+            address?.version ?? 4 == 4
         else { throw Fault.badRequest("Floating IPs need an IPv4 subnet of network \(network).") }
         let request: JSONValue = ["subnet_id": floating["subnet_id"], "ip_address": floating["floating_ip_address"]]
         var port = try Ports.createManaged(
             DeviceOwner.floatingIP, device: floating.id, on: network, project: "",
             fixedIPs: subnet == nil && address == nil ? nil : [request], tx)
         guard let fixed = port.fixedIPs.first(where: { $0.address.version == 4 }) else {
-            throw Fault.named(400, "ExternalIpAddressExhausted", "Unable to find any IP address on external network \(network).")
+            throw Fault.named(
+                400, "ExternalIpAddressExhausted", "Unable to find any IP address on external network \(network).")
         }
         if port.fixedIPs.count > 1 {
             let old = port
@@ -45,7 +47,8 @@ enum FloatingIPs: Resource {
     static func update(_ floating: inout Entity, from old: Entity, _ tx: Transaction) throws {
         guard floating.changes("port_id", "fixed_ip_address", from: old) else { return }
         guard try tx.count("port_forwarding", "floatingip_id = ?", floating.id) == 0 else {
-            throw Fault.named(409, "FipInUseByPortForwarding", "Floating IP \(floating.id) is in use by port forwardings.")
+            throw Fault.named(
+                409, "FipInUseByPortForwarding", "Floating IP \(floating.id) is in use by port forwardings.")
         }
         if !floating.given.contains("fixed_ip_address") { floating["fixed_ip_address"] = .null }
         try associate(&floating, tx)
@@ -59,15 +62,20 @@ enum FloatingIPs: Resource {
     static func complete(_ view: inout [String: JSONValue], of floating: Entity, _ tx: Transaction) throws {
         let names = ["name", "network_id", "mac_address", "admin_state_up", "status", "device_id", "device_owner"]
         view["port_details"] =
-            try tx.find(Ports.self, floating.text("port_id")).map { port in .object(names.map { JSONMember($0, port[$0]) }) }
+            try tx.find(Ports.self, floating.text("port_id")).map { port in
+                .object(names.map { JSONMember($0, port[$0]) })
+            }
             ?? .null
         view["port_forwardings"] = .array(
-            try tx.all(PortForwardings.self, "floatingip_id = ?", floating.id).map { try tx.view(PortForwardings.self, $0) })
+            try tx.all(PortForwardings.self, "floatingip_id = ?", floating.id).map {
+                try tx.view(PortForwardings.self, $0)
+            })
     }
 
     static func invalidate(_ floating: Entity, _ tx: Transaction) throws {
         try tx.markPending(.floatingIP, [floating.id])
-        try tx.markPending(.loadBalancer, tx.texts("SELECT id FROM loadbalancer WHERE vip_port_id = ?", floating.text("port_id")))
+        try tx.markPending(
+            .loadBalancer, tx.texts("SELECT id FROM loadbalancer WHERE vip_port_id = ?", floating.text("port_id")))
     }
 
     /// The addresses that a router translates floating IPs to.
@@ -88,7 +96,9 @@ enum FloatingIPs: Resource {
         guard tx.isAdmin || port.project == floating.project else {
             throw Fault.badRequest("Port \(port.id) belongs to another project than the floating IP.")
         }
-        guard !DeviceOwner.isManaged(port) else { throw Fault.badRequest("Port \(port.id) belongs to a router or a service.") }
+        guard !DeviceOwner.isManaged(port) else {
+            throw Fault.badRequest("Port \(port.id) belongs to a router or a service.")
+        }
         let candidates = port.fixedIPs.filter { $0.address.version == 4 && (wanted == nil || $0.address == wanted) }
         guard let fixed = candidates.first, candidates.count == 1 else {
             throw Fault.badRequest(
@@ -104,7 +114,8 @@ enum FloatingIPs: Resource {
                     "port", "device_id = ? AND device_owner = ? AND network_id = ?", interface.text("device_id"),
                     DeviceOwner.gateway, floating.text("floating_network_id")) > 0
         }
-        guard let interface = routers.first(where: { $0.fixedIPs.contains { $0.address == gateway } }) ?? routers.first else {
+        guard let interface = routers.first(where: { $0.fixedIPs.contains { $0.address == gateway } }) ?? routers.first
+        else {
             throw Fault.named(
                 404, "ExternalGatewayForFloatingIPNotFound",
                 "External network \(floating.text("floating_network_id")) is not reachable from subnet \(fixed.subnet). "
@@ -124,7 +135,9 @@ enum FloatingIPs: Resource {
         }
         let (address, router) = try path(from: floating, to: port, at: floating.address("fixed_ip_address"), tx)
         let same = "port_id = ? AND fixed_ip_address = ? AND floating_network_id = ? AND id <> ?"
-        guard try tx.count("floatingip", same, port, "\(address)", floating.text("floating_network_id"), floating.id) == 0,
+        guard
+            try tx.count("floatingip", same, port, "\(address)", floating.text("floating_network_id"), floating.id)
+                == 0,
             try tx.count("port_forwarding", "internal_port_id = ? AND internal_ip_address = ?", port, "\(address)") == 0
         else {
             throw Fault.named(
@@ -151,7 +164,9 @@ enum PortForwardings: Resource {
 
     static func delete(_ rule: Entity, _ tx: Transaction) throws {
         guard try tx.count("port_forwarding", "floatingip_id = ?", rule.text("floatingip_id")) == 1 else { return }
-        try tx.set(FloatingIPs.self, tx.get(FloatingIPs.self, rule.text("floatingip_id")), ["router_id": nil, "status": "DOWN"])
+        try tx.set(
+            FloatingIPs.self, tx.get(FloatingIPs.self, rule.text("floatingip_id")),
+            ["router_id": nil, "status": "DOWN"])
     }
 
     static func invalidate(_ rule: Entity, _ tx: Transaction) throws {
@@ -161,8 +176,12 @@ enum PortForwardings: Resource {
     private static func check(_ rule: Entity, _ tx: Transaction) throws {
         let floating = try tx.get(FloatingIPs.self, rule.text("floatingip_id"))
         let (port, address) = (rule.text("internal_port_id"), rule.text("internal_ip_address"))
-        guard floating["port_id"] == .null, try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", port, address) == 0
-        else { throw Fault.named(409, "FloatingIPPortAlreadyAssociated", "The floating IP or the port is already associated.") }
+        guard floating["port_id"] == .null,
+            try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", port, address) == 0
+        else {
+            throw Fault.named(
+                409, "FloatingIPPortAlreadyAssociated", "The floating IP or the port is already associated.")
+        }
         let router = try FloatingIPs.path(from: floating, to: port, at: IPAddress(address), tx).router
         let others = try tx.all(Self.self, "floatingip_id = ? AND id <> ?", floating.id, rule.id)
         guard others.isEmpty || floating.text("router_id") == router else {

@@ -28,7 +28,9 @@ enum Routers: Resource {
 
     /// The ports that routers have on a network.
     static func ports(on network: String, _ tx: Transaction) throws -> [Entity] {
-        try tx.all(Ports.self, "device_owner IN (?, ?) AND network_id = ?", DeviceOwner.interface, DeviceOwner.gateway, network)
+        try tx.all(
+            Ports.self, "device_owner IN (?, ?) AND network_id = ?", DeviceOwner.interface, DeviceOwner.gateway, network
+        )
     }
 
     static func prepare(_ router: inout Entity, _ tx: Transaction) throws {
@@ -52,7 +54,10 @@ enum Routers: Resource {
         view["availability_zones"] = JSONValue([Agents.zone])
         view["external_gateway_info"] =
             try tx.find(Ports.self, router.text("gateway_port_id")).map {
-                ["network_id": $0["network_id"], "enable_snat": router["enable_snat"], "external_fixed_ips": $0["fixed_ips"]]
+                [
+                    "network_id": $0["network_id"], "enable_snat": router["enable_snat"],
+                    "external_fixed_ips": $0["fixed_ips"],
+                ]
             } ?? .null
     }
 
@@ -61,13 +66,16 @@ enum Routers: Resource {
     /// `add_router_interface`
     static func addInterface(_ router: Entity, _ body: JSONValue, _ tx: Transaction) throws -> Reply {
         let (subnetID, portID) = try interfaceRequest(body)
-        guard subnetID == nil || portID == nil else { throw Fault.badRequest("Cannot specify both subnet-id and port-id") }
+        guard subnetID == nil || portID == nil else {
+            throw Fault.badRequest("Cannot specify both subnet-id and port-id")
+        }
         let attached = try subnets(of: ports(of: router.id, tx), tx)
         let port: Entity
         if let subnetID {
             let subnet = try tx.visible(Subnets.self, subnetID)
             guard tx.owns(subnet) else {
-                throw Fault.badRequest("Cannot add interface to router because subnet \(subnet.id) is not owned by the project")
+                throw Fault.badRequest(
+                    "Cannot add interface to router because subnet \(subnet.id) is not owned by the project")
             }
             guard let gateway = subnet.address("gateway_ip") else {
                 throw Fault.badRequest("Subnet for router interface must have a gateway IP")
@@ -79,7 +87,8 @@ enum Routers: Resource {
         } else {
             let free = try tx.owned(Ports.self, portID ?? "")
             guard free.text("device_id").isEmpty, free.text("binding:host_id").isEmpty, free["trunk_id"] == .null,
-                try tx.count("loadbalancer", "vip_port_id = ?", free.id) + tx.count("floatingip", "port_id = ?", free.id) == 0
+                try tx.count("loadbalancer", "vip_port_id = ?", free.id)
+                    + tx.count("floatingip", "port_id = ?", free.id) == 0
             else { throw Fault.named(409, "PortInUse", "Port \(free.id) is in use by another device.") }
             guard !free.fixedIPs.isEmpty else { throw Fault.badRequest("Router port must have at least one fixed IP") }
             try checkOverlap(subnets(of: [free], tx), with: attached, of: router)
@@ -113,7 +122,8 @@ enum Routers: Resource {
         let translated = try FloatingIPs.internalAddresses(behind: router.id, tx)
         for subnet in try leaving.map({ try tx.get(Subnets.self, $0.subnet) }) {
             let hops = router.list("routes").compactMap { IPAddress($0.text("nexthop")) }
-            for (name, addresses) in [("FloatingIP", translated), ("Route", hops)] where addresses.contains(where: subnet.cidr.contains) {
+            for (name, addresses) in [("FloatingIP", translated), ("Route", hops)]
+            where addresses.contains(where: subnet.cidr.contains) {
                 throw Fault.named(
                     409, "RouterInterfaceInUseBy\(name)",
                     "Router interface for subnet \(subnet.id) on router \(router.id) cannot be deleted, as it is "
@@ -147,7 +157,9 @@ enum Routers: Resource {
 
     private static func interfaceRequest(_ body: JSONValue) throws -> (subnet: String?, port: String?) {
         let request = try ValueType.object([("subnet_id?", .id), ("port_id?", .id)]).convert(body, of: "the interface")
-        guard request.members?.isEmpty == false else { throw Fault.badRequest("Either subnet_id or port_id must be specified") }
+        guard request.members?.isEmpty == false else {
+            throw Fault.badRequest("Either subnet_id or port_id must be specified")
+        }
         return (request["subnet_id"]?.string, request["port_id"]?.string)
     }
 
@@ -156,8 +168,10 @@ enum Routers: Resource {
         return Reply(
             200,
             [
-                "id": router["id"], "tenant_id": port["project_id"], "project_id": port["project_id"], "port_id": port["id"],
-                "network_id": port["network_id"], "subnet_id": JSONValue(subnets.first), "subnet_ids": JSONValue(subnets),
+                "id": router["id"], "tenant_id": port["project_id"], "project_id": port["project_id"],
+                "port_id": port["id"],
+                "network_id": port["network_id"], "subnet_id": JSONValue(subnets.first),
+                "subnet_ids": JSONValue(subnets),
             ])
     }
 
@@ -167,7 +181,8 @@ enum Routers: Resource {
             throw Fault.badRequest(
                 other.id == subnet.id
                     ? "Router already has a port on subnet \(subnet.id)."
-                    : "Cidr \(subnet.cidr) of subnet \(subnet.id) overlaps with cidr \(other.cidr) of subnet \(other.id).")
+                    : "Cidr \(subnet.cidr) of subnet \(subnet.id) overlaps with cidr \(other.cidr) of subnet \(other.id)."
+            )
         }
     }
 
@@ -178,7 +193,8 @@ enum Routers: Resource {
         let ports = try ports(of: router.id, tx)
         let (ranges, own) = (try subnets(of: ports, tx).map(\.cidr), ports.flatMap(\.fixedIPs).map(\.address))
         for route in routes {
-            guard let hop = IPAddress(route.text("nexthop")), IPPrefix(route.text("destination"))?.version == hop.version,
+            guard let hop = IPAddress(route.text("nexthop")),
+                IPPrefix(route.text("destination"))?.version == hop.version,
                 ranges.contains(where: { $0.contains(hop) }), !own.contains(hop)
             else {
                 throw Fault.named(
@@ -197,7 +213,9 @@ enum Routers: Resource {
             throw Fault.invalidInput("external_gateway_info needs a network_id")
         }
         let isSameNetwork = current != nil && current?.text("network_id") == networkID
-        let requested = info["external_fixed_ips"].flatMap { $0 == [] || isSameNetwork && $0 == current?["fixed_ips"] ? nil : $0 }
+        let requested = info["external_fixed_ips"].flatMap {
+            $0 == [] || isSameNetwork && $0 == current?["fixed_ips"] ? nil : $0
+        }
         let snat = info["enable_snat"] ?? (isSameNetwork && !tx.isAdmin ? router["enable_snat"] : true)
         guard tx.isAdmin || requested == nil && snat == (isSameNetwork ? router["enable_snat"] : true) else {
             throw Fault.notAuthorized("update_router:external_gateway_info")
@@ -233,7 +251,8 @@ enum Routers: Resource {
         let network = try tx.visible(Networks.self, id)
         let granted = "object_id = ? AND target_tenant IN ('*', ?) AND action = ?"
         guard network.flag("router:external"),
-            try tx.owns(network) || tx.count("rbac_policy", granted, id, tx.project, RBACPolicies.Action.external.rawValue) > 0
+            try tx.owns(network)
+                || tx.count("rbac_policy", granted, id, tx.project, RBACPolicies.Action.external.rawValue) > 0
         else { throw Fault.badRequest("Network \(id) is not a valid external network.") }
     }
 }

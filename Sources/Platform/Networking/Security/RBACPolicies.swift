@@ -79,7 +79,8 @@ enum RBACPolicies: Resource {
 
     static func prepare(_ policy: inout Entity, _ tx: Transaction) throws {
         let types: [any Resource.Type] = [
-            Networks.self, QoSPolicies.self, SecurityGroups.self, AddressScopes.self, SubnetPools.self, AddressGroups.self,
+            Networks.self, QoSPolicies.self, SecurityGroups.self, AddressScopes.self, SubnetPools.self,
+            AddressGroups.self,
         ]
         for type in types where type.kind.table == policy.text("object_type") {
             _ = try tx.owned(type, policy.text("object_id"))
@@ -135,7 +136,9 @@ enum RBACPolicies: Resource {
     ) throws {
         let (table, id, target) = (policy.text("object_type"), policy.text("object_id"), policy.text("target_tenant"))
         let keeping =
-            try others(beside: policy, tx) + tx.texts("SELECT project_id FROM \(table) WHERE id = ?", id) + [replacement, ""]
+            try others(beside: policy, tx) + tx.texts("SELECT project_id FROM \(table) WHERE id = ?", id) + [
+                replacement, "",
+            ]
         let query = policy.text("action") == Action.external.rawValue ? externalUsers : objects[table] ?? ""
         let losing = try tx.texts(query, id).filter { (target == "*" || target == $0) && !keeping.contains($0) }
         guard losing.isEmpty || keeping.contains("*") else {

@@ -26,7 +26,8 @@ enum SecurityGroups: Resource {
     /// Clients expect the default group in the first list that they ask for.
     static func ensureDefault(for call: Call, _ context: Context) throws {
         guard let project = call.caller?.project?.id,
-            try context.read(nil, { try $0.count("security_group", "project_id = ? AND name = ?", project, defaultName) }) == 0
+            try context.read(
+                nil, { try $0.count("security_group", "project_id = ? AND name = ?", project, defaultName) }) == 0
         else { return }
         try context.write { try defaultGroup(of: project, $0) }
     }
@@ -40,7 +41,9 @@ enum SecurityGroups: Resource {
 
     static func created(_ group: Entity, _ tx: Transaction) throws {
         for type: JSONValue in ["IPv4", "IPv6"] {
-            let rule: JSONValue = ["security_group_id": group["id"], "ethertype": type, "project_id": group["project_id"]]
+            let rule: JSONValue = [
+                "security_group_id": group["id"], "ethertype": type, "project_id": group["project_id"],
+            ]
             try tx.create(SecurityGroupRules.self, rule.with([JSONMember("direction", "egress")]))
             guard group.text("name") == defaultName else { continue }
             try tx.create(
@@ -52,7 +55,8 @@ enum SecurityGroups: Resource {
     static func update(_ group: inout Entity, from old: Entity, _ tx: Transaction) throws {
         if group.changes("name", from: old) {
             guard old.text("name") != defaultName else {
-                throw Fault.named(409, "SecurityGroupCannotUpdateDefault", "The default security group cannot be renamed.")
+                throw Fault.named(
+                    409, "SecurityGroupCannotUpdateDefault", "The default security group cannot be renamed.")
             }
             guard group.text("name").lowercased() != defaultName else { throw defaultExists }
         }
@@ -83,7 +87,8 @@ enum SecurityGroups: Resource {
         409, "SecurityGroupDefaultAlreadyExists", "Default security group already exists.")
 
     private static func requireUnused(_ group: Entity, _ tx: Transaction) throws {
-        let ports = try tx.texts("SELECT source_id FROM link WHERE relation = 'security_groups' AND target = ? LIMIT 1", group.id)
+        let ports = try tx.texts(
+            "SELECT source_id FROM link WHERE relation = 'security_groups' AND target = ? LIMIT 1", group.id)
         guard ports.isEmpty else { throw kind.inUse(group.id, by: "ports") }
     }
 }
@@ -147,7 +152,8 @@ enum SecurityGroupRules: Resource {
         let signature = SecurityTranslation.match(of: rule)
         rule["signature"] = .string(signature)
         if let same = try tx.first(Self.self, "security_group_id = ? AND signature = ?", group.id, signature) {
-            throw Fault.named(409, "SecurityGroupRuleExists", "Security group rule already exists. Rule id is \(same.id).")
+            throw Fault.named(
+                409, "SecurityGroupRuleExists", "Security group rule already exists. Rule id is \(same.id).")
         }
     }
 
@@ -177,10 +183,12 @@ enum SecurityGroupRules: Resource {
             throw refuse(
                 "RuleInvalidProtocol",
                 "Security group rule protocol \(rule.text("protocol")) not supported. Only protocol values "
-                    + "[\(protocols.keys.sorted().joined(separator: ", "))] and integer representations [0 to 255] are supported.")
+                    + "[\(protocols.keys.sorted().joined(separator: ", "))] and integer representations [0 to 255] are supported."
+            )
         }
         guard rule.text("ethertype") == "IPv6" || ![43, 44, 58, 59, 60].contains(number) else {
-            throw refuse("EthertypeConflictWithProtocol", "Invalid ethertype IPv4 for protocol \(rule.text("protocol")).")
+            throw refuse(
+                "EthertypeConflictWithProtocol", "Invalid ethertype IPv4 for protocol \(rule.text("protocol")).")
         }
         guard low != nil || high != nil else { return }
         if transports[number] != nil {
@@ -194,7 +202,8 @@ enum SecurityGroupRules: Resource {
             }
             guard low != nil else {
                 throw refuse(
-                    "MissingIcmpType", "ICMP code (port-range-max) is provided but ICMP type (port-range-min) is missing.")
+                    "MissingIcmpType",
+                    "ICMP code (port-range-max) is provided but ICMP type (port-range-min) is missing.")
             }
         } else {
             throw refuse("InvalidProtocolForPort", "Ports can be given only for TCP, UDP and SCTP.")
