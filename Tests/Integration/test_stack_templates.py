@@ -181,6 +181,16 @@ class RefusalTests(StackTestCase):
             (output({"str_replace_strict": {"template": "a", "params": {"b": 1}}}), "b was not found"),
             (output(many), "expands to more than"),
             (template(conditions={"c": {"not": "c"}}), "depends on itself"),
+            (
+                template(conditions={f"c{n}": {"if": [f"c{n + 1}", True, True]} for n in range(9000)}),
+                "nested more than",
+            ),
+            (
+                one(
+                    "AutoScalingGroup", resource={"type": "a"}, min_size=0, max_size=ref("r"), desired_capacity=1 << 62
+                ),
+                "between",
+            ),
             (parameter(type="string"), "The Parameter (p) was not provided"),
             (parameter(type="number", default=3, constraints=[{"modulo": {"step": 2, "offset": 0}}]), "modulo"),
             (

@@ -35,7 +35,7 @@ class ClientTests(StackTestCase):
         self.assertEqual(run("stack", "list", "--tags", "b,c"), [])
 
         update = ("stack", "update", "--existing", "--parameter", "size=2", "files")
-        self.assertRegex(run(*update, "--dry-run"), r"updated\s+\|\s+data")
+        self.assertEqual([one["resource_name"] for one in run(*update, "--dry-run", "-f", "json")["updated"]], ["data"])
         run(*update)
         stack.wait("UPDATE_COMPLETE")
         self.assertEqual(self.api.show("volume", volume)["size"], 2)

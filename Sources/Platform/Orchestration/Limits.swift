@@ -5,6 +5,9 @@ enum Limits {
     /// Size of a document after its aliases are expanded, and of any computed value; see `JSONValue.size`.
     static let valueSize = 2 << 20
     static let valueDepth = 64
+    /// Size of all provider templates of a stack after their aliases are expanded.
+    static let templatesSize = 32 << 20
+    static let registryEntries = 1000
     /// Size of all values that one request or operation computes.
     static let totalValueSize = 128 << 20
     /// Bytes of a delimiter or of a `str_replace` key.

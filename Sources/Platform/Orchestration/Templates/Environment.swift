@@ -44,6 +44,10 @@ struct Environment: Sendable {
         merged[given: "resource_registry"] = Self.merge(
             base, document[given: "resource_registry"] ?? [:], isDeep: true, joins: false)
         try merged.size()
+        func count(_ map: JSONValue) -> Int { map.entries.reduce(0) { $0 + 1 + count($1.value) } }
+        guard count(merged["resource_registry"] ?? .null) <= Limits.registryEntries else {
+            throw Fault.invalid("The resource_registry has at most \(Limits.registryEntries) entries.")
+        }
         return Environment(merged)
     }
 
@@ -101,6 +105,7 @@ final class Library: Sendable {
     let environment: Environment
     let files: [String: JSONValue]
     private let providers = Mutex<[String: ResourceType]>([:])
+    private let parsedSize = Atomic<Int>(0)
 
     init(_ root: Definition) { (environment, files) = (Environment(root.environment), root.files.dictionary) }
 
@@ -128,7 +133,14 @@ final class Library: Sendable {
     private func provider(_ file: String) throws -> ResourceType {
         if let known = providers.withLock({ $0[file] }) { return known }
         guard let text = files[file] else { throw Fault.notFound("Template", file) }
+        // A file counts as the largest possible until it is known to be smaller.
+        guard parsedSize.add(Limits.valueSize, ordering: .relaxed).oldValue <= Limits.templatesSize else {
+            throw Fault(
+                400, "The templates expand to more than \(Limits.templatesSize >> 20) MiB.",
+                type: "RequestLimitExceeded")
+        }
         let document = try YAML.document(text, named: file)
+        parsedSize.subtract(Limits.valueSize - (try document.size()), ordering: .relaxed)
         let type = ResourceType.provider(named: file, try at(file) { try Template(document) })
         providers.withLock { $0[file] = type }
         return type

@@ -19,6 +19,8 @@ final class Scope {
     private let declared: Set<String>
     private var conditions: [String: JSONValue] = [:]
     private var openConditions: [String] = []
+    /// Of the evaluation, which goes on through named conditions.
+    private var depth = 0
     private var attributes: [JSONValue: JSONValue] = [:]
 
     var session: Session { context.session }
@@ -41,6 +43,9 @@ final class Scope {
     }
 
     private func resolve(_ expression: JSONValue) throws -> JSONValue {
+        depth += 1
+        defer { depth -= 1 }
+        guard depth <= 2 * Limits.valueDepth else { throw Fault.tooDeep }
         if let list = expression.array { return .array(try list.map(resolve).filter { $0 != .omitted }) }
         guard let members = expression.members else { return expression }
         if members.count == 1, let call = members.first {
@@ -125,7 +130,8 @@ final class Scope {
         let list = try arguments.list(count: (template.version < "2021-04-16" ? 3 : 2)...3)
         let choice = try condition(list[0])
         guard let isTrue = choice.bool else {
-            return try resolve(.array(Array(list.dropFirst()))).isCollection ? .unknown : .null
+            for branch in list.dropFirst() { _ = try resolve(branch) }
+            return .unknown
         }
         return isTrue ? try resolve(list[1]) : list.count > 2 ? try resolve(list[2]) : .omitted
     }
@@ -136,8 +142,10 @@ final class Scope {
     }
 
     /// True, false or unknown.
-    func condition(_ expression: JSONValue, depth: Int = 0) throws -> JSONValue {
-        guard depth <= Limits.valueDepth else { throw Fault.tooDeep }
+    func condition(_ expression: JSONValue) throws -> JSONValue {
+        depth += 1
+        defer { depth -= 1 }
+        guard depth <= 2 * Limits.valueDepth else { throw Fault.tooDeep }
         if let name = expression.string {
             if let known = conditions[name] { return known }
             guard let definition = template.conditions[name] else {
@@ -148,14 +156,14 @@ final class Scope {
             }
             openConditions.append(name)
             defer { openConditions.removeLast() }
-            let value = try condition(definition, depth: depth + 1)
+            let value = try condition(definition)
             conditions[name] = value
             return value
         }
         let call = expression.entries.count == 1 ? expression.entries[0] : JSONMember("", .null)
         if ["not", "and", "or"].contains(call.name) {
             let operands = try call.name == "not" ? [call.value] : call.value.list(count: 2...Int.max)
-            let values = try operands.map { try condition($0, depth: depth + 1) }
+            let values = try operands.map { try condition($0) }
             if values.contains(.unknown) { return .unknown }
             return .bool(
                 call.name == "or"

@@ -85,7 +85,7 @@ extension ResourceType {
             .map("resource", member).required.updatable,
             .integer("min_size").within(0...Limits.resources).required.updatable,
             .integer("max_size").within(0...Limits.resources).required.updatable,
-            .integer("desired_capacity").updatable,
+            .integer("desired_capacity").within(0...Limits.resources).updatable,
             .integer("cooldown").within(0...Int(Int32.max)).updatable, .map("rolling_updates", batches).updatable,
         ], attributes: "outputs outputs_list current_size refs refs_map"
     ).owningStack { group, old in
