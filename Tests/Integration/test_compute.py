@@ -134,6 +134,15 @@ class ServerTests(ComputeTestCase):
         self.assertEqual(path.with_suffix(".qcow2.raw").read_bytes(), b"next" * 1024)
         self.user.boot(image["id"])
 
+    def test_a_finished_image_outlives_its_server(self):
+        server = self.user.boot(self.image)
+        image = self.user("POST", f"servers/{server}/action", {"createImage": {"name": "last"}})["image_id"]
+        path = f"/image/v2/images/{image}"
+        eventually(lambda: self.user("GET", path)["status"] == "active", "the image is saved", DEADLINE_SECONDS)
+        self.user.remove(server)
+        self.assert_released(server)
+        self.assertEqual(self.user("GET", path)["status"], "active")
+
     def test_backups_rotate(self):
         server = self.user.boot(self.image)
         for name in ("first", "second"):
@@ -157,6 +166,7 @@ class ServerTests(ComputeTestCase):
         self.user.settle(server)
         (attachment,) = self.user.volume(later)["attachments"]
         self.assertEqual((attachment["server_id"], attachment["host_name"]), (server, "one"))
+        self.refused(409, "DELETE", f"/volume/v3/attachments/{attachment['attachment_id']}", says="compute API")
         root = self.user("GET", path)["volumeAttachments"][0]["volumeId"]
         self.refused(400, "DELETE", f"{path}/{root}", says="root device")
         self.user("DELETE", f"{path}/{later}")

@@ -72,5 +72,6 @@ enum Schema {
             id TEXT PRIMARY KEY, node_id TEXT NOT NULL, host TEXT NOT NULL, program TEXT NOT NULL,
             is_disabled INTEGER NOT NULL, disabled_reason TEXT, updated_at INTEGER NOT NULL);
         """,
+        "ALTER TABLE attachment ADD COLUMN is_managed INTEGER NOT NULL DEFAULT 0;",
     ]
 }

@@ -65,18 +65,6 @@ final class Context: Sendable {
         return id
     }
 
-    /// Records several jobs in one transaction, and starts them.
-    func startAll(_ prepare: (SQLConnection) throws -> [Job]) throws {
-        try workflows.begin { rows in
-            let jobs = try prepare(rows)
-            for job in jobs.dropFirst() {
-                let insert = "INSERT INTO workflow (id, input, step, attempts) VALUES (?, ?, 'queue', 0)"
-                try rows.run(insert, [.text(job.id), .text(job.stored.text)])
-            }
-            return jobs.first.map { JobRunner(context: self, job: $0).workflow }
-        }
-    }
-
     // MARK: Other services
 
     func images(as caller: Caller, _ request: String) throws -> ImageClient {

@@ -5,17 +5,20 @@ extension Workflow {
         /// What the step waits for, for the log.
         package let reason: String
 
-        package init(for reason: String) { self.reason = reason }
+        /// The longest pause between two attempts, in seconds.
+        let maxPause: UInt64
+
+        package init(for reason: String, maxPause: UInt64 = 16) { (self.reason, self.maxPause) = (reason, maxPause) }
     }
 
-    /// When a waiting workflow runs next: after 1 second, then twice as long each time, up to 16 seconds.
+    /// When a waiting workflow runs next: after 1 second, then twice as long each time, up to the limit.
     struct Backoff: Sendable {
         let seconds: UInt64
         /// On the monotonic clock, in nanoseconds.
         let due: UInt64
 
-        init(after previous: Backoff?, now: UInt64) {
-            seconds = previous.map { min(16, $0.seconds * 2) } ?? 1
+        init(after previous: Backoff?, now: UInt64, limit: UInt64 = 16) {
+            seconds = previous.map { min(limit, $0.seconds * 2) } ?? 1
             due = now + seconds * 1_000_000_000
         }
     }

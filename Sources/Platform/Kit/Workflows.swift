@@ -51,27 +51,34 @@ package final class Workflows: Sendable {
     ///   - prepare: gives `nil` where there is nothing more to do.
     ///   - recorded: is called between the transaction and the first step.
     package func begin(_ prepare: (SQLConnection) throws -> Workflow?, recorded: () -> Void = {}) throws {
-        var workflow: Workflow?
-        var lease: Lease?
+        try beginAll({ try prepare($0).map { [$0] } ?? [] }, recorded: recorded)
+    }
+
+    /// The same for several workflows in one transaction.
+    package func beginAll(_ prepare: (SQLConnection) throws -> [Workflow], recorded: () -> Void = {}) throws {
+        var workflows: [Workflow] = []
+        var held: [String: Lease] = [:]
         do {
             try database.write { rows in
-                guard let new = try prepare(rows), let first = new.steps.first else { return }
-                try rows.run(
-                    "INSERT INTO workflow (id, input, step, attempts) VALUES (?, ?, ?, 0)",
-                    [.text(new.id), .text(new.input.text), .text(first.name)])
-                guard claim(new.id) else { return }
-                workflow = new
-                // Taken now, so that no other node starts it while it waits for a thread here: this one may have
-                // more than the stored input, such as the caller's token.
-                lease = try leases?.acquire(Self.leaseName(new.id), in: rows)
+                for new in try prepare(rows) {
+                    guard let first = new.steps.first else { continue }
+                    try rows.run(
+                        "INSERT INTO workflow (id, input, step, attempts) VALUES (?, ?, ?, 0)",
+                        [.text(new.id), .text(new.input.text), .text(first.name)])
+                    guard claim(new.id) else { continue }
+                    workflows.append(new)
+                    // Taken now, so that no other node starts it while it waits for a thread here: this one may have
+                    // more than the stored input, such as the caller's token.
+                    held[new.id] = try leases?.acquire(Self.leaseName(new.id), in: rows)
+                }
             }
         } catch {
-            lease?.release()
-            if let workflow { release(workflow.id) }
+            for lease in held.values { lease.release() }
+            for workflow in workflows { release(workflow.id) }
             throw error
         }
         recorded()
-        if let workflow { submit(workflow, holding: lease) }
+        for workflow in workflows { submit(workflow, holding: held[workflow.id]) }
     }
 
     /// Goes on with those that nobody works on: their process has ended, or the database was away. To be called again and again.
@@ -141,7 +148,8 @@ package final class Workflows: Sendable {
 
     private func postpone(_ id: String, _ wait: Workflow.Wait) {
         let previous = waiting.withLock { waiting in
-            waiting.updateValue(Workflow.Backoff(after: waiting[id], now: MonotonicClock.system.nanoseconds), forKey: id)
+            let now = MonotonicClock.system.nanoseconds
+            return waiting.updateValue(Workflow.Backoff(after: waiting[id], now: now, limit: wait.maxPause), forKey: id)
         }
         if previous == nil { logger.info("A workflow is waiting", metadata: ["id": "\(id)", "for": "\(wait.reason)"]) }
         try? clearAttempts(id)

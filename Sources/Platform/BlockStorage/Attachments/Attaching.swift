@@ -53,7 +53,8 @@ struct Attaching: Sendable {
             var volume = try call.find(Volume.self, request.volumeUUID, in: change.rows)
             let attachment = try volume.attach(
                 instance: request.instanceUUID.nonEmpty, host: connector?.host, device: connector?.mountpoint,
-                mode: request.mode, as: connector == nil ? .reserved : .attaching, id: call.newID(request.id), change)
+                mode: request.mode, as: connector == nil ? .reserved : .attaching,
+                managedAs: request.id.map { try call.newID($0) }, change)
             return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
         }
     }
@@ -82,6 +83,7 @@ struct Attaching: Sendable {
 
     func delete(_ call: Call) throws -> Reply {
         let attachment = try context.read { try call.find(VolumeAttachment.self, in: $0) }
+        try requireUnmanaged([attachment], call)
         let remaining = try detach(call, volume: attachment.volumeID) { $0.id == attachment.id }
         return Reply(200, ["attachments": .array(remaining.map(\.summary))])
     }
@@ -96,6 +98,13 @@ struct Attaching: Sendable {
             var volume = try call.find(Volume.self, attachment.volumeID, in: change.rows)
             try volume.attachmentsChanged(event: event, change)
             return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
+        }
+    }
+
+    /// Taking a volume from under a server would crash its guest. Administrators can still reset the attach status.
+    private func requireUnmanaged(_ attachments: [VolumeAttachment], _ call: Call) throws {
+        guard call.isByService || !attachments.contains(where: \.isManaged) else {
+            throw Fault.conflict("The volume is attached to a server. Detach it with the compute API.")
         }
     }
 
@@ -147,7 +156,7 @@ struct Attaching: Sendable {
             Action("os-initialize_connection", rule("initialize_connection"), initializeConnection),
             Action("os-terminate_connection", rule("terminate_connection")) { call in
                 // Initializing a connection sets nothing up, so there is nothing to take down.
-                _ = try context.read { try call.find(Volume.self, in: $0) }
+                try requireUnmanaged(context.read { try call.find(Volume.self, in: $0).attachments(in: $0) }, call)
                 return .accepted
             },
         ]
@@ -175,6 +184,7 @@ struct Attaching: Sendable {
         let id = call.body[action]?["attachment_id"]?.string.nonEmpty
         let attachments = try context.read { try call.find(Volume.self, in: $0).attachments(in: $0) }
         if let id, !attachments.contains(where: { $0.id == id }) { throw Fault.notFound(VolumeAttachment.kind, id) }
+        try requireUnmanaged(attachments, call)
         guard !attachments.isEmpty else { return .accepted }
         try detach(call) { id == nil || $0.id == id }
         return .accepted

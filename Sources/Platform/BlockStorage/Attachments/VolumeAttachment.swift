@@ -26,6 +26,8 @@ struct VolumeAttachment: Owned {
     var isExport = false
     /// Whether an export has been started for it, which must be fenced when it is removed.
     var isServed = false
+    /// Whether the compute service has made it, and is the one to delete it.
+    var isManaged = false
     var attachedAt: Int64?
     let createdAt: Int64
 
@@ -69,23 +71,25 @@ extension Volume {
     mutating func attach(
         instance: String?, host: String?, device: String?, mode: VolumeAttachment.Mode?,
         as status: VolumeAttachment.Status,
-        isExport: Bool = false, id attachmentID: String = UUIDText.make(), _ change: Change
+        isExport: Bool = false, managedAs managedID: String? = nil, _ change: Change
     ) throws -> VolumeAttachment {
         try require(.available, .reserved, .attaching, .inUse, to: "attach it")
         _ = try existingDisk()
         let others = try attachments(in: change.rows)
-        guard others.count < 2, others.allSatisfy({ instance != nil && $0.instanceID == instance }) else {
+        guard others.count < 2, others.allSatisfy({ instance != nil && $0.instanceID == instance }),
+            managedID != nil || !others.contains(where: \.isManaged)
+        else {
             throw Fault.invalid("Invalid volume: Volume \(id) is already attached or reserved.")
         }
         guard mode != .rw || isReadonly != true else {
             throw Fault.invalid("Invalid attaching mode 'rw' for volume \(id), which is read-only.")
         }
         let attachment = VolumeAttachment(
-            id: attachmentID, projectID: projectID, volumeID: id,
+            id: managedID ?? UUIDText.make(), projectID: projectID, volumeID: id,
             instanceID: try instance.map { try Validation.uuid($0, "instance_uuid") },
             hostName: try Validation.text(host, "host_name"), device: try Validation.text(device, "mountpoint"),
             mode: mode ?? (isReadonly == true ? .ro : .rw), status: status, isExport: isExport, isServed: isExport,
-            attachedAt: status == .attached ? change.now : nil, createdAt: change.now)
+            isManaged: managedID != nil, attachedAt: status == .attached ? change.now : nil, createdAt: change.now)
         try attachment.insert(in: change.rows)
         try attachmentsChanged(event: status == .attached ? "attach.end" : nil, change)
         return attachment

@@ -101,7 +101,7 @@ final class Agent: Sendable {
         }
         guard command.job != nil else { return respond(to: command) }
         var response: JSONValue = [:]
-        _ = Timestamp.poll(seconds: 4) {
+        _ = Timestamp.poll(seconds: Int64(min(max(0, call["wait"].integer ?? 0), 5))) {
             begin(command)
             return operations.withLock { operations in
                 guard let operation = operations[command.server], operation.command == command,

@@ -29,12 +29,12 @@ extension Context {
 
     /// Gives the agent of a host a command, and returns its result.
     ///
-    /// - Throws: `Workflow.Wait` while a job's command is running; repeating it then gets its result. A 503 `Fault`
+    /// - Throws: `Workflow.Wait` if a job's command is still running after `seconds`; repeating it then gets its result. A 503 `Fault`
     ///   while the host is unreachable, and `hostDown` once its heartbeat has stopped.
     @discardableResult
-    func ask(_ host: String?, _ command: AgentCommand) throws -> JSONValue {
+    func ask(_ host: String?, _ command: AgentCommand, waiting seconds: Int64 = 0) throws -> JSONValue {
         guard let host, try read({ try Host.find(named: host, in: $0)?.isUp ?? false }) else { throw Self.hostDown }
-        let call = MethodCall("run", [JSONMember("command", command.stored)])
+        let call = MethodCall("run", [JSONMember("command", command.stored), JSONMember("wait", seconds.stored)])
         let response: JSONValue
         if host == configuration.hostName, let agent {
             response = agent.handle(call)
@@ -46,7 +46,7 @@ extension Context {
             }
         }
         if let status = response["status"]?.integer { throw Fault(UInt16(clamping: status), response.field("message")) }
-        guard let result = response["result"] else { throw Workflow.Wait(for: "host \(host)") }
+        guard let result = response["result"] else { throw Workflow.Wait(for: "host \(host)", maxPause: 1) }
         return result
     }
 }

@@ -89,7 +89,8 @@ final class Reconciler: Sendable {
         let wasOn = [Server.Power.running, Server.Power.paused, Server.Power.crashed].contains(server.powerState)
         let shouldRun = [.active, .paused, .rescued].contains(server.vmState) || server.vmState == .resized && wasOn
         var failure: (any Error)?
-        if shouldRun, guest?.state ?? .crashed == .crashed {
+        let wasNotRestarted = server.powerState == Server.Power.crashed && guest?.state == .shutOff
+        if shouldRun, guest?.state ?? .crashed == .crashed || wasNotRestarted {
             context.logger.notice(
                 "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
             do { try driver.start(GuestPlan(context: context, server: server).specification()) } catch {
@@ -104,9 +105,7 @@ final class Reconciler: Sendable {
         }
         guest = try driver.status(of: id)
         // A start that has failed can leave the guest shut off, which must not pass for the guest's own decision.
-        let hasFailed =
-            failure != nil || server.powerState == Server.Power.crashed && shouldRun && guest?.state == .shutOff
-        try record(hasFailed ? Server.Power.crashed : power(guest?.state), of: server, context)
+        try record(failure != nil ? Server.Power.crashed : power(guest?.state), of: server, context)
         if let failure { throw failure }
     }
 

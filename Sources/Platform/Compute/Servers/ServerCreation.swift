@@ -94,7 +94,7 @@ struct ServerCreation {
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
     private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> String {
         var jobs: [Job] = []
-        try context.startAll { rows in
+        try context.workflows.beginAll { rows in
             let change = context.change(in: rows)
             let count = try admit(template, counts: counts, rows)
             for index in 0..<count {
@@ -112,7 +112,7 @@ struct ServerCreation {
                 try server.enqueue(&job, call, change)
                 jobs.append(job)
             }
-            return jobs
+            return jobs.map { JobRunner(context: context, job: $0).workflow }
         }
         return jobs.first?.serverID ?? ""
     }

@@ -142,6 +142,13 @@ extension JobRunner {
         }
     }
 
+    /// An image that is complete stays, even if the server is deleted before the job has ended.
+    func deleteUnfinishedImage() throws {
+        let images = try context.images(as: .nova, job.requestID)
+        guard let id = job.imageID, try images.find(id)?.status != "active" else { return }
+        try images.delete(id)
+    }
+
     var discardCopy: Step { Step("discard copy") { try dropStaged($0) }.optional }
 
     var rotateBackups: Step {

@@ -47,7 +47,7 @@ struct JobRunner: Sendable {
                 }
                 if job.predecessor != nil { try commit(attempt, nil) }
             },
-            undo: { _ in try job.imageID.map(context.images(as: .nova, job.requestID).delete) })
+            undo: { _ in try deleteUnfinishedImage() })
         let own = steps.map { step in
             Workflow.Step(step.name, act: { try act(step, $0) }, undo: { try undo(step, $0) })
         }
@@ -68,14 +68,23 @@ struct JobRunner: Sendable {
 
     func finish(as state: Server.State) -> Step { finish { server, _ in server.settle(as: state) } }
 
-    /// Polls briefly, and then gives up the thread until the workflow's next turn.
+    /// Throws `Workflow.Wait` unless the condition holds soon.
     func wait(for reason: String, until condition: () throws -> Bool) throws {
-        guard try Timestamp.poll(seconds: 3, until: condition) else { throw Workflow.Wait(for: reason) }
+        guard try Timestamp.poll(seconds: pollSeconds(), until: condition) else {
+            throw Workflow.Wait(for: reason, maxPause: 1)
+        }
+    }
+
+    /// Most steps end in a moment, so they keep their thread at first. Slow ones then only look, once a second.
+    private func pollSeconds() throws -> Int64 {
+        let began = try context.read { try ServerAction.find(job.id, in: $0)?.updatedAt ?? 0 }
+        return Timestamp.now - began < 2 * Timestamp.second ? 3 : 0
     }
 
     /// Has a host do something with the server's guest, and throws `Workflow.Wait` while it is at it.
     func order(_ method: AgentCommand.Method, on host: String?, _ argument: String = "") throws {
-        try context.ask(host, AgentCommand(method, server: job.serverID, job: job.id, argument: argument))
+        try context.ask(
+            host, AgentCommand(method, server: job.serverID, job: job.id, argument: argument), waiting: pollSeconds())
     }
 
     // MARK: Running steps
