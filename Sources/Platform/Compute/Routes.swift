@@ -12,7 +12,8 @@ struct Routes {
             FlavorHandlers(context: context).routes, KeyPairHandlers(context: context).routes,
             GroupHandlers(context: context).routes, HostHandlers(context: context).routes,
             AggregateHandlers(context: context).routes, QuotaHandlers(context: context).routes,
-            UsageReports(context: context).routes, StorageProxies(context: context).routes,
+            UsageReports(context: context).routes, LegacyHostHandlers(context: context).routes,
+            StorageProxies(context: context).routes,
             NetworkProxies(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
         ]

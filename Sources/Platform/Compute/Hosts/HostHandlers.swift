@@ -15,15 +15,6 @@ struct HostHandlers: Sendable {
             Route("GET", "/os-services", services, listServices),
             Route("PUT", "/os-services/{id}", services) { try $0.minor >= 53 ? update($0) : updateByName($0) },
             Route("DELETE", "/os-services/{id}", services, delete),
-            Route("GET", "/os-hosts", .admin("os-hosts:list"), in: 1...42) { call in
-                let (hosts, zones) = try context.read { (try all($0), try Zones(in: $0)) }
-                let chosen = hosts.filter {
-                    !$0.isDisabled && call.query("zone").nonEmpty ?? zones[$0.name] == zones[$0.name]
-                }
-                return call.list(
-                    "hosts",
-                    chosen.map { ["host_name": $0.name.stored, "service": "compute", "zone": zones[$0.name].stored] })
-            },
             Route("GET", "/os-hypervisors", rule) { try listHypervisors($0, inDetail: false) },
             Route("GET", "/os-hypervisors/detail", rule) { try listHypervisors($0, inDetail: true) },
             Route("GET", "/os-hypervisors/statistics", rule, statistics),
