@@ -43,7 +43,11 @@ max_microversion = 3.67
 """
 USUAL = r"tempest\.api\.(compute|volume.*\[.*compute)"
 # A part of the test's name, and why it fails.
-EXPECTED_FAILURES = {}
+EXPECTED_FAILURES = {
+    "test_instance_usage_audit_log": "there is no usage audit log",
+    "HostsAdminTestJSON.test_list_hosts ": "it expects a scheduler service beside the compute host",
+    "test_shelve_unshelve_server": "it expects an image, but a shelved server keeps its disks",
+}
 
 
 def configure(store, directory):

@@ -36,7 +36,7 @@ package final class ComputeService: Sendable {
             let error: JSONValue = ["code": .integer(Int(fault.status)), "message": .string(fault.message)]
             return [Self.faultNames[fault.status] ?? "computeFault": error]
         }
-        service.versions = Versions.all
+        (service.versions, service.path) = (Versions.all, { Versions.resolve($0) })
         return service
     }
 

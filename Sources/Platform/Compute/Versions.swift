@@ -10,15 +10,24 @@ enum Versions {
         of: "compute", Microversion(2, 1)...newest, [], oldHeader: "X-OpenStack-Nova-API-Version")
 
     static var routes: [Route] {
-        [
-            Route("GET", "/", .open) { Reply(200, ["versions": [version($0)]]) },
-            Route("GET", "/v2.1", .open) { call in
-                let type: JSONValue = [
-                    "base": "application/json", "type": "application/vnd.openstack.compute+json;version=2.1",
-                ]
-                return Reply(200, ["version": version(call) + ["media-types": [type]]])
-            },
-        ]
+        [Route("GET", "/", .open) { Reply(200, ["versions": [version("v2", $0), version("v2.1", $0)]]) }]
+            + ["v2", "v2.1"].map { path in
+                Route("GET", "/\(path)", .open) { call in
+                    let type = "application/vnd.openstack.compute+json;version=\(path.dropFirst())"
+                    return Reply(
+                        200,
+                        [
+                            "version": version(path, call) + [
+                                "media-types": [["base": "application/json", "type": type.stored]]
+                            ]
+                        ])
+                }
+            }
+    }
+
+    /// Version 2.0 is the same as microversion 2.1.
+    static func resolve(_ path: [String]) -> [String] {
+        path.count > 1 && path[0] == "v2" ? ["v2.1"] + path.dropFirst() : path
     }
 
     static var extensionRoutes: [Route] {
@@ -33,16 +42,18 @@ enum Versions {
         ]
     }
 
-    private static func version(_ call: Call) -> JSONValue {
-        [
-            "id": "v2.1", "status": "CURRENT", "version": .string("\(newest)"), "min_version": "2.1",
-            "updated": "2013-07-23T11:33:21Z", "links": [["rel": "self", "href": .string("\(call.base)/v2.1/")]],
-        ]
+    private static func version(_ path: String, _ call: Call) -> JSONValue {
+        let old: JSONValue = ["id": "v2.0", "status": "SUPPORTED", "version": "", "min_version": ""]
+        let new: JSONValue = ["id": "v2.1", "status": "CURRENT", "version": .string("\(newest)"), "min_version": "2.1"]
+        let link: JSONValue = ["rel": "self", "href": .string("\(call.base)/\(path)/")]
+        return (path == "v2" ? old : new) + ["updated": "2013-07-23T11:33:21Z", "links": [link]]
     }
 
     private static func view(_ alias: String) -> JSONValue {
-        [
-            "alias": .string(alias), "name": .string(alias), "description": "", "links": [],
+        let name = alias.split(separator: "-").dropFirst().map { $0.prefix(1).uppercased() + String($0.dropFirst()) }
+            .joined()
+        return [
+            "alias": .string(alias), "name": .string(name), "description": "", "links": [],
             "namespace": "http://docs.openstack.org/compute/ext/fake_xml", "updated": "2014-12-03T00:00:00Z",
         ]
     }
@@ -52,7 +63,7 @@ enum Versions {
         OS-SCH-HNT OS-SRV-USG os-admin-actions os-aggregates os-attach-interfaces os-availability-zone \
         os-block-device-mapping-v2-boot os-config-drive os-console-output os-consoles os-create-backup \
         os-deferred-delete os-evacuate os-extended-volumes os-flavor-access os-flavor-extra-specs os-flavor-manage \
-        os-flavor-rxtx os-flavor-swap os-hypervisors os-instance-actions os-keypairs os-lock-server \
+        os-flavor-rxtx os-flavor-swap os-hosts os-hypervisors os-instance-actions os-keypairs os-lock-server \
         os-migrate-server os-migrations os-multiple-create os-pause-server os-quota-class-sets os-quota-sets \
         os-rescue os-security-groups os-server-diagnostics os-server-external-events os-server-group-quotas \
         os-server-groups os-server-password os-server-start-stop os-services os-shelve os-simple-tenant-usage \

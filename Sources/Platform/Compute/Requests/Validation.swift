@@ -71,13 +71,16 @@ enum Validation {
         return text.lowercased()
     }
 
-    /// An IP address of version 4 or 6, or of either.
+    /// An IP address of version 4 or 6, or of either, in its canonical form.
     static func address(_ text: String?, _ field: String, version: Int? = nil) throws -> String? {
         guard let text else { return nil }
         var bytes = in6_addr()
         let family = (version ?? (text.contains(":") ? 6 : 4)) == 6 ? AF_INET6 : AF_INET
-        guard inet_pton(family, text, &bytes) == 1 else { throw Fault.invalid(field, "It is not an IP address.") }
-        return text
+        var canonical = [CChar](repeating: 0, count: Int(INET6_ADDRSTRLEN))
+        guard inet_pton(family, text, &bytes) == 1,
+            inet_ntop(family, &bytes, &canonical, socklen_t(INET6_ADDRSTRLEN)) != nil
+        else { throw Fault.invalid(field, "It is not an IP address.") }
+        return String(decoding: canonical.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 
     static func userData(_ text: String?) throws -> String? {

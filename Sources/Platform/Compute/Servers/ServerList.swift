@@ -44,7 +44,7 @@ struct ServerList {
         try call.allowQuery(Set(Self.otherParameters).union(Self.filters.keys).union(Self.adminFilters.keys))
         let visible = try visibleProjects()
         let filter = try conditions(among: visible)
-        let query = call.query.filter { !($0.name == "limit" && $0.value == "0") }.map { name, value in
+        let query = call.query.map { name, value in
             (name: name, value: name == "sort_key" ? Self.sortColumns[value] ?? value : value)
         }
         guard call.isAdmin || !query.contains(where: { $0 == ("sort_key", "host") }) else {
