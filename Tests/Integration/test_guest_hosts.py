@@ -1,0 +1,157 @@
+"""A real guest on two hosts: it writes a counter to a volume through live migrations and an evacuation."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import isolation
+import websocket
+from broker import Broker
+from compute_api import HOST
+from guests import BOOT_SECONDS, GuestAPI, Shell, clean_host
+from mode import IS_FULL
+from postgresql import PostgreSQL
+from ringfort import free_port, ringfort
+from test_join import Node, eventually
+
+FIRST, SECOND = "10.99.0.1", "10.99.0.2"
+# Sector N gets the number N, which is printed once it has been flushed.
+COUNTER = """
+n=0
+while printf '%0511d\\n' $n | dd of=/dev/vdb bs=512 seek=$n conv=fsync 2>/dev/null; do
+    echo "flushed $n." > /dev/console; n=$((n + 1)); usleep 100000
+done
+echo 'the counter has failed' > /dev/console
+"""
+
+
+def setUpModule():
+    if not IS_FULL:
+        raise unittest.SkipTest("two hypervisors, a broker and two boots")
+    isolation.enter()
+
+
+def shell(script):
+    subprocess.run(["sh", "-ec", script], check=True, stdout=subprocess.DEVNULL)
+
+
+def connect_hosts(*loopback_ports):
+    """Host one is this namespace. Host two has a link to it for the nodes, and another for guests' packets."""
+    ports = "tcp dport { " + ", ".join(map(str, loopback_ports)) + " }"
+    shell(f"""
+        ip netns add two; ip -n two link set lo up
+        ip link add nodes type veth peer nodes netns two; ip link add wire type veth peer wire netns two
+        ip address add {FIRST}/24 dev nodes; ip -n two address add {SECOND}/24 dev nodes
+        ip link set nodes up; ip -n two link set nodes up
+        ethtool -K wire tx off; ip netns exec two ethtool -K wire tx off
+        sysctl net.ipv4.conf.nodes.route_localnet=1
+        nft 'table ip services {{
+            chain a {{ type nat hook prerouting priority -100; ip daddr {FIRST} {ports} dnat 127.0.0.1; }}
+            chain b {{ type nat hook output priority -100; ip daddr {FIRST} {ports} dnat 127.0.0.1; }}
+            chain c {{ type nat hook input priority 100; {ports} snat 127.0.0.1; }}
+            chain d {{ type nat hook postrouting priority 100; ip daddr 127.0.0.1 {ports} snat 127.0.0.1; }}
+        }}'
+    """)
+
+
+class TwoHostTests(unittest.TestCase):
+    def setUp(self):
+        scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-hosts-"))
+        self.addCleanup(shutil.rmtree, scratch, ignore_errors=True)
+        database = PostgreSQL()
+        self.addCleanup(database.remove)
+        database.start()
+        broker = Broker(scratch, free_port())
+        self.addCleanup(broker.stop)
+        connect_hosts(database.port, broker.port)
+        self.one = Node(scratch, "one")
+        self.two = Node(scratch, "two", self.one)
+        self.two.prefix = ("nsenter", "--net=/run/netns/two")
+        for node, address in ((self.one, FIRST), (self.two, SECOND)):
+            self.addCleanup(clean_host, node)
+            node.places[node.places.index("127.0.0.1")] = "0.0.0.0"
+            node.places += ["--advertise", address]
+        self.one.up()
+        ringfort("settings", "set", "--data", self.one.data, "cloud.broker", broker.url.replace("127.0.0.1", FIRST))
+        self.two.arguments = ["join", self.one.url.replace("127.0.0.1", FIRST), "--name", "two"]
+        self.two.arguments += ["--token", self.one.token("--role", "proxy"), *map(str, self.two.places)]
+        self.two.start()
+        url, port = database.url(database.make_database()).replace("127.0.0.1", FIRST), free_port()
+        for number, node in enumerate((self.one, self.two), 1):
+            node.stop()
+            cloud = ("--cloud-port", port, "--cloud-database", url, "--host-name", node.name)
+            tunnels = ("--physical-network", f"wire:wire:10.98.0.{number}/24", "--tunnel-address", f"10.98.0.{number}")
+            node.up(*cloud, *tunnels, "--hypervisor", "--virt-type", "qemu")
+        self.api = GuestAPI(self.one, port)
+
+    def boot(self):
+        """Starts the guest on host two, and a namespace on its network on host one."""
+        api = self.api
+        network, key = api.network(), api.key_pair()
+        api.allow_ingress()
+        probe = api.neutron("port", network_id=network)
+        ringfort("host", "plug", probe["id"], "--namespace", "probe", "--data", self.one.data)
+        shell(f"ip -n probe address add {probe['fixed_ips'][0]['ip_address']}/24 dev eth0")
+        disk = {"source_type": "volume", "destination_type": "volume", "uuid": api.new_volume()}
+        fields = {"networks": [{"uuid": network}], "key_name": "key", "block_device_mapping_v2": [disk]}
+        self.server = api.boot(api.tiny_image(), flavorRef=api.flavor(ram=128), host="two", config_drive=True, **fields)
+        self.address = api.ports(f"device_id={self.server}")[0]["fixed_ips"][0]["ip_address"]
+        self.ssh = Shell(self.address, key, prefix=("ip", "netns", "exec", "probe"))
+        api.wait_for_console(self.server)
+
+    def guest_files(self, node):
+        return node.data / "hypervisor/lib/ringfort" / self.server
+
+    def flushed(self, node):
+        """The last number that the guest has printed on this host."""
+        log = (self.guest_files(node) / "console.log").read_text(errors="replace")
+        self.assertNotIn("has failed", log)
+        return int((re.findall(r"flushed (\d+)\.", log) or [-1])[-1])
+
+    def assert_counting_on(self, node):
+        self.assertEqual(self.api.server(self.server)[HOST], node.name)
+        before = self.flushed(node)
+        eventually(lambda: self.flushed(node) > before + 3, "the counter goes on", BOOT_SECONDS)
+        ping = ["ip", "netns", "exec", "probe", "ping", "-c", "1", "-W", "2", self.address]
+        eventually(lambda: subprocess.run(ping, capture_output=True).returncode == 0, "a ping gets a reply", 120)
+
+    def test_no_flushed_write_is_lost(self):
+        self.boot()
+        api, server, ssh = self.api, self.server, self.ssh
+        boot_id = ssh.boot_id()
+        ssh(f"cat > /counter <<'END'\n{COUNTER}\nEND\nsync; setsid sh /counter >/dev/null 2>&1 &")
+        self.assert_counting_on(self.two)
+        # Host one relays the console of a guest on host two.
+        vnc = websocket.create_connection(api.console_url(server, "vnc"), timeout=120)
+        self.assertEqual(vnc.recv(), b"RFB 003.008\n")
+        vnc.close()
+
+        for source, destination in ((self.two, self.one), (self.one, self.two)):
+            api.do(server, "os-migrateLive", host=None, block_migration="auto")
+            self.assert_counting_on(destination)
+            self.assertEqual(ssh.boot_id(), boot_id)
+            self.assertFalse(self.guest_files(source).exists())
+
+        # Host two is only cut off: its guest lives on, in the middle of a write.
+        qemu = int((self.two.data / f"hypervisor/run/qemu/ringfort-{server}.pid").read_text())
+        shell("nft 'table ip cut { chain in { type filter hook prerouting priority -300; iifname nodes drop; }; }'")
+        (service,) = api("GET", "os-services?host=two")["services"]
+        api("PUT", f"os-services/{service['id']}", {"forced_down": True})
+        self.assertEqual(api.do(server, "evacuate")[HOST], "one")
+        api.wait_for_console(server)
+        count = self.flushed(self.two) + 1
+        self.assertNotEqual(ssh.boot_id(), boot_id)
+        self.assertEqual(list(map(int, ssh(f"head -n {count} /dev/vdb").split())), list(range(count)))
+
+        ssh(f"dd if=/dev/zero of=/dev/vdb bs=512 seek={count} count=64 conv=fsync")
+        os.kill(qemu, 0)
+        shell("nft delete table ip cut")
+        eventually(lambda: not self.guest_files(self.two).exists(), "the stale guest is removed", BOOT_SECONDS)
+        # A new export replays the volume's log, and would find a write of the stale guest there.
+        api.do(server, "reboot", type="HARD")
+        api.wait_for_console(server)
+        self.assertEqual(ssh(f"dd if=/dev/vdb bs=512 skip={count} count=64 2>/dev/null | tr -d '\\0'"), "")

@@ -1,0 +1,271 @@
+"""Servers on real libvirt, QEMU and OVN, on one host in a network namespace with no route out."""
+
+import base64
+import json
+import os
+import socket
+import subprocess
+import unittest
+import urllib.parse
+
+import isolation
+import websocket
+from cloud_client import run_client
+from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell, boot_sector, kill_recorded
+from mode import IS_FULL
+from ringfort import ROOT, call
+from test_join import eventually
+
+# XML, a shell, or a split at commas would each stumble over it.
+NAME = "web </title><x a='1'/>&amp; $(id), \"é\""
+
+
+def setUpModule():
+    global cloud, api, network, public, key, image, small
+    isolation.enter()
+    cloud = GuestCloud()
+    unittest.addModuleCleanup(cloud.remove)
+    api = GuestAPI(cloud.start(), cloud.cloud_port)
+    network, public = api.routed_network()
+    key, image, small = api.key_pair(), api.tiny_image(os_shutdown_timeout="300"), api.flavor(ram=128)
+
+
+def openstack(*arguments):
+    done = run_client(arguments, {**os.environ, **cloud.variables()})
+    assert done.returncode == 0, (arguments, done.stdout, done.stderr, cloud.tail())
+    return json.loads(done.stdout) if "json" in arguments else done.stdout
+
+
+def host_file(pattern):
+    return next((cloud.data / "hypervisor").glob(pattern))
+
+
+def receive_until(console, text):
+    received = b""
+    while text not in received:
+        frame = console.recv()
+        assert frame, f"the console has closed after {received}"
+        received += frame
+    return received
+
+
+class GuestTestCase(unittest.TestCase):
+    def boot(self, image, **fields):
+        server = api.launch(image, **{"flavorRef": small, **fields})
+        self.addCleanup(api.remove, server)
+        return api.settle(server)["id"]
+
+    def boot_with_ssh(self, image, user="root", **fields):
+        server = self.boot(image, networks=[{"uuid": network}], key_name="key", **fields)
+        return server, Shell(api.floating_address(server, public), key, user)
+
+
+class ClientTests(unittest.TestCase):
+    def test_a_guest_from_create_to_delete(self):
+        script = cloud.scratch / "user-data"
+        script.write_text("#!/bin/sh\necho from-user-data > /greeting\n")
+        options = ("--image", image, "--flavor", small, "--network", network, "--key-name", "key")
+        server = openstack("server", "create", *options, "--user-data", script, NAME, "-f", "json")["id"]
+        api.settle(server)
+        address = openstack("floating", "ip", "create", "public", "-f", "json")["floating_ip_address"]
+        openstack("server", "add", "floating", "ip", server, address)
+        api.wait_for_console(server)
+        self.assertIn("datasource metadata-service", openstack("console", "log", "show", server))
+        ssh = Shell(address, key)
+        self.assertEqual(ssh("cat /greeting"), "from-user-data")
+
+        volume = api.new_volume()
+        openstack("server", "add", "volume", server, volume)
+        api.settle(server)
+        disk, boot_id = ssh.disk_of(volume), ssh.boot_id()
+
+        # The guest and its disks outlive both.
+        cloud.kill()
+        kill_recorded(host_file("libvirtd.pid"))
+        ping = ["ping", "-c", "1", "-W", "5", address]
+        eventually(lambda: subprocess.run(ping, capture_output=True).returncode == 0, "a ping gets a reply", 120)
+        cloud.start()
+        ssh(f"echo on-the-volume | dd of={disk} conv=fsync")
+
+        # It is not synced: the snapshot has to freeze the file system.
+        ssh("echo in-the-snapshot-$((6 * 7)) > /note")
+        snapshot = openstack("server", "image", "create", "--name", "snapshot", server, "-f", "json")["id"]
+        api.settle(server)
+        self.assertTrue(b"in-the-snapshot-42" in api.send("GET", f"/image/v2/images/{snapshot}/file").body)
+        self.assertEqual(ssh.boot_id(), boot_id)
+
+        openstack("server", "resize", "--flavor", api.flavor(ram=192, disk=2), server)
+        api.settle(server, "VERIFY_RESIZE")
+        openstack("server", "resize", "confirm", server)
+        api.settle(server)
+        api.wait_for_console(server)
+        self.assertGreater(int(ssh("awk '/MemTotal/ { print $2 }' /proc/meminfo")), 128 << 10)
+        self.assertEqual(int(ssh("blockdev --getsize64 /dev/vda")), 2 << 30)
+        self.assertEqual(ssh(f"cat /note; head -c 13 {ssh.disk_of(volume)}"), "in-the-snapshot-42\non-the-volume")
+
+        openstack("server", "remove", "volume", server, volume)
+        api.settle(server)
+        self.assertEqual(ssh("ls /sys/block"), "vda")
+        openstack("server", "delete", server)
+        eventually(lambda: api.status("GET", f"servers/{server}") == 404, "the server is gone", BOOT_SECONDS)
+        self.assertEqual((api.volume(volume)["status"], api.ports(f"device_id={server}")), ("available", []))
+        self.assertEqual(list(cloud.data.glob(f"hypervisor/**/*{server}*.xml")), [])
+        self.assertFalse((cloud.data / "hypervisor/lib/ringfort" / server).exists())
+
+
+class BootSectorTests(GuestTestCase):
+    """These guests have no operating system, so they cost little."""
+
+    def test_an_iso_image_boots_and_has_consoles(self):
+        tree = cloud.scratch / "iso"
+        tree.mkdir()
+        (tree / "boot").write_bytes(boot_sector("from the CD").ljust(2048, b"\0"))
+        iso = subprocess.check_output(["genisoimage", "-quiet", "-no-emul-boot", "-b", "boot", tree])
+        server = self.boot(api.public_image(iso, disk_format="iso"))
+        api.wait_for_console(server, "from the CD")
+
+        url = api.console_url(server, "vnc")
+        vnc = websocket.create_connection(url, timeout=120, subprotocols=["binary"])
+        self.addCleanup(vnc.close)
+        version = receive_until(vnc, b"\n")
+        self.assertEqual(version, b"RFB 003.008\n")
+        # In two fragments, with a ping between them.
+        vnc.send_frame(websocket.ABNF.create_frame(version[:5], websocket.ABNF.OPCODE_BINARY, fin=0))
+        vnc.ping("there?")
+        vnc.send_frame(websocket.ABNF.create_frame(version[5:], websocket.ABNF.OPCODE_CONT))
+        self.assertEqual(vnc.recv_data(control_frame=True), (websocket.ABNF.OPCODE_PONG, b"there?"))
+        receive_until(vnc, b"\x01\x01")
+        # Clients must mask their frames.
+        vnc.sock.sendall(b"\x82\x01x")
+        self.assertEqual(vnc.recv_data(), (websocket.ABNF.OPCODE_CLOSE, (1002).to_bytes(2)))
+
+        path = "/console?" + urllib.parse.urlsplit(url).query
+        self.assertIn(b"rfb.js", call(cloud.cloud_port, "GET", path).body)
+        for wrong in (url + "0", url.partition("=")[0]):
+            with self.assertRaises(websocket.WebSocketBadStatusException) as refusal:
+                websocket.create_connection(wrong, timeout=120)
+            self.assertEqual(refusal.exception.status_code, 403)
+
+    def test_the_tunnel_serves_nobody_without_the_cluster_key(self):
+        request = b"1 vnc 00000000-0000-0000-0000-000000000000\n"
+        with socket.create_connection(("127.0.0.1", 16520), timeout=120) as plain:
+            plain.sendall(len(request).to_bytes(4) + request)
+            # At most a TLS alert.
+            self.assertIn(plain.recv(100)[:1], (b"", b"\x15"))
+
+    def test_a_bad_image_property_is_refused_and_leaves_nothing(self):
+        server = api.launch(api.public_image(boot_sector("x"), hw_disk_bus="virtio'/><x"), flavorRef=small)
+        self.addCleanup(api.remove, server)
+        self.assertIn("hw_disk_bus must be one of", api.settle(server, "ERROR")["fault"]["message"])
+        self.assertFalse((cloud.data / "hypervisor/lib/ringfort" / server).exists())
+
+    def test_a_guest_comes_back_when_its_export_dies(self):
+        server = self.boot(api.public_image(boot_sector("booted")))
+        api.wait_for_console(server, "booted")
+        qemu = host_file(f"run/qemu/ringfort-{server}.pid")
+        first = qemu.read_text()
+        kill_recorded(host_file(f"lib/ringfort/{server}/private/*.pid"))
+
+        def is_replaced():
+            try:
+                return qemu.read_text() not in ("", first)
+            except FileNotFoundError:
+                return False
+
+        eventually(is_replaced, "the guest is started again", BOOT_SECONDS)
+        api.wait_for_console(server, "booted")
+        self.assertEqual(api.server(server)["status"], "ACTIVE")
+
+    @unittest.skipUnless(IS_FULL, "one guest for each kind of hardware")
+    def test_other_hardware(self):
+        for properties in (
+            {"hw_disk_bus": "scsi", "hw_vif_model": "e1000", "hw_video_model": "cirrus"},
+            {"hw_disk_bus": "ide", "hw_cdrom_bus": "ide", "hw_vif_model": "rtl8139", "os_type": "windows"},
+            {"hw_disk_bus": "sata", "hw_cdrom_bus": "sata", "hw_machine_type": "q35", "hw_vif_model": "e1000e"},
+            {"hw_machine_type": "q35", "hw_video_model": "virtio"},
+        ):
+            with self.subTest(**properties):
+                flavor = api.flavor({"quota:disk_total_iops_sec": "500"})
+                sector = api.public_image(boot_sector("booted"), **properties)
+                server = self.boot(sector, flavorRef=flavor, networks=[{"uuid": network}], config_drive=True)
+                api.wait_for_console(server, "booted")
+                api(
+                    "POST",
+                    f"servers/{server}/os-volume_attachments",
+                    {"volumeAttachment": {"volumeId": api.new_volume()}},
+                )
+                api.settle(server)
+                self.assertEqual(api.last_result(server), "Success")
+
+
+@unittest.skipUnless(IS_FULL, "each boot takes ten seconds of processor time")
+class LifeCycleTests(GuestTestCase):
+    def test_memory_survives_pause_and_suspend_and_ports_come_and_go(self):
+        server, ssh = self.boot_with_ssh(image, config_drive=True)
+        api.wait_for_console(server)
+        self.assertIn("datasource config-drive", api.console_log(server))
+        boot_id = ssh.boot_id()
+        for action, status in (
+            ("pause", "PAUSED"),
+            ("unpause", "ACTIVE"),
+            ("suspend", "SUSPENDED"),
+            ("resume", "ACTIVE"),
+        ):
+            api.do(server, action, status)
+        self.assertEqual(ssh.boot_id(), boot_id)
+
+        request = {"interfaceAttachment": {"net_id": api.network("second", "10.2.0.0/24")}}
+        port = api("POST", f"servers/{server}/os-interface", request)["interfaceAttachment"]
+        eventually(lambda: port["mac_addr"] in ssh("ip link"), "the guest has the port", BOOT_SECONDS, pause=1)
+        api.settle(server)
+        api("DELETE", f"servers/{server}/os-interface/{port['port_id']}")
+        api.settle(server)
+        self.assertNotIn(port["mac_addr"], ssh("ip link"))
+
+        api.do(server, "changePassword", adminPass="a new password")
+        serial = websocket.create_connection(api.console_url(server, "serial"), timeout=BOOT_SECONDS)
+        self.addCleanup(serial.close)
+        for line, prompt in (("root", b"Password:"), ("a new password", b"# "), ("poweroff", b"shutting down")):
+            serial.send_binary(line.encode() + b"\n")
+            receive_until(serial, prompt)
+        api.wait_for_status(server, "SHUTOFF")
+
+    def test_the_disk_survives_a_host_restart_rescue_and_shelving_but_not_a_rebuild(self):
+        server, ssh = self.boot_with_ssh(image)
+        api.wait_for_console(server)
+        ssh("echo kept > /note; sync")
+        boot_id = ssh.boot_id()
+        cloud.kill()
+        for pattern in ("*.pid", f"run/qemu/ringfort-{server}.pid", f"lib/ringfort/{server}/private/*.pid"):
+            for pid_file in list((cloud.data / "hypervisor").glob(pattern)):
+                kill_recorded(pid_file)
+        host_file("run/boot").write_text("an earlier boot")
+        cloud.start()
+        self.assertNotEqual(ssh.boot_id(), boot_id)
+        self.assertEqual(ssh("cat /note"), "kept")
+
+        api.do(server, "rescue", "RESCUE", rescue_image_ref=api.public_image(boot_sector("rescue system")))
+        api.wait_for_console(server, "rescue system")
+        api.do(server, "unrescue")
+        api.wait_for_console(server)
+        api.do(server, "shelve", "SHELVED_OFFLOADED")
+        api.do(server, "unshelve")
+        api.wait_for_console(server)
+        self.assertEqual(ssh("cat /note"), "kept")
+        api.do(server, "rebuild", imageRef=image)
+        api.wait_for_console(server)
+        self.assertEqual(ssh("ls /note || echo gone"), "gone")
+
+    def test_debian_with_cloud_init_from_kernel_and_ramdisk_images(self):
+        files = ROOT / ".build/debian-guest"
+        kernel, ramdisk = (
+            api.public_image((files / name).read_bytes(), disk_format=kind, container_format=kind)
+            for name, kind in (("vmlinuz", "aki"), ("initrd.img", "ari"))
+        )
+        root = (files / "root.qcow2").read_bytes()
+        debian = api.public_image(root, disk_format="qcow2", kernel_id=kernel, ramdisk_id=ramdisk)
+        user_data = base64.b64encode(b"#cloud-config\nruncmd: ['echo configured > /greeting']\n").decode()
+        flavor = api.flavor(ram=512, disk=2)
+        server, ssh = self.boot_with_ssh(debian, "debian", name="bookworm", flavorRef=flavor, user_data=user_data)
+        api.wait_for_console(server, "Datasource DataSourceOpenStack", 3 * BOOT_SECONDS)
+        self.assertEqual(ssh("hostname; cat /greeting").split(), ["bookworm", "configured"])
