@@ -1,3 +1,4 @@
+import Daemon
 import Synchronization
 
 /// The rows of a service, in a file (SQLite) or on a server (PostgreSQL). Calls block: they are for worker threads.
@@ -23,6 +24,10 @@ package final class Database: Sendable {
         private let engine: any SQLEngine
         private let isUrgent: Bool
         private var connection: SQLConnection?
+        /// Those that hold the lock or wait for it.
+        private let users = Atomic(0)
+        /// In nanoseconds; the maximum while there is nothing to close.
+        private let lastUse = Atomic(UInt64.max)
 
         init(_ engine: any SQLEngine, isUrgent: Bool = false) {
             self.engine = engine
@@ -31,10 +36,25 @@ package final class Database: Sendable {
 
         func open() throws { try use(.read) { _ in } }
 
+        /// Whether nobody is using it just now.
+        var isFree: Bool { users.load(ordering: .relaxed) == 0 }
+
+        func close(ifIdleFor nanoseconds: UInt64) {
+            let (last, now) = (lastUse.load(ordering: .relaxed), MonotonicClock.system.nanoseconds)
+            guard last < now, now - last > nanoseconds, isFree else { return }
+            lock.withLock { _ in
+                connection = nil
+                lastUse.store(.max, ordering: .relaxed)
+            }
+        }
+
         func use<Result: Sendable>(
             _ purpose: SQLPurpose, changed: () -> Void = {}, _ body: (SQLConnection) throws -> Result
         ) throws -> Result {
-            try lock.withLock { _ in
+            users.add(1, ordering: .relaxed)
+            defer { users.subtract(1, ordering: .relaxed) }
+            return try lock.withLock { _ in
+                lastUse.store(MonotonicClock.system.nanoseconds, ordering: .relaxed)
                 let connection = try begin(purpose)
                 let before = connection.engine.changes
                 do {
@@ -77,6 +97,9 @@ package final class Database: Sendable {
     private let turn = Atomic<UInt64>(0)
 
     private static let readerCount = 4
+    /// A server's connections are scarce: they are opened when needed, and further readers are closed again.
+    private let isOnServer: Bool
+    private static let readerIdleNanoseconds: UInt64 = 10_000_000_000
 
     /// Another number after each change: until then everything stays true that was read.
     package var revision: UInt64 { engine.revision }
@@ -84,21 +107,25 @@ package final class Database: Sendable {
     /// - Parameters:
     ///   - path: of a file, or `postgresql://user:password@host/name#schema`: the tables are in a schema of their own there, which is made.
     ///   - migrations: scripts that make the tables, in order. Each runs once in the life of a database; changes are added behind the others.
-    package init(path: String, migrations: [String]) throws {
-        let engine: any SQLEngine =
-            if let address = try PostgreSQLAddress(path) { PostgreSQLServer(address) } else { SQLiteFile(path: path) }
+    ///   - hasOneConnection: for a process that makes one call at a time, and of which there can be many.
+    package init(path: String, migrations: [String], hasOneConnection: Bool = false) throws {
+        let server = try PostgreSQLAddress(path).map { PostgreSQLServer($0, listens: !hasOneConnection) }
+        let engine: any SQLEngine = server ?? SQLiteFile(path: path)
+        isOnServer = server != nil
         try engine.migrate(migrations)
         self.engine = engine
         writer = Place(engine)
-        readers = (0..<Self.readerCount).map { _ in Place(engine) }
-        urgent = Place(engine, isUrgent: true)
-        for place in readers + [writer, urgent] { try place.open() }
+        readers = hasOneConnection ? [writer] : (0..<Self.readerCount).map { _ in Place(engine) }
+        urgent = hasOneConnection ? writer : Place(engine, isUrgent: true)
+        for place in isOnServer ? [writer] : readers + [writer, urgent] { try place.open() }
     }
 
     /// Looks at the rows as they are at one moment.
     package func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
-        let place = readers[Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt64(readers.count))]
-        return try place.use(.read, body)
+        let next = readers[Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt64(readers.count))]
+        guard isOnServer else { return try next.use(.read, body) }
+        defer { for place in readers.dropFirst() { place.close(ifIdleFor: Self.readerIdleNanoseconds) } }
+        return try (readers.first(where: \.isFree) ?? next).use(.read, body)
     }
 
     /// The same for short questions that others wait for, on event loops: long ones are never before them.

@@ -6,11 +6,16 @@ import Synchronization
 final class PostgreSQLServer: SQLEngine {
     private let address: PostgreSQLAddress
     private let news = PostgreSQLNews()
+    private let listens: Bool
 
     /// Seconds for an answer: to event loops, to others (a write may wait for ten seconds until it is its turn), and to migrations.
     private static let (urgentPatience, patience, longPatience) = (2, 15, 600)
 
-    init(_ address: PostgreSQLAddress) { self.address = address }
+    /// `listens` spends a connection on noticing changes and outages.
+    init(_ address: PostgreSQLAddress, listens: Bool = true) {
+        self.address = address
+        self.listens = listens
+    }
 
     deinit { news.end() }
 
@@ -31,6 +36,7 @@ final class PostgreSQLServer: SQLEngine {
 
     func migrate(_ migrations: [String]) throws(SQLFailure) {
         try Self.open(address).migrate(migrations)
+        guard listens else { return }
         do { try news.begin(address, seconds: Self.urgentPatience) } catch {
             throw SQLFailure(kind: .other, message: "no thread for a database: \(error)")
         }

@@ -25,7 +25,7 @@ package struct VolumeExports: Sendable {
     private let hostName: String
 
     package init(database path: String, nodeID: String, hostName: String) throws {
-        database = try Database(path: path, migrations: Schema.migrations)
+        database = try Database(path: path, migrations: Schema.migrations, hasOneConnection: true)
         (self.nodeID, self.hostName) = (nodeID, hostName)
     }
 
