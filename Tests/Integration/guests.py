@@ -1,6 +1,5 @@
 """Real guests for tests: a one-host cloud, images, and SSH. Call `isolation.enter()` first."""
 
-import json
 import os
 import signal
 import struct
@@ -8,8 +7,8 @@ import subprocess
 
 import ringfort as program
 from compute_api import ComputeAPI
-from ringfort import ROOT, ringfort
-from test_identity import Cloud
+from network_hosts import EXTERNAL_NETWORK, Hypervisor
+from ringfort import ROOT
 from test_join import eventually
 
 GUEST = ROOT / ".build/guest"
@@ -25,31 +24,16 @@ def boot_sector(text):
     return (code + b"\xfa\xf4").ljust(510, b"\0") + b"\x55\xaa"
 
 
-def clean_host(node):
-    """Ends a node, its guests and its daemons."""
-    node.kill()
-    if (node.data / "host.json").exists():
-        ringfort("host", "clean", "--data", node.data, timeout=300)
-
-
 def kill_recorded(pid_file):
     """Kills the process that a node has recorded in one of its files."""
     os.kill(int(pid_file.read_text()), signal.SIGKILL)
 
 
-class GuestCloud(Cloud):
+class GuestCloud(Hypervisor):
     """One hypervisor with the external network `public`, which the test process reaches."""
 
     def __init__(self):
-        super().__init__()
-        self.arguments += ["--hypervisor", "--virt-type", "qemu", "--host-name", "one"]
-        self.arguments += ["--external-network", "172.24.4.0/24"]
-
-    def remove(self):
-        try:
-            clean_host(self)
-        finally:
-            super().remove()
+        super().__init__("--external-network", EXTERNAL_NETWORK)
 
 
 class GuestAPI(ComputeAPI):
@@ -129,6 +113,6 @@ class Shell:
 
     def disk_of(self, volume):
         """The device of a volume, once the guest has noticed it."""
-        search = f"grep -l {json.dumps(volume[:20])} /sys/block/vd*/serial | cut -d/ -f4"
+        search = f"grep -l {volume[:20]} /sys/block/vd*/serial | cut -d/ -f4"
         name = eventually(lambda: self(search), "the guest finds the disk", BOOT_SECONDS, pause=1)
         return f"/dev/{name}"

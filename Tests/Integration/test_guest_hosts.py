@@ -12,8 +12,9 @@ import isolation
 import websocket
 from broker import Broker
 from compute_api import HOST
-from guests import BOOT_SECONDS, GuestAPI, Shell, clean_host
+from guests import BOOT_SECONDS, GuestAPI, Shell
 from mode import IS_FULL
+from network_hosts import clean_host
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_join import Node, eventually
@@ -62,7 +63,7 @@ class TwoHostTests(unittest.TestCase):
     def setUp(self):
         scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-hosts-"))
         self.addCleanup(shutil.rmtree, scratch, ignore_errors=True)
-        database = PostgreSQL()
+        self.database = database = PostgreSQL()
         self.addCleanup(database.remove)
         database.start()
         broker = Broker(scratch, free_port())
@@ -125,6 +126,9 @@ class TwoHostTests(unittest.TestCase):
         boot_id = ssh.boot_id()
         ssh(f"cat > /counter <<'END'\n{COUNTER}\nEND\nsync; setsid sh /counter >/dev/null 2>&1 &")
         self.assert_counting_on(self.two)
+        # PostgreSQL's default allows 100.
+        connections = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'ringfort'"
+        eventually(lambda: int(self.database.sql(connections, "postgres")) <= 60, "idle connections close", 120)
         # Host one relays the console of a guest on host two.
         vnc = websocket.create_connection(api.console_url(server, "vnc"), timeout=120)
         self.assertEqual(vnc.recv(), b"RFB 003.008\n")
