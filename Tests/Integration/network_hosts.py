@@ -134,7 +134,7 @@ class Namespace:
 
 
 class Guest(Namespace):
-    """A namespace on a new port. It has the port's first address and the subnet's gateway, unless `is_bare`."""
+    """A namespace on a new port. It has the port's first address and the routes that DHCP would give, unless `is_bare`."""
 
     def __init__(self, node, api, subnet, is_bare=False, **fields):
         super().__init__(next(NAMES))
@@ -145,4 +145,5 @@ class Guest(Namespace):
         if not is_bare:
             self.ip(f"address add {self.address}/{subnet['cidr'].split('/')[1]} dev eth0")
             self.ip(f"route add default via {subnet['gateway_ip']}")
+            self.ip("route add 169.254.169.254 dev eth0")
         api.until("port", self.port, status="ACTIVE")

@@ -1,0 +1,76 @@
+"""Runs tempest's network tests against a new hypervisor, in a network namespace with no route out. Needs root.
+
+    make conformance-networks
+    make conformance-networks ARGS="test_routers"     # a regular expression of tests
+
+It fails if any test fails that is not in EXPECTED_FAILURES.
+"""
+
+import os
+import re
+import subprocess
+import sys
+
+from tempest import CONFIGURATION, PROGRAMS, install
+
+# isort: split
+import isolation
+from network_api import NetworkAPI
+from network_hosts import EXTERNAL_NETWORK, Hypervisor
+
+NETWORK_CONFIGURATION = """
+[network]
+public_network_id = {public}
+floating_network_name = public
+build_interval = 1
+build_timeout = 60
+[network-feature-enabled]
+api_extensions = {extensions}
+ipv6_subnet_attributes = true
+port_security = true
+"""
+# A part of the test's name, and why it fails.
+EXPECTED_FAILURES = {}
+
+
+def configure(store, directory):
+    admin, variables = NetworkAPI(store, store.cloud_port), store.variables()
+    settings = CONFIGURATION.replace("neutron = false", "neutron = true").format(
+        directory=directory, password=variables["OS_PASSWORD"], url=variables["OS_AUTH_URL"], web="", formats="raw"
+    )
+    return settings + NETWORK_CONFIGURATION.format(
+        public=admin("GET", "networks?name=public")["networks"][0]["id"],
+        extensions=",".join(item["alias"] for item in admin("GET", "extensions")["extensions"]),
+    )
+
+
+def main():
+    install()
+    isolation.enter()
+    store, log = Hypervisor("--external-network", EXTERNAL_NETWORK), PROGRAMS.parent / "networks.log"
+    try:
+        directory = store.start().scratch / "tempest"
+        environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", "HOME": str(store.scratch)}
+        subprocess.run(["tempest", "init", directory], check=True, env=environment, capture_output=True)
+        (directory / "etc/tempest.conf").write_text(configure(store, directory))
+        command = ["tempest", "run", "--concurrency", "2", "--regex", rf"tempest\.api\.network.*({'|'.join(sys.argv[1:])})"]
+        with log.open("w") as output:
+            subprocess.run(command, cwd=directory, env=environment, stdout=output, stderr=output)
+        errors = [line for line in store.log.read_text().splitlines() if "error" in line.lower()]
+    finally:
+        store.remove()
+    output, unexpected = log.read_text(), len(errors)
+    print(*errors, sep="\n")
+    for line in output.splitlines():
+        if "... FAILED" in line:
+            reason = next((reason for name, reason in EXPECTED_FAILURES.items() if name in line), None)
+            unexpected += reason is None
+            print(f"{line}: {reason or 'UNEXPECTED'}")
+        elif re.search(r"\.\.\. SKIPPED|^ - (Passed|Skipped|Failed)", line):
+            print(line)
+    print(f"The whole output is in {log}")
+    return unexpected > 0 or " - Passed" not in output
+
+
+if __name__ == "__main__":
+    sys.exit(main())
