@@ -17,11 +17,11 @@ ARGS ?=
 .PHONY: bench-listings bench-s3 bench-identity bench-images conformance-s3 conformance-cloud
 .PHONY: conformance-volumes test-all release release-programs package install bench-s3-peers
 
-# Builds Ringfort and starts it on $(DATA); it prints how to use it. Ctrl-C stops it.
+# Builds Ringfort and starts it on $(DATA), with all the services that the machine allows. Ctrl-C stops it.
 run:
 	scripts/install-dependencies build
 	swift build $(RELEASE) --product ringfort
-	.build/release/ringfort up --data "$(DATA)"
+	@scripts/run .build/release/ringfort "$(DATA)"
 
 # Boots a guest with a volume and a floating address, and prints the ssh command. The node runs as root, through sudo.
 .PHONY: demo
@@ -35,7 +35,7 @@ test:
 
 # The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
 SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
-SLOW_CHECKS += conformance-compute
+SLOW_CHECKS += conformance-networks conformance-compute
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -140,6 +140,17 @@ conformance-cloud:
 conformance-volumes: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/volumes.py $(ARGS)
+
+# tempest's network tests, as root. `make conformance-networks ARGS=test_routers`.
+.PHONY: conformance-networks bench-network
+conformance-networks: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/networks.py $(ARGS)
+
+# New ports on a real OVN, against ovn-nbctl and at two sizes, as root. `make bench-network ARGS="--ports 2000"`.
+bench-network: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Network/network.py $(ARGS)
 
 # tempest's compute tests, on simulated guests. `make conformance-compute ARGS=test_server_actions`.
 .PHONY: conformance-compute

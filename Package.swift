@@ -236,6 +236,7 @@ let package = Package(
         tests("SimulationTests", ["Simulation"]),
         tests("RingTests", ["Ring"]),
         tests("AccessTests", ["Access", "CCrypto"]),
+        tests("NetworkingTests", ["Addressing", "NetworkAgent"]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

@@ -30,12 +30,12 @@ ipv6_subnet_attributes = true
 port_security = true
 """
 # A part of the test's name, and why it fails.
-EXPECTED_FAILURES = {}
+EXPECTED_FAILURES = {"ExtraDHCPOptionsIpV6TestJSON": "it gives IPv6 addresses to DHCPv4 options, which is refused"}
 
 
 def configure(store, directory):
     admin, variables = NetworkAPI(store, store.cloud_port), store.variables()
-    settings = CONFIGURATION.replace("neutron = false", "neutron = true").format(
+    settings = re.sub(r"(neutron|nova) = false", r"\1 = true", CONFIGURATION).format(
         directory=directory, password=variables["OS_PASSWORD"], url=variables["OS_AUTH_URL"], web="", formats="raw"
     )
     return settings + NETWORK_CONFIGURATION.format(
@@ -53,7 +53,14 @@ def main():
         environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", "HOME": str(store.scratch)}
         subprocess.run(["tempest", "init", directory], check=True, env=environment, capture_output=True)
         (directory / "etc/tempest.conf").write_text(configure(store, directory))
-        command = ["tempest", "run", "--concurrency", "2", "--regex", rf"tempest\.api\.network.*({'|'.join(sys.argv[1:])})"]
+        command = [
+            "tempest",
+            "run",
+            "--concurrency",
+            "2",
+            "--regex",
+            rf"tempest\.api\.network.*({'|'.join(sys.argv[1:])})",
+        ]
         with log.open("w") as output:
             subprocess.run(command, cwd=directory, env=environment, stdout=output, stderr=output)
         errors = [line for line in store.log.read_text().splitlines() if "error" in line.lower()]

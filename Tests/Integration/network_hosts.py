@@ -3,7 +3,7 @@
 import contextlib
 import ctypes
 import itertools
-import os
+import json
 import socket
 import subprocess
 import threading
@@ -40,8 +40,8 @@ class Hypervisor(Cloud):
 
     def socket(self, name):
         """One of ovnnb, ovnsb and db."""
-        (directory,) = os.scandir("/run/ringfort-ovn")
-        return f"unix:{directory.path}/{name}.sock"
+        node = json.loads((self.data / "member.json").read_text())["node"]
+        return f"unix:/run/ringfort-ovn/{node[:12]}/{name}.sock"
 
     def northbound(self, *command):
         return run("ovn-nbctl", f"--db={self.socket('ovnnb')}", "--timeout=60", *command).stdout.strip()

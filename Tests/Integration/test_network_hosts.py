@@ -7,7 +7,7 @@ import unittest
 
 import isolation
 from network_api import NetworkAPI
-from network_hosts import Guest, Namespace
+from network_hosts import Guest, Namespace, clean_host
 from test_join import eventually
 from two_hosts import FIRST, TwoHosts
 
@@ -106,6 +106,13 @@ class TwoHostTests(unittest.TestCase):
         eventually(lambda: schemas(context.wrap_socket), "a host's certificate is accepted")
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection((FIRST, 6641))
+
+    def test_z_cleaning_a_host_gives_its_interface_back(self):
+        clean_host(self.hosts.two)
+        links = Namespace("two").ip("-oneline link show").splitlines()
+        self.assertEqual([line.split()[1].split("@")[0].strip(":") for line in links], ["lo", "nodes", "wire"])
+        self.assertNotIn("NOARP", links[2])
+        self.assertIn("group default", links[2])
 
 
 if __name__ == "__main__":

@@ -95,30 +95,42 @@ class SwitchingTests(HostTestCase):
             "new_ip_address": guest.address,
             "new_interface_mtu": "1400",
             "new_routers": "10.1.0.1",
-            "new_domain_name_servers": "10.1.0.53",
+            "new_domain_name_servers": "169.254.169.254 10.1.0.53",
             "new_domain_name": "example.test",
             "new_ntp_servers": "10.1.0.123",
             "new_rfc3442_classless_static_routes": "32 169 254 169 254 0 0 0 0 24 192 0 2 10 1 0 9 0 10 1 0 1",
         }
         self.assertEqual({key: lease.get(key) for key in expected}, expected)
 
-    def resolve(self, guest, name):
-        labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-        with guest.socket("", udp=True) as client, contextlib.suppress(OSError):
-            client.settimeout(0.7)
-            client.connect(("169.254.169.254", 53))
-            client.send(struct.pack("!6H", 7, 0x100, 1, 0, 0, 0) + labels + b"\0\0\1\0\1")
-            return socket.inet_ntoa(client.recv(512)[-4:])
-        return None
+    def resolve(self, guest, name, kind=1):
+        """The response's code, and its last record."""
+        question = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + struct.pack(
+            "!x2H", kind, 1
+        )
+
+        def ask():
+            with guest.socket("", udp=True) as client, contextlib.suppress(OSError):
+                client.settimeout(0.7)
+                client.connect(("169.254.169.254", 53))
+                client.send(b"\xff" * 20)
+                client.send(struct.pack("!6H", 7, 0x100, 1, 0, 0, 0) + question)
+                return client.recv(512)
+            return None
+
+        response = eventually(ask, f"a response for {name}")
+        return response[3] & 15, response[24 + len(question) :]
 
     def test_ports_have_dns_names_on_their_own_network_only(self):
         subnet = self.api.subnet("10.2.0.0/24", self.api.create("network", dns_domain="example.test.")["id"])
         named = self.api.port_on(subnet, dns_name="Database")
         self.assertEqual(named["dns_assignment"][0]["fqdn"], "database.example.test.")
         guest, elsewhere = self.guest(subnet), self.guest(self.api.subnet("10.2.0.0/24"))
-        for name in ("database", "database.example.test"):
-            self.assertEqual(eventually(lambda name=name: self.resolve(guest, name), name), address_of(named))
-        self.assertIsNone(self.resolve(elsewhere, "database"))
+        for name in ("database", "DataBase.example.test"):
+            self.assertEqual(self.resolve(guest, name), (0, socket.inet_aton(address_of(named))))
+        self.assertEqual(self.resolve(guest, "2.0.2.10.in-addr.arpa", 12), (0, b"\x08database\x07example\x04test\0"))
+        self.assertEqual(self.resolve(guest, "database", 28), (0, b""))
+        self.assertEqual(self.resolve(guest, "database.example.org"), (5, b""))
+        self.assertEqual(self.resolve(elsewhere, "database"), (5, b""))
 
     def test_the_metadata_service_knows_a_port_that_is_no_server(self):
         guest = self.guest(self.api.subnet("10.3.0.0/24"))
@@ -254,6 +266,17 @@ class FirewallTests(HostTestCase):
         liar.ip("link set eth0 address 02:00:00:00:00:01")
         liar.lose(server.address, 80)
 
+    def test_a_dns_name_does_not_open_udp_from_port_53(self):
+        subnet = self.api.subnet("10.0.0.0/24")
+        sender, receiver = self.guest(subnet, dns_name="sender"), self.guest(subnet, security_groups=[])
+        self.store.northbound("--wait=hv", "sync")
+        with receiver.socket("", udp=True) as sink, sender.socket("", udp=True) as source:
+            sink.bind(("", 9))
+            sink.settimeout(1)
+            source.bind(("", 53))
+            source.sendto(b"?", (receiver.address, 9))
+            self.assertRaises(TimeoutError, sink.recv, 10)
+
     def test_a_guest_cannot_send_past_the_switch_to_the_host(self):
         subnet = self.api.subnet("10.0.0.0/24")
         guest = self.guest(subnet, port_security_enabled=False)
@@ -326,10 +349,13 @@ class RoutingTests(HostTestCase):
 
         self.api.change("router", router, routes=[], external_gateway_info={"network_id": self.public})
         gateway = self.api.get("router", router)["external_gateway_info"]["external_fixed_ips"][0]["ip_address"]
+        public = self.admin("GET", f"subnets?network_id={self.public}")["subnets"][0]
+        neighbor = self.guest(public, self.admin, port_security_enabled=False)
+        self.assertEqual(first.reach(neighbor.address, 80)[1], gateway)
         self.addCleanup(self.host.serve(8080))
-        self.assertEqual(first.reach("172.24.4.1", 8080)[1], gateway)
+        self.assertIsNone(first.ask("172.24.4.1", 8080))
         self.admin.change("router", router, external_gateway_info={"network_id": self.public, "enable_snat": False})
-        first.lose("172.24.4.1", 8080)
+        first.lose(neighbor.address, 80)
         self.api("PUT", f"routers/{router['id']}/remove_router_interface", {"subnet_id": right["id"]})
         first.lose(second.address, 80)
 

@@ -46,9 +46,15 @@ class RuleTests(NetworkTestCase):
             (400, "InvalidAllocationPool", {"allocation_pools": [{"start": "10.1.0.9", "end": "10.1.0.5"}]}),
             (400, "OutOfBoundsAllocationPool", {"allocation_pools": [{"start": "10.1.0.9", "end": "10.1.0.255"}]}),
             (409, "OverlappingAllocationPools", {"allocation_pools": [{"start": "10.1.0.9", "end": "10.1.0.9"}] * 2}),
-            (409, "GatewayConflictWithAllocationPools", {"allocation_pools": [{"start": "10.1.0.1", "end": "10.1.0.9"}]}),
+            (
+                409,
+                "GatewayConflictWithAllocationPools",
+                {"allocation_pools": [{"start": "10.1.0.1", "end": "10.1.0.9"}]},
+            ),
         ]:
-            self.assert_refused("subnet", status, error, **{"network_id": network, "ip_version": 4, "cidr": "10.1.0.0/24", **fields})
+            self.assert_refused(
+                "subnet", status, error, **{"network_id": network, "ip_version": 4, "cidr": "10.1.0.0/24", **fields}
+            )
 
     def test_parallel_creates_get_different_addresses_until_none_is_left(self):
         subnet = self.api.subnet("10.0.0.0/26")
@@ -90,8 +96,18 @@ class RuleTests(NetworkTestCase):
             ("ServicePortInUse", "PUT", f"ports/{interface['id']}", {"port": {"device_owner": ""}}),
             ("SecurityGroupInUse", "DELETE", f"security-groups/{group['id']}"),
             ("PortInUse", "PUT", f"ports/{port['id']}", {"port": {"fixed_ips": []}}),
-            ("RouterInterfaceInUseByFloatingIP", "PUT", f"routers/{router['id']}/remove_router_interface", {"subnet_id": subnet["id"]}),
-            ("RouterExternalGatewayInUseByFloatingIp", "PUT", f"routers/{router['id']}", {"router": {"external_gateway_info": {}}}),
+            (
+                "RouterInterfaceInUseByFloatingIP",
+                "PUT",
+                f"routers/{router['id']}/remove_router_interface",
+                {"subnet_id": subnet["id"]},
+            ),
+            (
+                "RouterExternalGatewayInUseByFloatingIp",
+                "PUT",
+                f"routers/{router['id']}",
+                {"router": {"external_gateway_info": {}}},
+            ),
         ]:
             self.assertEqual(self.api.refusal(*request), (409, error))
         # Without OVN, nothing claims to carry packets.
@@ -118,8 +134,13 @@ class RuleTests(NetworkTestCase):
             ("port", 404, {"network_id": subnet["network_id"]}),
             ("port", 403, {"network_id": self.public}),
             ("port", 404, {"network_id": own, "security_groups": [items["security_group"]["id"]]}),
-            ("port", 409, {"network_id": own, "device_owner": "network:router_interface", "device_id": items["router"]["id"]}),
+            (
+                "port",
+                409,
+                {"network_id": own, "device_owner": "network:router_interface", "device_id": items["router"]["id"]},
+            ),
             ("port", 403, {"network_id": own, "binding:host_id": "one"}),
+            ("port", 409, {"network_id": own, "device_owner": "trunk:subport"}),
             ("network", 403, {"project_id": self.api.project}),
             ("network", 403, {"provider:network_type": "flat", "provider:physical_network": "public"}),
             ("floatingip", 404, {"floating_network_id": self.public, "port_id": items["port"]["id"]}),
@@ -143,12 +164,15 @@ class RuleTests(NetworkTestCase):
             {"mac_address": "02:00:00:00:00:01"},
             {"fixed_ips": [{"ip_address": "10.0.0.1"}]},
             {"allowed_address_pairs": [{"ip_address": "0.0.0.0/0"}]},
+            {"dns_name": "deb", "dns_domain": "debian.org."},
         ):
             self.assert_refused("port", 403, "PolicyNotAuthorized", guest, network_id=network, **fields)
             self.assertEqual(guest.status("PUT", f"ports/{port['id']}", {"port": fields}), 403)
         self.assertEqual(guest.status("DELETE", f"networks/{network}"), 403)
         self.assertEqual(self.api.refusal("DELETE", f"rbac-policies/{policy['id']}"), (409, "RbacPolicyInUse"))
-        guest.remove("port", port)
+        self.api.port_on(subnet, dns_name="database")
+        self.assert_refused("port", 409, "DuplicateRecordSet", guest, network_id=network, dns_name="Database")
+        self.api.remove("port", port)
         self.api.remove("rbac_policy", policy)
         self.assertEqual(guest.status("GET", f"networks/{network}"), 404)
 
@@ -158,7 +182,9 @@ class RuleTests(NetworkTestCase):
         self.assert_refused("security_group_rule", 400, "SecurityGroupRuleInvalidProtocol", **rule, protocol="6 || 1")
         self.assert_refused("security_group_rule", 400, "HTTPBadRequest", **rule, remote_ip_prefix="::/0 || 1")
         self.api.allow(group, protocol="tcp")
-        self.assert_refused("security_group_rule", 409, "SecurityGroupRuleExists", **rule, protocol=6, remote_ip_prefix="0.0.0.0/0")
+        self.assert_refused(
+            "security_group_rule", 409, "SecurityGroupRuleExists", **rule, protocol=6, remote_ip_prefix="0.0.0.0/0"
+        )
         for name, value in (("bootfile-name", 'x"); output; ("'), ("router", "1.1.1.1}; drop"), ("unknown", "1")):
             options = [{"opt_name": name, "opt_value": value}]
             self.assert_refused("port", 400, "InvalidInput", network_id=subnet["network_id"], extra_dhcp_opts=options)
@@ -215,12 +241,16 @@ class RuleTests(NetworkTestCase):
         self.api.create("listener", **listener)
         self.assert_refused("listener", 409, None, **listener)
         members = f"{path_of('pool')}/{self.api.create('pool', **pool)['id']}/members"
-        self.assertEqual(self.api.status("POST", members, {"member": {"address": "169.254.169.254", "protocol_port": 80}}), 400)
+        self.assertEqual(
+            self.api.status("POST", members, {"member": {"address": "169.254.169.254", "protocol_port": 80}}), 400
+        )
         for numbers in ((5, 6), (6, 7)):
             wanted = [{"address": f"10.0.0.{number}", "protocol_port": 80} for number in numbers]
             self.api("PUT", members, {"members": wanted})
         found = self.api("GET", members + "?sort=address:asc")["members"]
-        self.assertEqual([(item["address"], item["subnet_id"]) for item in found], [(f"10.0.0.{n}", subnet["id"]) for n in (6, 7)])
+        self.assertEqual(
+            [(item["address"], item["subnet_id"]) for item in found], [(f"10.0.0.{n}", subnet["id"]) for n in (6, 7)]
+        )
         path = f"{path_of('loadbalancer')}/{balancer['id']}"
         self.assertEqual([self.api.status("DELETE", path + query) for query in ("", "?cascade=true")], [400, 204])
         self.assertEqual(self.api("GET", "ports")["ports"], [])
@@ -291,7 +321,9 @@ class ClientTests(NetworkTestCase):
                 first = rows[0].get("ID") or rows[0].get("id") or rows[0]["Network ID"]
                 self.assertIn(first, str(self.openstack(*kind.split(), "show", first)))
         self.assertEqual(self.openstack("router", "show", "edge")["interfaces_info"][0]["ip_address"], "10.64.0.1")
-        self.assertEqual([row["Name"] for row in self.openstack("port", "list", "--fixed-ip", "ip-address=10.64.0.7")], ["a"])
+        self.assertEqual(
+            [row["Name"] for row in self.openstack("port", "list", "--fixed-ip", "ip-address=10.64.0.7")], ["a"]
+        )
         self.assertIn({"Resource": "networks", "Limit": 7}, self.openstack("quota", "show", "--network"))
         self.assertTrue(ipaddress.ip_address(self.openstack("loadbalancer", "show", "lb")["vip_address"]).is_private)
         self.assertIn("No Network found", self.openstack("network", "show", str(uuid.uuid4()), status=1))

@@ -23,8 +23,12 @@ package struct IPAddress: Hashable, Comparable, Sendable, CustomStringConvertibl
 
     package var bitCount: Int { version == 6 ? 128 : 32 }
 
+    /// In network order.
+    package var bytes: [UInt8] {
+        (0..<bitCount / 8).reversed().map { UInt8(truncatingIfNeeded: value >> UInt128($0 * 8)) }
+    }
+
     package var description: String {
-        let bytes = (0..<bitCount / 8).reversed().map { UInt8(truncatingIfNeeded: value >> UInt128($0 * 8)) }
         var text = [CChar](repeating: 0, count: 46)
         inet_ntop(version == 6 ? AF_INET6 : AF_INET, bytes, &text, socklen_t(text.count))
         return String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)

@@ -13,23 +13,27 @@
 #include <unistd.h>
 
 struct creation {
-    uint16_t port;
-    int space, listener, error;
+    int space, listener, resolver, error;
 };
+
+static int bind_new(int *descriptor, int type, uint16_t port) {
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
+    *descriptor = socket(AF_INET, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    return *descriptor < 0 ? -1 : bind(*descriptor, (struct sockaddr *)&address, sizeof address);
+}
 
 // Runs on a thread of its own, which ends inside the new namespace.
 static void *create(void *argument) {
     struct creation *job = argument;
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(job->port)};
     if (unshare(CLONE_NEWNET) != 0 || (job->space = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)) < 0 ||
-        (job->listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) < 0 ||
-        bind(job->listener, (struct sockaddr *)&address, sizeof address) != 0 || listen(job->listener, 128) != 0)
+        bind_new(&job->listener, SOCK_STREAM, 80) != 0 || listen(job->listener, 128) != 0 ||
+        bind_new(&job->resolver, SOCK_DGRAM, 53) != 0)
         job->error = errno;
     return NULL;
 }
 
-int namespace_create_listening(uint16_t port, int *listener) {
-    struct creation job = {.port = port, .space = -1, .listener = -1};
+int namespace_create(int *listener, int *resolver) {
+    struct creation job = {.space = -1, .listener = -1, .resolver = -1};
     pthread_t thread;
     int error = pthread_create(&thread, NULL, create, &job);
     if (error == 0) {
@@ -39,10 +43,12 @@ int namespace_create_listening(uint16_t port, int *listener) {
     if (error != 0) {
         if (job.space >= 0) close(job.space);
         if (job.listener >= 0) close(job.listener);
+        if (job.resolver >= 0) close(job.resolver);
         errno = error;
         return -1;
     }
     *listener = job.listener;
+    *resolver = job.resolver;
     return job.space;
 }
 

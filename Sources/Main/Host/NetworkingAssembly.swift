@@ -2,10 +2,12 @@ import Access
 import Addressing
 import Daemon
 import Glibc
+import HTTPServer
 import HostNetwork
 import JSON
 import Logging
 import Messaging
+import NIOCore
 import NetworkAgent
 import Networking
 import PlatformKit
@@ -110,6 +112,8 @@ final class NetworkingAssembly: ServiceAssembly {
         }
         configuration.externalNetwork = host.externalNetwork.flatMap { IPPrefix($0) }
         (configuration.siteDatabases, configuration.isShared) = (host.siteDatabases, context.isShared)
+        let cloudPort = try MemberFile.openOrCreate(context.directory).cloudPort
+        configuration.openPorts = [cloudPort, context.proxy.listener.address.port].compactMap { $0 }
         let identity = try context.directory.open()
         // Not the authority that clients trust: whoever holds one of these certificates controls every network.
         let authority = CertificateAuthority(
@@ -122,7 +126,7 @@ final class NetworkingAssembly: ServiceAssembly {
                     return try networking.receive(report)
                 }
                 return HostPlan(json: answer)
-            }, identify: networking.identify,
+            }, identify: networking.identify, resolve: networking.resolve,
             certificates: {
                 let own = try authority.issue(for: [address.description], now: Int(WallClock.system.seconds))
                 return ["ca.pem": try authority.certificate(), "cert.pem": own.chain, "key.pem": own.key]

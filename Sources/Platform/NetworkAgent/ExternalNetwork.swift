@@ -10,33 +10,26 @@ struct ExternalNetwork {
     private static let forwarding = "net.ipv4.ip_forward"
 
     private let hostSwitch: HostSwitch
-    /// Exists while the rules do, and holds what IP forwarding was set to before.
+    /// Exists while the rules do. If IP forwarding was off before, it lists the indexes of the interfaces of that time.
     private var record: String { "\(hostSwitch.daemons.runDirectory)/forwarding" }
 
     init(_ hostSwitch: HostSwitch) { self.hostSwitch = hostSwitch }
 
-    func ensure(_ range: IPPrefix) throws {
+    /// Of the host itself, guests reach only the TCP ports in `openPorts`.
+    func ensure(_ range: IPPrefix, openPorts: [Int]) throws {
         let (bridge, gateway) = (Self.bridge, range.address(range.hosts.lowerBound))
-        let routes =
-            try Command.run(line: "ip -4 route show root \(range)") + "\n"
-            + Command.run(line: "ip -4 route show match \(range)")
-        if let route = routes.split(separator: "\n").first(where: {
-            $0.contains("scope link") && !$0.contains("dev \(bridge) ")
-        }) {
-            throw HostNetworkError(
-                "--external-network \(range) overlaps a network of this machine (\(route)); choose another range")
-        }
+        try requireUnused(range)
         try hostSwitch.ensureBridge(bridge)
-        try Command.run(line: "ip address replace \(gateway)/\(range.length) dev \(bridge)")
-        try Command.run(line: "ip link set \(bridge) up")
         mkdir("/run/ringfort-ovn", 0o700)
         mkdir(hostSwitch.daemons.runDirectory, 0o700)
         if access(record, F_OK) != 0 {
-            try AtomicFile.write(Array(Command.run(line: "sysctl -n \(Self.forwarding)").utf8), to: record)
+            let former = try Command.run(line: "sysctl -n \(Self.forwarding)") == "0" ? try Self.otherInterfaces() : []
+            try AtomicFile.write(Array(former.sorted().joined(separator: ",").utf8), to: record)
         }
         // A machine that forwarded nothing must not start to route between its other networks.
-        let others =
-            try formerSetting() == "0" ? "meta nfproto ipv4 iifname != \(bridge) oifname != \(bridge) drop;" : ""
+        let former = try formerInterfaces()?.joined(separator: ", ") ?? ""
+        let others = former.isEmpty ? "" : "meta nfproto ipv4 iif { \(former) } oif { \(former) } drop;"
+        let ports = openPorts.map { "iifname \(bridge) tcp dport \($0) accept;" }.joined(separator: " ")
         try Command.run([
             "nft",
             """
@@ -45,6 +38,12 @@ struct ExternalNetwork {
                     type filter hook prerouting priority raw;
                     iifname \(bridge) ip daddr 169.254.0.0/16 drop;
                     iifname \(bridge) ip saddr != \(range) drop;
+                }
+                chain input {
+                    type filter hook input priority filter;
+                    iifname \(bridge) ct state established,related accept;
+                    iifname \(bridge) icmp type echo-request accept; \(ports)
+                    iifname \(bridge) drop;
                 }
                 chain forward {
                     type filter hook forward priority filter;
@@ -57,18 +56,44 @@ struct ExternalNetwork {
             }
             """,
         ])
+        try Command.run(line: "ip address replace \(gateway)/\(range.length) dev \(bridge)")
+        try Command.run(line: "ip link set \(bridge) up")
         try Command.run(line: "sysctl -q -w \(Self.forwarding)=1")
     }
 
     func remove() throws {
-        guard let former = try formerSetting() else { return }
-        if former == "0" { try Command.run(line: "sysctl -q -w \(Self.forwarding)=0") }
-        try Command.run(["nft", "table \(Self.table); delete table \(Self.table)"])
+        guard let former = try formerInterfaces() else { return }
         if hostSwitch.isRunning { try hostSwitch.control("--if-exists del-br \(Self.bridge)") }
+        // A new interface with an address, such as a container bridge, may depend on forwarding by now.
+        if try !former.isEmpty && Self.otherInterfaces(withAddress: true).isSubset(of: former) {
+            try Command.run(line: "sysctl -q -w \(Self.forwarding)=0")
+        }
+        try Command.run(["nft", "table \(Self.table); delete table \(Self.table)"])
         unlink(record)
     }
 
-    private func formerSetting() throws -> String? {
-        try AtomicFile.read(record, limit: 16).map { String(decoding: $0, as: UTF8.self) }
+    private func requireUnused(_ range: IPPrefix) throws {
+        for route in try Command.run(line: "ip -4 route show").split(separator: "\n")
+        where !route.contains("dev \(Self.bridge) ") {
+            // VPN clients replace the default route with two halves.
+            guard let prefix = IPPrefix(route.prefix { $0 != " " }), prefix.length > 1, prefix.overlaps(range) else {
+                continue
+            }
+            throw HostNetworkError(
+                "--external-network \(range) overlaps this machine's route to \(prefix); choose another range")
+        }
+    }
+
+    private func formerInterfaces() throws -> [String]? {
+        try AtomicFile.read(record, limit: 1 << 20).map {
+            String(decoding: $0, as: UTF8.self).split(separator: ",").map(String.init)
+        }
+    }
+
+    /// The indexes of all interfaces but the bridge.
+    private static func otherInterfaces(withAddress: Bool = false) throws -> Set<String> {
+        let lines = try Command.run(line: withAddress ? "ip -o -4 address show" : "ip -o link show").split(
+            separator: "\n")
+        return Set(lines.filter { !$0.contains(" \(bridge)") }.map { String($0.prefix(while: \.isNumber)) })
     }
 }

@@ -40,7 +40,12 @@ package struct HostSwitch: Sendable {
             if daemons.usesSystemSwitch {
                 try control("remove open . external_ids ovn-remote ovn-bridge-mappings ovn-chassis-mac-mappings")
             }
-            try remove(Array(marked("interface").keys))
+            let interfaces = try marked("interface")
+            try remove(interfaces.filter { $0.value != "uplink" }.map(\.key))
+            for (name, role) in interfaces where role == "uplink" {
+                try control("del-port \(name)")
+                if Command.hasDevice(name) { try Command.run(line: "ip link set \(name) arp on group default") }
+            }
             for bridge in try marked("bridge").keys { try control("del-br \(bridge)") }
         }
         try daemons.stop(Daemons.hostNames)

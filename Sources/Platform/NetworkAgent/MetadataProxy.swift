@@ -7,14 +7,16 @@ import HostNetwork
 import NIOCore
 import Synchronization
 
-/// Serves 169.254.169.254 on each network that has ports on this host.
+/// Serves HTTP and DNS at 169.254.169.254 on each network that has ports on this host.
 ///
-/// A network gets a namespace without a name, which holds only a listening socket and ends with this process. One thread
+/// A network gets a namespace without a name, which holds only those two sockets and ends with this process. One thread
 /// reads requests without blocking, so a slow guest holds up no other.
 final class MetadataProxy: Sendable {
     typealias Handler =
         @Sendable (_ network: String, _ address: IPAddress, _ mac: MACAddress, RequestHead, _ body: [UInt8]) ->
         MetadataResponse
+
+    typealias Resolver = @Sendable (_ name: String, _ network: String) throws -> [String]
 
     /// Closes its descriptor with the last reference.
     private final class Descriptor: Sendable {
@@ -24,7 +26,7 @@ final class MetadataProxy: Sendable {
     }
 
     private struct Endpoint {
-        let namespace, listener: Descriptor
+        let namespace, listener, resolver: Descriptor
         let mtu: Int
     }
 
@@ -41,18 +43,21 @@ final class MetadataProxy: Sendable {
 
     private let endpoints = Mutex<[String: Endpoint]>([:])
     private let isClosed = Atomic(false)
-    /// Requests that are being handled, by network and address.
+    /// Requests that are being handled, by network and address; DNS queries by network.
     private let busy = Mutex<[String: Int]>([:])
     private let workers = WorkerPool(named: "metadata", threads: 4)
     private let thread = Mutex<ServiceThread?>(nil)
     private let hostSwitch: HostSwitch
     private let handler: Handler
+    private let resolver: Resolver
 
     private static let device = "eth0"
     private static let (maxRequestBytes, maxConnections, maxPerNetwork, maxPerGuest) = (32 << 10, 512, 64, 4)
+    private static let maxQueriesPerNetwork = 16
     private static let timeoutNanoseconds: UInt64 = 10_000_000_000
 
-    init(_ hostSwitch: HostSwitch, handler: @escaping Handler) throws {
+    init(_ hostSwitch: HostSwitch, resolver: @escaping Resolver, handler: @escaping Handler) throws {
+        self.resolver = resolver
         self.hostSwitch = hostSwitch
         self.handler = handler
         try workers.start()
@@ -71,11 +76,13 @@ final class MetadataProxy: Sendable {
         try hostSwitch.remove(
             Array(Set(present.keys).subtracting(kept.map(Self.deviceName)).union(missing.keys.map(Self.deviceName))))
         for (network, mtu) in missing {
-            var listener: Int32 = -1
+            var (listener, resolver): (Int32, Int32) = (-1, -1)
             let namespace = try FileError.check("create", "a network namespace") {
-                namespace_create_listening(80, &listener)
+                namespace_create(&listener, &resolver)
             }
-            let endpoint = Endpoint(namespace: Descriptor(namespace), listener: Descriptor(listener), mtu: mtu)
+            let endpoint = Endpoint(
+                namespace: Descriptor(namespace), listener: Descriptor(listener), resolver: Descriptor(resolver),
+                mtu: mtu)
             let path = "/proc/\(getpid())/fd/\(namespace)"
             try hostSwitch.connect(
                 Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC,
@@ -100,30 +107,57 @@ final class MetadataProxy: Sendable {
     private func serve() {
         var connections: [Connection] = []
         while !isClosed.load(ordering: .relaxed) {
-            let listeners = endpoints.withLock { $0.map { (network: $0.key, socket: $0.value.listener) } }
-            var events = (connections.map(\.socket) + listeners.map(\.socket)).map {
-                pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0)
-            }
+            let networks = endpoints.withLock { Array($0) }
+            let sockets = connections.map(\.socket) + networks.flatMap { [$0.value.listener, $0.value.resolver] }
+            var events = sockets.map { pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0) }
             poll(&events, nfds_t(events.count), 200)
             let (now, count) = (MonotonicClock.system.nanoseconds, connections.count)
             connections = zip(connections, events).compactMap {
                 $0.deadline < now ? nil : $1.revents == 0 ? $0 : read($0)
             }
-            for (listener, event) in zip(listeners, events[count...]) where event.revents != 0 {
-                var address: UInt32 = 0
-                let number = namespace_accept(listener.socket.number, &address)
-                guard number >= 0 else { continue }
-                let new = Connection(
-                    socket: Descriptor(number), network: listener.network, address: address,
-                    deadline: now + Self.timeoutNanoseconds)
-                let neighbors = connections.filter { $0.network == new.network }
-                let own =
-                    neighbors.count { $0.address == address } + busy.withLock { $0["\(new.network) \(address)"] ?? 0 }
-                if connections.count < Self.maxConnections, neighbors.count < Self.maxPerNetwork, own < Self.maxPerGuest
-                {
-                    connections.append(new)
+            for (index, (network, endpoint)) in networks.enumerated() {
+                if events[count + 2 * index].revents != 0 {
+                    accept(from: endpoint.listener, on: network, into: &connections)
                 }
+                if events[count + 2 * index + 1].revents != 0 { receiveQuery(from: endpoint.resolver, on: network) }
             }
+        }
+    }
+
+    private func accept(from listener: Descriptor, on network: String, into connections: inout [Connection]) {
+        var address: UInt32 = 0
+        let number = namespace_accept(listener.number, &address)
+        guard number >= 0 else { return }
+        let deadline = MonotonicClock.system.nanoseconds + Self.timeoutNanoseconds
+        let new = Connection(socket: Descriptor(number), network: network, address: address, deadline: deadline)
+        let neighbors = connections.filter { $0.network == network }
+        let own = neighbors.count { $0.address == address } + busy.withLock { $0["\(network) \(address)"] ?? 0 }
+        guard neighbors.count < Self.maxPerNetwork, own < Self.maxPerGuest else { return }
+        // The oldest is the most likely to be idle. Guests send their request right after connecting.
+        if connections.count >= Self.maxConnections { connections.removeFirst() }
+        connections.append(new)
+    }
+
+    private func receiveQuery(from socket: Descriptor, on network: String) {
+        var (packet, peer, length) = (
+            [UInt8](repeating: 0, count: 1500), sockaddr(), socklen_t(MemoryLayout<sockaddr>.size)
+        )
+        let count = recvfrom(socket.number, &packet, packet.count, 0, &peer, &length)
+        guard count > 0, busy.withLock({ $0[network] ?? 0 }) < Self.maxQueriesPerNetwork,
+            let query = DNSQuery(Array(packet[..<count]))
+        else { return }
+        perform(for: network) { [resolver, peer, length] in
+            var (response, peer) = (query.response(records: (try? resolver(query.name, network)) ?? []), peer)
+            sendto(socket.number, &response, response.count, 0, &peer, length)
+        }
+    }
+
+    /// Runs work on a worker thread, and counts it in `busy` meanwhile.
+    private func perform(for key: String, _ work: @escaping @Sendable () -> Void) {
+        busy.withLock { $0[key, default: 0] += 1 }
+        workers.submit { [self] activity in
+            if case .active = activity { work() }
+            busy.withLock { $0[key] = $0[key] == 1 ? nil : $0[key].map { $0 - 1 } }
         }
     }
 
@@ -156,11 +190,7 @@ final class MetadataProxy: Sendable {
         guard let head = connection.head,
             namespace_neighbor(connection.socket.number, Self.device, connection.address, &mac) == 0
         else { return }
-        let key = "\(connection.network) \(connection.address)"
-        busy.withLock { $0[key, default: 0] += 1 }
-        workers.submit { [self, mac] activity in
-            defer { busy.withLock { $0[key] = $0[key] == 1 ? nil : $0[key].map { $0 - 1 } } }
-            guard case .active = activity else { return }
+        perform(for: "\(connection.network) \(connection.address)") { [self, mac] in
             let address = IPAddress(version: 4, value: UInt128(connection.address))
             Self.send(
                 handler(connection.network, address, MACAddress(bytes: mac), head, connection.body),

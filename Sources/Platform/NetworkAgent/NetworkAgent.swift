@@ -40,6 +40,8 @@ package struct AgentConfiguration: Sendable {
     let address, tunnelAddress: IPAddress
     package var physicalNetworks: [PhysicalNetwork] = []
     package var externalNetwork: IPPrefix?
+    /// The TCP ports of this host that guests on the external network may reach.
+    package var openPorts: [Int] = []
     /// The site's own OVN; `nil`: one of the hosts runs the databases.
     package var siteDatabases: OVNDatabases?
     /// Whether other hosts may join.
@@ -57,21 +59,23 @@ package final class NetworkAgent: HostNetworking {
     package struct Links: Sendable {
         let report: @Sendable (HostReport) throws -> HostPlan
         let identify: @Sendable (MetadataSource) throws -> PortIdentity?
+        let resolve: @Sendable (_ name: String, _ network: String) throws -> [String]
         /// Returns the contents of `ca.pem`, `cert.pem` and `key.pem` by their names.
         let certificates: @Sendable () throws -> [String: [UInt8]]
 
         package init(
             report: @escaping @Sendable (HostReport) throws -> HostPlan,
             identify: @escaping @Sendable (MetadataSource) throws -> PortIdentity?,
+            resolve: @escaping @Sendable (_ name: String, _ network: String) throws -> [String],
             certificates: @escaping @Sendable () throws -> [String: [UInt8]]
         ) {
-            (self.report, self.identify, self.certificates) = (report, identify, certificates)
+            (self.report, self.identify, self.resolve, self.certificates) = (report, identify, resolve, certificates)
         }
     }
 
     private struct State {
         var applied: HostPlan?
-        var (appliedAt, certifiedAt): (Int64, Int64) = (0, 0)
+        var (repairedAt, certifiedAt): (Int64, Int64) = (0, 0)
     }
 
     private final class HandlerBox: Sendable {
@@ -125,7 +129,7 @@ package final class NetworkAgent: HostNetworking {
             tunnelAddress: "\(configuration.tunnelAddress)",
             physicalNetworks: Self.mappings(configuration).map(\.network),
             usesSiteDatabases: configuration.siteDatabases != nil, startedAt: WallClock.system.seconds)
-        metadata = try MetadataProxy(hostSwitch) { [box] network, address, mac, head, body in
+        metadata = try MetadataProxy(hostSwitch, resolver: links.resolve) { [box] network, address, mac, head, body in
             guard let handler = box.handler.withLock({ $0 }) else { return MetadataResponse(status: 503) }
             do {
                 guard
@@ -159,7 +163,7 @@ package final class NetworkAgent: HostNetworking {
     package func synchronize() throws {
         try state.withLock { state in
             let now = WallClock.system.seconds
-            if try hostSwitch.daemons.ensureSwitch() { state.appliedAt = 0 }
+            if try hostSwitch.daemons.ensureSwitch() { state.repairedAt = 0 }
             // Without the service, the processes of the last plan are still kept running.
             let answer = Result { try links.report(report) }
             guard let plan = (try? answer.get()) ?? state.applied else { return try answer.map { _ in }.get() }
@@ -169,15 +173,18 @@ package final class NetworkAgent: HostNetworking {
                 }
                 state.certifiedAt = now
             }
-            let isDue = plan != state.applied || !(0..<Self.repairInterval).contains(now - state.appliedAt)
-            if isDue, state.appliedAt == 0 || now - state.appliedAt >= Self.repairInterval { try setUpBridges() }
+            let needsRepair = !(0..<Self.repairInterval).contains(now - state.repairedAt)
+            // One broken bridge must not stop the rest.
+            let bridges = Result { if needsRepair { try setUpBridges() } }
+            let isDue = needsRepair || plan != state.applied
             try keepOVNRunning(plan, isDue: isDue)
             if isDue {
                 try metadata.update(plan.networkMTUs)
                 try hostSwitch.updateTunnels(plan)
-                if plan == state.applied || state.appliedAt == 0 { state.appliedAt = now }
                 state.applied = plan
             }
+            try bridges.get()
+            if needsRepair { state.repairedAt = now }
             _ = try answer.get()
         }
     }
@@ -217,7 +224,9 @@ package final class NetworkAgent: HostNetworking {
                         + "--physical-network \(network.name):\(network.interface):ADDRESS/LENGTH")
             }
             try hostSwitch.ensureBridge(network.bridge)
-            try hostSwitch.control("--may-exist add-port \(network.bridge) \(network.interface)")
+            try hostSwitch.control(
+                "--may-exist add-port \(network.bridge) \(network.interface) "
+                    + "-- set interface \(network.interface) external_ids:ringfort=uplink")
             try Command.run(line: "ip link set \(network.interface) arp off up")
             if hostSwitch.isUserspace { try HostFirewall.isolate(network.interface) }
             guard let address = network.address else { continue }
@@ -225,7 +234,7 @@ package final class NetworkAgent: HostNetworking {
             try Command.run(line: "ip link set \(network.bridge) up")
         }
         if let range = configuration.externalNetwork {
-            try ExternalNetwork(hostSwitch).ensure(range)
+            try ExternalNetwork(hostSwitch).ensure(range, openPorts: configuration.openPorts)
         } else {
             try ExternalNetwork(hostSwitch).remove()
         }

@@ -84,6 +84,11 @@ package final class NetworkingService: Sendable {
         try context.read { try Agents.identify(source, $0) }
     }
 
+    /// The DNS records of a name on a network.
+    package func resolve(_ name: String, on network: String) throws -> [String] {
+        try context.read { try PortNames.resolve(name, on: network, $0) }
+    }
+
     /// Creates the network `public` of `--external-network`, unless it exists.
     package func ensureExternalNetwork(_ range: IPPrefix, owner project: String) throws {
         try context.write { try AutomaticTopology.ensureExternalNetwork(range, owner: project, $0) }

@@ -15,7 +15,8 @@ struct Routes: Sendable {
         extraroute-atomic filter-validation fip-port-details floating-ip-port-forwarding \
         floating-ip-port-forwarding-description floatingip-pools ip-substring-filtering net-mtu net-mtu-writable \
         network-ip-availability network_availability_zone pagination port-security port-security-groups-filtering \
-        project-id provider qos qos-bw-limit-direction qos-default qos-rule-type-details qos-rules-alias \
+        project-id provider qos qos-bw-limit-direction qos-default qos-rule-type-details qos-rule-type-filter \
+        qos-rules-alias \
         quota-check-limit quota-check-limit-default quota_details quotas rbac-address-group rbac-address-scope \
         rbac-policies rbac-security-groups rbac-subnetpool revision-if-match router router_availability_zone \
         security-group security-groups-normalized-cidr security-groups-remote-address-group \
@@ -116,6 +117,10 @@ struct Routes: Sendable {
             }
             return nested.all + aliases.flatMap { [$0.show, $0.update, $0.delete] }
         } + [
+            Route("POST", "/qos/policies/{parent}/minimum_bandwidth_rules", Rule("create_minimum_bandwidth_rule")) {
+                _ in
+                throw Fault.named(409, "QosRuleNotSupported", "Minimum bandwidth rules are not supported.")
+            },
             Route("GET", "/qos/rule-types", .reader("get_rule_type")) { _ in
                 Reply(200, ["rule_types": .array(QoSPolicies.ruleTypes.map { ["type": .string($0.name)] })])
             },

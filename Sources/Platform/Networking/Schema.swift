@@ -30,7 +30,8 @@ enum Schema {
             inactive_host TEXT, trunk_id TEXT
             """,
             indexes: [
-                "network_id, mac_address", "mac_address", "device_id", "device_owner, network_id",
+                "network_id, mac_address", "network_id, dns_name", "mac_address", "device_id",
+                "device_owner, network_id",
                 "binding_host_id, network_id", "inactive_host", "qos_policy_id", "trunk_id",
             ]),
         table(

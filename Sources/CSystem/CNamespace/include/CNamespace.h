@@ -2,9 +2,9 @@
 #pragma once
 #include <stdint.h>
 
-/// Creates a network namespace and returns a descriptor of it. `*listener` becomes a non-blocking TCP socket that listens
-/// on `port` in it. The namespace ends when both are closed.
-int namespace_create_listening(uint16_t port, int *listener);
+/// Creates a network namespace and returns a descriptor of it. `*listener` becomes a TCP socket that listens on port 80
+/// in it, and `*resolver` a UDP socket on port 53; neither blocks. The namespace ends when all three are closed.
+int namespace_create(int *listener, int *resolver);
 
 /// Accepts a connection as a non-blocking socket, and writes the peer's IPv4 address in host order.
 int namespace_accept(int listener, uint32_t *address);

@@ -58,6 +58,7 @@ enum Networks: Resource {
     }
 
     static func delete(_ network: Entity, _ tx: Transaction) throws {
+        try tx.deleteAll(FloatingIPs.self, "floating_network_id = ? AND router_id IS NULL", network.id)
         guard try tx.first(Ports.self, "network_id = ?", network.id) == nil else {
             throw Fault.named(
                 409, "NetworkInUse",
@@ -105,7 +106,7 @@ enum Networks: Resource {
     }
 
     private static func check(_ network: Entity, _ tx: Transaction) throws {
-        try Ports.checkDomain(network.text("dns_domain"))
+        try PortNames.checkDomain(network.text("dns_domain"))
         try QoSPolicies.checkReference(of: network, tx)
         // Only an administrator knows whether the hosts' network carries larger frames.
         guard tx.isAdmin || !network.given.contains("mtu") || network.number("mtu") <= defaultMTU(network) else {

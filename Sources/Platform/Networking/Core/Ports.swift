@@ -50,7 +50,6 @@ enum Ports: Resource {
         ])
     static let quota: String? = "port"
     static let fixedIP = ValueType.object([("subnet_id?", .id), ("ip_address?", .address)])
-    static let defaultDomain = "openstacklocal."
 
     static func prepare(_ port: inout Entity, _ tx: Transaction) throws {
         let network = try tx.visible(Networks.self, port.text("network_id"))
@@ -59,6 +58,7 @@ enum Ports: Resource {
         }
         // The service presets the id of its own ports.
         guard !DeviceOwner.isManaged(port) || port.given.contains("id") else { throw reservedOwner(port) }
+        guard port.text("device_owner") != DeviceOwner.subport else { throw reservedOwner(port) }
         if port["port_security_enabled"] == .null {
             port["port_security_enabled"] = .bool(network.flag("port_security_enabled") && !DeviceOwner.isManaged(port))
         }
@@ -76,9 +76,12 @@ enum Ports: Resource {
     static func update(_ port: inout Entity, from old: Entity, _ tx: Transaction) throws {
         let network = try tx.get(Networks.self, port.text("network_id"))
         if DeviceOwner.isManaged(old) || DeviceOwner.isManaged(port),
-            port.changes("device_owner", "device_id", "fixed_ips", "port_security_enabled", from: old)
+            port.changes("device_owner", "device_id", "port_security_enabled", from: old)
         {
             throw DeviceOwner.isManaged(old) ? inService(old) : reservedOwner(port)
+        }
+        guard port.text("device_owner") != DeviceOwner.subport || !port.changes("device_owner", from: old) else {
+            throw reservedOwner(port)
         }
         if port.changes("mac_address", from: old), !old.text("binding:host_id").isEmpty {
             throw Fault.named(409, "PortBound", "Port \(port.id) is bound, so its MAC address cannot change.")
@@ -94,6 +97,7 @@ enum Ports: Resource {
         try settle(&port, from: old, on: network, tx)
         guard port.changes("fixed_ips", "mac_address", from: old) else { return }
         port.fixedIPs = try Allocations(tx).assign(port.list("fixed_ips"), to: port, previous: old.fixedIPs)
+        guard !DeviceOwner.isManaged(old) || port.fixedIPs == old.fixedIPs else { throw inService(old) }
         for gone in Set(old.fixedIPs).subtracting(port.fixedIPs) {
             let (id, address) = (port.id, gone.address.description)
             guard try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", id, address) == 0,
@@ -137,21 +141,17 @@ enum Ports: Resource {
         let network = try tx.rows.row(
             "SELECT dns_domain, qos_policy_id FROM network WHERE id = ?", [.text(port.text("network_id"))])
         view["qos_network_policy_id"] = JSONValue(network?.text("qos_policy_id"))
-        let domain = domain(of: port, networkDomain: network?.text("dns_domain") ?? "")
-        view["dns_assignment"] = .array(
-            port.list("fixed_ips").map { entry in
-                let generated = "host-" + String(entry.text("ip_address").map { ".:".contains($0) ? "-" : $0 })
-                let host = hostName(of: port) ?? generated
-                return [
-                    "hostname": .string(host), "ip_address": entry["ip_address"] ?? .null,
-                    "fqdn": .string("\(host).\(domain)"),
-                ]
-            })
+        view["dns_assignment"] = PortNames.assignments(of: port, networkDomain: network?.text("dns_domain") ?? "")
         if tx.readsAll { view["binding:vif_details"] = PortBindings.details(port.text("binding:vif_type")) }
         if port.text("device_owner") != DeviceOwner.subport, let trunk = try tx.find(Trunks.self, port.text("trunk_id"))
         {
             view["trunk_details"] = try Trunks.details(of: trunk, tx)
         }
+    }
+
+    /// The owner of a network may remove anyone's port from it.
+    static func mayDelete(_ port: Entity, _ tx: Transaction) throws -> Bool {
+        try tx.owns(port) || tx.owns(tx.get(Networks.self, port.text("network_id")))
     }
 
     static func visibility(to project: String) -> Condition? {
@@ -179,6 +179,7 @@ enum Ports: Resource {
 
     static func invalidate(_ port: Entity, _ tx: Transaction) throws {
         try tx.markPending(.port, [port.id])
+        try tx.markPending(.loadBalancer, tx.texts("SELECT id FROM loadbalancer WHERE vip_port_id = ?", port.id))
         if DeviceOwner.isRouter(port) {
             try tx.markPending(.router, [port.text("device_id")])
             try LoadBalancers.invalidate(near: port, tx)
@@ -193,27 +194,6 @@ enum Ports: Resource {
         for pair in port.list("allowed_address_pairs") {
             guard let address = IPAddress(pair.text("ip_address")) else { continue }
             try tx.markPending(.port, [Allocations(tx).holder(of: address, onNetwork: port.text("network_id")) ?? ""])
-        }
-    }
-
-    /// The first label of the port's DNS name.
-    static func hostName(of port: Entity) -> String? {
-        port.text("dns_name").split(separator: ".").first?.lowercased()
-    }
-
-    static func domain(of port: Entity, networkDomain: String) -> String {
-        ([port.text("dns_domain"), networkDomain].first { !$0.isEmpty } ?? defaultDomain).lowercased()
-    }
-
-    static func checkDomain(_ domain: String) throws {
-        guard domain.isEmpty || domain.hasSuffix(".") && isDNSName(domain.dropLast()) else {
-            throw Fault.invalidInput("dns_domain must be a domain name that ends with a dot")
-        }
-    }
-
-    private static func isDNSName(_ name: Substring) -> Bool {
-        name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy {
-            (1...63).contains($0.count) && $0.first != "-" && $0.last != "-" && !$0.contains("_")
         }
     }
 
@@ -256,12 +236,7 @@ enum Ports: Resource {
         try checkSecurity(&port, from: old, tx)
         try QoSPolicies.checkReference(of: port, tx)
         port["extra_dhcp_opts"] = try DHCPOptions.checked(port.list("extra_dhcp_opts"))
-        try checkDomain(port.text("dns_domain"))
-        let name = port.text("dns_name").lowercased()
-        let full = "\(hostName(of: port) ?? "").\(domain(of: port, networkDomain: network.text("dns_domain")))"
-        guard name.isEmpty || !port.given.contains("dns_name") || name == full || !name.contains("."),
-            name.isEmpty || isDNSName(full.dropLast())
-        else { throw Fault.invalidInput("dns_name must be one DNS label, or a full name in the port's domain") }
+        try PortNames.settle(&port, from: old, on: network, tx)
         guard port.given.contains("binding:host_id") else { return }
         let host = port.text("binding:host_id")
         port["binding:host_id"] = .string(host)

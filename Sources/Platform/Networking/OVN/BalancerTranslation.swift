@@ -14,6 +14,8 @@ struct BalancerTranslation {
 
     private let balancer: Entity
     private let listeners, pools, members, monitors: [Entity]
+    /// By the id of the member.
+    private var probes: [String: (probe: Probe, source: IPAddress)] = [:]
     private let tx: Transaction
 
     init(_ balancer: Entity, _ tx: Transaction) throws {
@@ -22,6 +24,11 @@ struct BalancerTranslation {
         pools = try tx.all(Pools.self, "loadbalancer_id = ?", balancer.id)
         members = try tx.all(Members.self, "loadbalancer_id = ?", balancer.id)
         monitors = try tx.all(HealthMonitors.self, "loadbalancer_id = ?", balancer.id)
+        for pool in pools where monitor(of: pool) != nil {
+            for member in members where member.text("pool_id") == pool.id {
+                probes[member.id] = try probe(of: member, in: pool)
+            }
+        }
     }
 
     func rows() throws -> [DesiredRow] {
@@ -34,13 +41,13 @@ struct BalancerTranslation {
             fronts.append((address, try parents([floating.text("router_id")])))
         }
         for listener in listeners where listener.flag("admin_state_up") {
-            for front in fronts { rows += try self.rows(of: listener, at: front.address, in: front.parents) }
+            for front in fronts { rows += self.rows(of: listener, at: front.address, in: front.parents) }
         }
         return rows
     }
 
     /// The operating status of the load balancer and of each part.
-    func statuses(health: [Probe: String]) throws -> [(entity: Entity, status: String)] {
+    func statuses(health: [Probe: String]) -> [(entity: Entity, status: String)] {
         var result: [(entity: Entity, status: String)] = []
         func add(_ entity: Entity, _ status: String) -> String {
             result.append((entity, entity.flag("admin_state_up") ? status : "OFFLINE"))
@@ -53,9 +60,9 @@ struct BalancerTranslation {
         }
         var ofPools: [String: String] = [:]
         for pool in pools {
-            let parts = try members.filter { $0.text("pool_id") == pool.id }.map { member in
+            let parts = members.filter { $0.text("pool_id") == pool.id }.map { member in
                 guard member.number("weight") > 0 else { return add(member, "DRAINING") }
-                guard monitor(of: pool) != nil, let target = try probe(of: member, in: pool) else {
+                guard let target = probes[member.id] else {
                     return add(member, "NO_MONITOR")
                 }
                 return add(
@@ -70,7 +77,7 @@ struct BalancerTranslation {
         return result
     }
 
-    private func rows(of listener: Entity, at address: IPAddress, in parents: [RowKey]) throws -> [DesiredRow] {
+    private func rows(of listener: Entity, at address: IPAddress, in parents: [RowKey]) -> [DesiredRow] {
         let pool = pools.first { $0.id == listener.text("default_pool_id") && $0.flag("admin_state_up") }
         let active = members.filter {
             $0.text("pool_id") == pool?.id && $0.flag("admin_state_up") && $0.number("weight") > 0
@@ -88,7 +95,7 @@ struct BalancerTranslation {
                 "options": Datum(["reject": "true"]),
             ], in: parents.map { ($0, "load_balancer") })
         guard let pool, let monitor = monitor(of: pool) else { return [row] }
-        let targets = try active.compactMap { try probe(of: $0, in: pool) }
+        let targets = active.compactMap { probes[$0.id] }
         row.columns["ip_port_mappings"] = Datum(
             Dictionary(targets.map { ($0.probe.address, "\($0.probe.port):\($0.source)") }) { $1 })
         let settings = [
@@ -137,7 +144,11 @@ struct BalancerTranslation {
         let interfaces = try routers.flatMap { try Routers.ports(of: $0, tx) }.filter {
             $0.text("device_owner") == DeviceOwner.interface
         }
-        let networks = Set(interfaces.map { $0.text("network_id") } + [balancer.text("vip_network_id")])
+        // On a third project's network, the VIP would capture what its guests send to that address.
+        let home = try tx.get(Networks.self, balancer.text("vip_network_id"))
+        let networks = try Set(interfaces.map { $0.text("network_id") } + [home.id]).filter {
+            try [balancer.project, home.project].contains(tx.get(Networks.self, $0).project)
+        }
         return networks.map(RowKey.network) + Set(routers).map(RowKey.router)
     }
 

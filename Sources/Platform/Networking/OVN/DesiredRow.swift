@@ -34,7 +34,7 @@ enum Table: String, CaseIterable, Sendable {
     case logicalSwitch = "Logical_Switch"
     case switchPort = "Logical_Switch_Port"
     case dhcpOptions = "DHCP_Options"
-    case dns = "DNS"
+
     case qos = "QoS"
     case addressSet = "Address_Set"
     case portGroup = "Port_Group"
@@ -57,7 +57,7 @@ enum Table: String, CaseIterable, Sendable {
                 "dhcpv4_options", "dhcpv6_options",
             ]
         case .dhcpOptions: ["cidr", "options"]
-        case .dns: ["records"]
+
         case .qos: ["priority", "direction", "match", "action", "bandwidth"]
         case .addressSet: ["name", "addresses"]
         case .acl: ["priority", "direction", "match", "action"]
@@ -74,7 +74,7 @@ enum Table: String, CaseIterable, Sendable {
     /// The columns that list other rows. Each of those rows says itself where it belongs.
     var memberColumns: [String] {
         switch self {
-        case .logicalSwitch: ["ports", "qos_rules", "load_balancer", "dns_records"]
+        case .logicalSwitch: ["ports", "qos_rules", "load_balancer"]
         case .portGroup: ["ports", "acls"]
         case .router: ["ports", "static_routes", "nat", "load_balancer"]
         case .routerPort: ["gateway_chassis"]

@@ -52,7 +52,7 @@ enum SwitchTranslation {
         setAddresses(of: port, in: &row)
         try setBinding(of: port, in: &row, tx)
         let options = try dhcpRows(of: port, on: network, for: &row, tx)
-        return try options + [row] + dnsRows(of: port, on: network) + qosRows(of: port, on: network, tx)
+        return try options + [row] + qosRows(of: port, on: network, tx)
     }
 
     private static func setAddresses(of port: Entity, in row: inout DesiredRow) {
@@ -126,15 +126,17 @@ enum SwitchTranslation {
         guard subnet.flag("enable_dhcp"), Subnets.mode(of: subnet) != "slaac" else { return nil }
         let version = subnet.cidr.version
         var servers = subnet.texts("dns_nameservers").filter { IPAddress($0)?.version == version }
-        // OVN answers queries for the names of ports, whichever server they are sent to.
-        if servers.isEmpty, version == 4 { servers = [HostPlan.metadataAddress] }
+        // The host's agent resolves the names of ports and refuses others, so guests go on to the subnet's servers.
+        if version == 4, servers.isEmpty || !network.text("dns_domain").isEmpty {
+            servers.insert(HostPlan.metadataAddress, at: 0)
+        }
         var options = servers.isEmpty ? [:] : ["dns_server": "{\(servers.joined(separator: ", "))}"]
         guard version == 4 else {
             options["server_id"] = serviceMAC
             options["dhcpv6_stateless"] = Subnets.isAutomatic(subnet) ? "true" : nil
             return options
         }
-        let domain = network.text("dns_domain").isEmpty ? Ports.defaultDomain : network.text("dns_domain")
+        let domain = PortNames.domain(network.text("dns_domain"))
         options["router"] = subnet["gateway_ip"].string
         return options.merging([
             "server_id": HostPlan.metadataAddress, "server_mac": serviceMAC, "lease_time": "\(leaseSeconds)",
@@ -150,19 +152,6 @@ enum SwitchTranslation {
             routes.append("0.0.0.0/0,\(gateway)")
         }
         return "{" + (["\(HostPlan.metadataAddress)/32,0.0.0.0"] + routes).joined(separator: ", ") + "}"
-    }
-
-    private static func dnsRows(of port: Entity, on network: Entity) -> [DesiredRow] {
-        guard let host = Ports.hostName(of: port), !port.fixedIPs.isEmpty else { return [] }
-        let full = "\(host).\(Ports.domain(of: port, networkDomain: network.text("dns_domain")).dropLast())"
-        let addresses = port.fixedIPs.map(\.address.description).joined(separator: " ")
-        var records = [host: addresses, full: addresses]
-        for fixed in port.fixedIPs where fixed.address.version == 4 {
-            records["\(fixed.address)".split(separator: ".").reversed().joined(separator: ".") + ".in-addr.arpa"] = full
-        }
-        return [
-            DesiredRow(RowKey(.dns, port.id), ["records": Datum(records)], in: [(.network(network.id), "dns_records")])
-        ]
     }
 
     private static func qosRows(of port: Entity, on network: Entity, _ tx: Transaction) throws -> [DesiredRow] {

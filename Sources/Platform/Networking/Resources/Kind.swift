@@ -106,6 +106,8 @@ protocol Resource: Sendable {
     /// Runs after it has been stored.
     static func created(_ entity: Entity, _ tx: Transaction) throws
     static func update(_ entity: inout Entity, from old: Entity, _ tx: Transaction) throws
+    /// Whether the caller, who sees it, may delete it.
+    static func mayDelete(_ entity: Entity, _ tx: Transaction) throws -> Bool
     /// Refuses to delete it, or deletes what depends on it.
     static func delete(_ entity: Entity, _ tx: Transaction) throws
     /// Adds computed attributes to what a response shows.
@@ -124,6 +126,7 @@ extension Resource {
     static func prepare(_ entity: inout Entity, _ tx: Transaction) throws {}
     static func created(_ entity: Entity, _ tx: Transaction) throws {}
     static func update(_ entity: inout Entity, from old: Entity, _ tx: Transaction) throws {}
+    static func mayDelete(_ entity: Entity, _ tx: Transaction) throws -> Bool { tx.owns(entity) }
     static func delete(_ entity: Entity, _ tx: Transaction) throws {}
     static func complete(_ view: inout [String: JSONValue], of entity: Entity, _ tx: Transaction) throws {}
     static func visibility(to project: String) -> Condition? {

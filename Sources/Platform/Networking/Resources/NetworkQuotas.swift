@@ -9,9 +9,9 @@ struct NetworkQuotas: Sendable {
 
     static let networking = [
         "network": 100, "subnet": 100, "port": 500, "router": 10, "floatingip": 50, "security_group": 10,
-        "security_group_rule": 100, "subnetpool": -1, "rbac_policy": 10, "trunk": -1,
+        "security_group_rule": 100, "subnetpool": -1, "rbac_policy": 10, "trunk": -1, "address_group": 100,
     ]
-    static let balancing = ["loadbalancer": -1, "listener": -1, "pool": -1, "member": -1, "healthmonitor": -1]
+    static let balancing = ["loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100]
     /// Octavia's older names, which its clients still use.
     private static let aliases = ["load_balancer": "loadbalancer", "health_monitor": "healthmonitor"]
 

@@ -85,7 +85,9 @@ struct ResourceRoutes: Sendable {
         Route(method, path + "/{id}" + suffix, rule(verb)) { call in
             try context.write(call) { tx in
                 let entity = try find(call, tx)
-                try tx.requireOwner(of: entity, to: "\(verb)_\(type.kind.table)")
+                guard try verb == "delete" ? type.mayDelete(entity, tx) : tx.owns(entity) else {
+                    throw Fault.notAuthorized("\(verb)_\(type.kind.table)")
+                }
                 try Self.checkRevision(of: entity, call)
                 return try body(entity, call, tx)
             }

@@ -102,9 +102,9 @@ enum SecurityGroupRules: Resource {
             Attribute("direction", .choice(["ingress", "egress"]), .required),
             Attribute("ethertype", .choice(["IPv4", "IPv6"]), default: "IPv4"),
             Attribute("protocol", .nullable(.textOrNumber)),
-            Attribute("port_range_min", .nullable(.integer(0...65_535))),
-            Attribute("port_range_max", .nullable(.integer(0...65_535))),
-            Attribute("remote_ip_prefix", .nullable(.addressOrPrefix)), Attribute("remote_group_id", .nullable(.id)),
+            Attribute("port_range_min", .nullable(.integer(.min ... .max))),
+            Attribute("port_range_max", .nullable(.integer(.min ... .max))),
+            Attribute("remote_ip_prefix", .nullable(.addressOrPrefix)), Attribute("remote_group_id", .nullable(.name)),
             Attribute("remote_address_group_id", .nullable(.id)),
             // Equal for rules that allow the same packets.
             Attribute("signature", .name, .hidden),
@@ -192,13 +192,15 @@ enum SecurityGroupRules: Resource {
         }
         guard low != nil || high != nil else { return }
         if transports[number] != nil {
-            guard low != 0, high != 0 else { throw refuse("InvalidPortValue", "Invalid value for port 0") }
+            if let wrong = [low, high].compactMap({ $0 }).first(where: { !(1...65_535).contains($0) }) {
+                throw refuse("InvalidPortValue", "Invalid value for port \(wrong)")
+            }
             guard let low, let high, low <= high else {
                 throw refuse("InvalidPortRange", "For TCP/UDP protocols, port_range_min must be <= port_range_max")
             }
         } else if number == 1 || number == 58 {
-            guard low ?? 0 <= 255, high ?? 0 <= 255 else {
-                throw refuse("InvalidIcmpValue", "Invalid value for ICMP type or code. It must be 0 to 255.")
+            for (name, value) in [("type", low ?? 0), ("code", high ?? 0)] where !(0...255).contains(value) {
+                throw refuse("InvalidIcmpValue", "Invalid value for ICMP \(name) \(value). It must be 0 to 255.")
             }
             guard low != nil else {
                 throw refuse(
@@ -217,6 +219,7 @@ enum AddressGroups: Resource {
         "address_group", "address_groups", title: "AddressGroup",
         [.name, Attribute("addresses", addresses, .fixed), Attribute("shared", .bool, .readOnly, default: false)])
     static let isShareable = true
+    static let quota: String? = "address_group"
     private static let addresses = ValueType.list(.addressOrPrefix, maxCount: 10_000)
 
     static func prepare(_ group: inout Entity, _ tx: Transaction) {

@@ -1,0 +1,94 @@
+import Addressing
+import JSON
+import PlatformKit
+import SQL
+
+/// The DNS names of ports. A network's guests resolve them through their host's agent.
+enum PortNames {
+    static let defaultDomain = "openstacklocal."
+
+    /// The first label of the port's name.
+    static func hostName(of port: Entity) -> String? {
+        port.text("dns_name").split(separator: ".").first.map(String.init)
+    }
+
+    static func domain(_ candidates: String...) -> String {
+        (candidates.first { !$0.isEmpty } ?? defaultDomain).lowercased()
+    }
+
+    static func checkDomain(_ domain: String) throws {
+        guard domain.isEmpty || domain.hasSuffix(".") && isName(domain.dropLast()) else {
+            throw Fault.invalidInput("dns_domain must be a domain name that ends with a dot")
+        }
+    }
+
+    /// On someone else's network, a port can have neither a domain of its own nor a name that another project has.
+    static func settle(_ port: inout Entity, from old: Entity, on network: Entity, _ tx: Transaction) throws {
+        guard port.changes("dns_name", "dns_domain", from: old) else { return }
+        try checkDomain(port.text("dns_domain"))
+        guard tx.owns(network) || !port.changes("dns_domain", from: old) else {
+            throw Fault.notAuthorized("update_port:dns_domain")
+        }
+        let name = port.text("dns_name").lowercased()
+        port["dns_name"] = .string(name)
+        guard !name.isEmpty else { return }
+        let full = fullName(of: port, on: network)
+        guard name == full || !name.contains("."), isName(full.dropLast()) else {
+            throw Fault.invalidInput("dns_name must be one DNS label, or a full name in the port's domain")
+        }
+        guard try named(hostName(of: port) ?? "", full, on: network, tx).allSatisfy({ $0.project == port.project })
+        else {
+            throw Fault.named(409, "DuplicateRecordSet", "Another project has the name \(name) on this network.")
+        }
+    }
+
+    /// `dns_assignment`
+    static func assignments(of port: Entity, networkDomain: String) -> JSONValue {
+        let domain = domain(port.text("dns_domain"), networkDomain)
+        return .array(
+            port.list("fixed_ips").map { entry in
+                let host =
+                    hostName(of: port) ?? "host-"
+                    + String(entry.text("ip_address").map { ".:".contains($0) ? "-" : $0 })
+                return [
+                    "hostname": .string(host), "ip_address": entry["ip_address"] ?? .null,
+                    "fqdn": .string("\(host).\(domain)"),
+                ]
+            })
+    }
+
+    /// The addresses of a name, or the name behind an IPv4 reverse name. `name` is in lower case, without a final dot.
+    static func resolve(_ name: String, on networkID: String, _ tx: Transaction) throws -> [String] {
+        guard let network = try tx.find(Networks.self, networkID), isName(name[...]) else { return [] }
+        let labels = name.split(separator: ".")
+        if name.hasSuffix(".in-addr.arpa"),
+            let address = IPAddress(labels.dropLast(2).reversed().joined(separator: "."))
+        {
+            let port = try tx.find(Ports.self, Allocations(tx).holder(of: address, onNetwork: networkID) ?? "")
+            return port.flatMap { hostName(of: $0) == nil ? nil : [fullName(of: $0, on: network)] } ?? []
+        }
+        let full = labels.count == 1 ? "\(name).\(domain(network.text("dns_domain")))" : name + "."
+        return try named(String(labels.first ?? ""), full, on: network, tx)
+            .filter { labels.count == 1 || fullName(of: $0, on: network) == full }.flatMap(\.fixedIPs).map(
+                \.address.description)
+    }
+
+    private static func fullName(of port: Entity, on network: Entity) -> String {
+        "\(hostName(of: port) ?? "").\(domain(port.text("dns_domain"), network.text("dns_domain")))"
+    }
+
+    private static func named(_ host: String, _ full: String, on network: Entity, _ tx: Transaction) throws -> [Entity]
+    {
+        try tx.all(
+            Ports.self,
+            where: ("network_id = ? AND dns_name IN (?, ?) LIMIT 32", [.text(network.id), .text(host), .text(full)]))
+    }
+
+    private static func isName(_ name: Substring) -> Bool {
+        name.count <= 253
+            && name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
+                (1...63).contains(label.count) && label.first != "-" && label.last != "-"
+                    && label.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || $0 == "-" }
+            }
+    }
+}
