@@ -46,7 +46,12 @@ USUAL = r"tempest\.api\.(compute|volume.*\[.*compute)"
 EXPECTED_FAILURES = {
     "test_instance_usage_audit_log": "there is no usage audit log",
     "HostsAdminTestJSON.test_list_hosts ": "it expects a scheduler service beside the compute host",
+    "test_inject_network_info": "injectNetworkInfo is not supported",
+    "test_volume_assisted_snapshot": "assisted snapshots are not supported",
+    "test_security_group_rules_create_with_optional_cidr": "the networking service clears the host bits of a prefix",
+    "test_novnc": "the URL has no `path` parameter, and simulated guests have no console",
     "test_shelve_unshelve_server": "it expects an image, but a shelved server keeps its disks",
+    "test_shelve_shelved_server": "it expects an image too",
 }
 
 

@@ -17,7 +17,13 @@ struct Routes {
             NetworkProxies(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
         ]
-        let below = groups.flatMap { $0 }
+        let below = groups.flatMap { $0 }.map { route in
+            route.prefixed("") { call in
+                var reply = try route.handler(call)
+                reply.headers.append(("x-compute-request-id", call.id))
+                return reply
+            }
+        }
         return Versions.routes + below.map { $0.prefixed("/v2.1", $0.handler) }
             + below.map { route in
                 route.prefixed("/v2.1/{project}") { call in

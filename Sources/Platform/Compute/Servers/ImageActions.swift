@@ -83,7 +83,9 @@ struct ImageActions: Sendable {
             let metadata: [String: String]?
         }
         let request: Request = try call.request("createImage")
-        return try snapshot(call, .snapshot, name: request.name, request.metadata, ["image_type": "snapshot"])
+        return try snapshot(
+            call, .snapshot, name: request.name, request.metadata,
+            ["image_type": request.metadata?["image_type"] ?? "snapshot"])
     }
 
     private func createBackup(_ call: Call) throws -> Reply {

@@ -152,10 +152,7 @@ struct ServerDetails: Sendable {
 
     private func addresses(_ call: Call) throws -> [JSONMember] {
         try? NetworkCache(context: context).refresh(id: context.server(call).id)
-        return (try context.server(call).addresses.members ?? []).map { network in
-            let list = (network.value.array ?? []).map { JSONValue.object(Array(($0.members ?? []).prefix(2))) }
-            return JSONMember(network.name, .array(list))
-        }
+        return ServerViews.brief(addresses: try context.server(call).addresses)
     }
 
     private func externalEvents(_ call: Call) throws -> Reply {

@@ -35,6 +35,16 @@ final class ServerViews {
         host.map { hexDigest("SHA224", of: Array((project + $0).utf8)) } ?? ""
     }
 
+    /// Addresses by network, without their types and MAC addresses.
+    static func brief(addresses: JSONValue) -> [JSONMember] {
+        (addresses.members ?? []).map { network in
+            let list = (network.value.array ?? []).map { address in
+                JSONValue.object((address.members ?? []).filter { !$0.name.hasPrefix("OS-EXT") })
+            }
+            return JSONMember(network.name, .array(list))
+        }
+    }
+
     func summary(_ row: SQLRow) -> JSONValue {
         [
             "id": row.text("id").stored, "name": row.text("name").stored,
@@ -61,7 +71,9 @@ final class ServerViews {
         try add("flavor", cached(&flavors, row.text("flavor") ?? "") { flavor(try row.json("flavor")) })
         add("created", Timestamp.brief(row.integer("created_at")))
         add("updated", Timestamp.brief(row.integer("updated_at")))
-        try add("addresses", status == "BUILD" ? .object([]) : row.json("addresses"))
+        let isFull = purpose == .list || purpose == .show || minor >= 75
+        let addresses = status == "BUILD" ? JSONValue.object([]) : try row.json("addresses")
+        add("addresses", isFull ? addresses : .object(Self.brief(addresses: addresses)))
         copy("accessIPv4", "access_v4")
         copy("accessIPv6", "access_v6")
         copy("OS-DCF:diskConfig", "disk_config")
@@ -76,7 +88,7 @@ final class ServerViews {
         copy("locked_reason", "locked_reason", since: 73)
         if purpose != .list { add("server_groups", since: 71, .array(row.text("group_id").map { [$0.stored] } ?? [])) }
         if purpose == .rebuild { copy("user_data", "user_data", since: 57) }
-        guard purpose == .list || purpose == .show || minor >= 75 else {
+        guard isFull else {
             if purpose == .rebuild { copy("key_name", "key_name", since: 54) }
             return .object(members)
         }
