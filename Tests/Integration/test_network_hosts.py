@@ -1,13 +1,17 @@
 """Networks between two hosts, as they look on the wire."""
 
+import shutil
 import socket
 import ssl
 import struct
+import subprocess
 import unittest
 
 import isolation
 from network_api import NetworkAPI
-from network_hosts import Guest, Namespace, clean_host
+from network_hosts import Guest, Namespace, clean_host, run
+from ringfort import free_port
+from test_identity import Cloud
 from test_join import eventually
 from two_hosts import FIRST, TwoHosts
 
@@ -107,12 +111,57 @@ class TwoHostTests(unittest.TestCase):
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection((FIRST, 6641))
 
-    def test_z_cleaning_a_host_gives_its_interface_back(self):
-        clean_host(self.hosts.two)
-        links = Namespace("two").ip("-oneline link show").splitlines()
-        self.assertEqual([line.split()[1].split("@")[0].strip(":") for line in links], ["lo", "nodes", "wire"])
-        self.assertNotIn("NOARP", links[2])
-        self.assertIn("group default", links[2])
+    def test_z_another_host_takes_over_ovn_from_one_that_is_removed(self):
+        """The last test: it ends host one."""
+        subnet = self.subnet("geneve")
+        server = self.guest(self.hosts.two, subnet)
+        (agent,) = self.api("GET", "agents?host=one")["agents"]
+        clean_host(self.hosts.one)
+        links = {line.split()[1].split("@")[0].strip(":"): line for line in Namespace().ip("-o link").splitlines()}
+        self.assertEqual(set(links), {"lo", "nodes", "wire"})
+        self.assertNotIn("NOARP", links["wire"])
+        self.assertIn("group default", links["wire"])
+        with Namespace("two").entered():
+            self.api.remove("agent", agent)
+            client = self.guest(self.hosts.two, subnet)
+        client.reach(server.address, 80)
+
+
+class SiteOVNTests(unittest.TestCase):
+    def certificates(self, directory):
+        directory.mkdir()
+        files = ("-keyout", directory / "key.pem", "-out", directory / "cert.pem")
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=ovn", *files)
+        shutil.copy(directory / "cert.pem", directory / "ca.pem")
+        return directory
+
+    def serve(self, name, directory):
+        database, port = directory / f"{name}.db", free_port()
+        run("ovsdb-tool", "create", database, f"/usr/share/ovn/ovn-{name}.ovsschema")
+        tls = ["-p", directory / "key.pem", "-c", directory / "cert.pem", "-C", directory / "ca.pem"]
+        remotes = [f"--remote=pssl:{port}:127.0.0.1", f"--remote=punix:{database}.sock", f"--unixctl={database}.ctl"]
+        server = subprocess.Popen(["ovsdb-server", database, "-vconsole:off", *remotes, *tls])
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        return f"ssl:127.0.0.1:{free_port()},ssl:127.0.0.1:{port}"
+
+    def test_a_sites_databases_are_written_over_tls_if_they_are_trusted(self):
+        cloud = Cloud()
+        self.addCleanup(cloud.remove)
+        site, other = (self.certificates(cloud.scratch / name) for name in ("site", "other"))
+        cloud.arguments += ["--ovn-northbound", self.serve("nb", site), "--ovn-southbound", self.serve("sb", site)]
+        cloud.arguments += ["--ovn-certificates", str(other)]
+        network = NetworkAPI(cloud.start(), cloud.cloud_port).create("network")
+
+        def is_written():
+            return network["id"] in run("ovn-nbctl", f"--db=unix:{site}/nb.db.sock", "ls-list", check=False).stdout
+
+        eventually(lambda: "network-reconciler" in cloud.tail(), "the failure is logged")
+        self.assertFalse(is_written())
+        cloud.stop()
+        cloud.arguments[-1] = str(site)
+        cloud.start()
+        eventually(is_written, "the network is in the site's OVN")
 
 
 if __name__ == "__main__":
