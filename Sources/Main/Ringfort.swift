@@ -21,8 +21,8 @@ struct Ringfort: ParsableCommand {
               swift upload photos ~/Pictures
               aws s3 ls s3://photos
 
-            Add --cloud-port 5000 to also run the OpenStack identity (Keystone), image (Glance) and block storage \
-            (Cinder) services.
+            Add --cloud-port 5000 to also run the OpenStack services and the dashboard, and --hypervisor to run \
+            servers on this machine.
 
             Use --help with any command for details, and --json for output that scripts can parse. To install shell \
             completion:

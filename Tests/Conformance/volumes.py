@@ -51,23 +51,23 @@ def main():
         create = ["image", "create", "--public", "--disk-format", "qcow2", "--file", store.scratch / "web/disk.qcow2"]
         client = [sys.executable, "-m", "openstackclient.shell", *create, "-f", "value", "-c", "id", "disk"]
         image = subprocess.check_output(client, env={**environment, **variables}, text=True).strip()
-        settings = CONFIGURATION.replace("cinder = false", "cinder = true").format(
+        settings = re.sub(r"(cinder|neutron) = false", r"\1 = true", CONFIGURATION).format(
             directory=directory, password=variables["OS_PASSWORD"], url=variables["OS_AUTH_URL"], web=web, formats="raw"
         )
         settings += VOLUME_CONFIGURATION.format(image=image)
 
-        def run(settings, names):
-            (directory / "etc/tempest.conf").write_text(settings)
-            command = ["tempest", "run", "--concurrency", "4", "--regex", rf"tempest\.api\.volume.*({'|'.join(names)})"]
-            return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True).stdout
-
-        output = run(settings, sys.argv[1:])
-        # These skip all their tests without Neutron, though only the ones with a server use a network.
-        if classes := re.findall(r"setUpClass \(tempest\.api\.volume(\S+)\) .* Neutron is not available", output):
-            settings = settings.replace("neutron = false", "neutron = true")
-            second = run(settings.replace("[auth]", "[auth]\ncreate_isolated_networks = false"), classes)
-            # Their clean-up then looks for security groups to delete, and finds no Neutron.
-            output += re.sub(r"(tearDownClass .*) FAILED", r"\1 SKIPPED: the clean-up needs Neutron", second)
+        (directory / "etc/tempest.conf").write_text(
+            settings.replace("[auth]", "[auth]\ncreate_isolated_networks = false")
+        )
+        command = [
+            "tempest",
+            "run",
+            "--concurrency",
+            "4",
+            "--regex",
+            rf"tempest\.api\.volume.*({'|'.join(sys.argv[1:])})",
+        ]
+        output = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True).stdout
     finally:
         store.remove()
     (PROGRAMS.parent / "volumes.log").write_text(output)

@@ -156,7 +156,7 @@ class SiteOVNTests(unittest.TestCase):
         def is_written():
             return network["id"] in run("ovn-nbctl", f"--db=unix:{site}/nb.db.sock", "ls-list", check=False).stdout
 
-        eventually(lambda: "network-reconciler" in cloud.tail(), "the failure is logged")
+        eventually(lambda: "network-ovn" in cloud.tail(), "the failure is logged")
         self.assertFalse(is_written())
         cloud.stop()
         cloud.arguments[-1] = str(site)

@@ -57,7 +57,7 @@ package final class NetworkingService: Sendable {
     package func startTasks(
         databases: @escaping @Sendable () -> OVNDatabases?, publish: @escaping @Sendable (JSONValue) -> Bool
     ) throws -> [PeriodicTask] {
-        let reconciler = try PeriodicTask("network-reconciler", everySeconds: 1, logger: logger) { [self] goesOn in
+        let reconciler = try PeriodicTask("network-ovn", everySeconds: 1, logger: logger) { [self] goesOn in
             guard let place = databases() else { return try dropPendingIfUnused() }
             guard let lease = try leases.acquire(Self.leaseName) else { return }
             defer { lease.release() }
