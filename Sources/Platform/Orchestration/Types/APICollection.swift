@@ -26,6 +26,7 @@ struct APICollection: Sendable {
     static let subnets = APICollection("networking", "v2.0/subnets", "subnet")
     static let subnetPools = APICollection("networking", "v2.0/subnetpools", "subnetpool")
     static let ports = APICollection("networking", "v2.0/ports", "port")
+    static let trunks = APICollection("networking", "v2.0/trunks", "trunk")
     static let routers = APICollection("networking", "v2.0/routers", "router")
     static let floatingIPs = APICollection("networking", "v2.0/floatingips", "floatingip")
     static let securityGroups = APICollection("networking", "v2.0/security-groups", "security_group")

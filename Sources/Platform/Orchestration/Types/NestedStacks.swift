@@ -29,6 +29,7 @@ extension ResourceType {
         }
         let properties: [Property] = [
             Property("template", .any).required.updatable, .map("parameters").or([:]).updatable.secret,
+            .map("context", [.string("region_name").oneOf("RegionOne")]).updatable,
         ]
         return ResourceType(
             "OS::Heat::Stack", "A nested stack from a template that is given as text.", properties,

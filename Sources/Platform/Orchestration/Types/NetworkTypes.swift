@@ -4,18 +4,18 @@ import PlatformKit
 extension ResourceType {
     static let networks = [
         network, providerNetwork, subnet, subnetPool, port, router, routerInterface, floatingIP, floatingIPAssociation,
-        securityGroup, securityRule,
+        securityGroup, securityRule, trunk, extraRoutes,
     ]
 
-    private static let common: [Property] = [
+    static let networkCommon: [Property] = [
         .string("name").updatable, .string("description").updatable, .list("tags").updatable,
         .map("value_specs").updatable,
         .string("tenant_id"),
     ]
-    private static let adminState = Property.boolean("admin_state_up").or(true).updatable
+    static let adminState = Property.boolean("admin_state_up").or(true).updatable
     private static let networkProperties: [Property] =
-        common + [
-            adminState, .boolean("shared").updatable, .boolean("port_security_enabled").updatable,
+        networkCommon + [
+            adminState, .boolean("shared").or(false).updatable, .boolean("port_security_enabled").updatable,
             .string("dns_domain").updatable,
             .reference("qos_policy", .qosPolicies).updatable,
         ]
@@ -36,10 +36,13 @@ extension ResourceType {
 
     private static let subnet = RESTResource(
         collection: .subnets,
-        adjust: { _, body in if body["gateway_ip"] == "" { body[given: "gateway_ip"] = .some(.null) } }
+        adjust: { subnet, body in
+            let isRemoved = subnet.changed.contains("gateway_ip") && subnet["gateway_ip"] == .none
+            if isRemoved || body["gateway_ip"] == "" { body[given: "gateway_ip"] = .some(.null) }
+        }
     ).type(
         "OS::Neutron::Subnet", "An address range of a network.",
-        common + [
+        networkCommon + [
             .reference("network", .networks).required, .string("cidr"), .integer("ip_version").oneOf("4", "6").or(4),
             .reference("subnetpool", .subnetPools), .integer("prefixlen"), .string("gateway_ip").updatable,
             .boolean("enable_dhcp").or(true).updatable, .list("dns_nameservers").updatable, .string("ipv6_ra_mode"),
@@ -53,7 +56,7 @@ extension ResourceType {
 
     private static let subnetPool = RESTResource(collection: .subnetPools).type(
         "OS::Neutron::SubnetPool", "Prefixes from which subnets are allocated.",
-        common + [
+        networkCommon + [
             .list("prefixes").required.updatable, .integer("default_prefixlen").updatable,
             .integer("min_prefixlen").updatable,
             .integer("max_prefixlen").updatable, .integer("default_quota").updatable, .boolean("is_default").updatable,
@@ -72,7 +75,7 @@ extension ResourceType {
 
     private static let port = RESTResource(collection: .ports).type(
         "OS::Neutron::Port", "A port on a network.",
-        common + portOptions + [
+        networkCommon + portOptions + [
             .reference("network", .networks).required, .list("fixed_ips", of: fixedIP).updatable,
             .string("dns_name").updatable,
             .list("security_groups").naming(.securityGroups).updatable, .string("device_id").updatable,
@@ -96,7 +99,7 @@ extension ResourceType {
 
     private static let router = RESTResource(collection: .routers).type(
         "OS::Neutron::Router", "A router.",
-        common + [
+        networkCommon + [
             adminState,
             .map(
                 "external_gateway_info",
@@ -164,7 +167,7 @@ extension ResourceType {
         }
     ).type(
         "OS::Neutron::FloatingIP", "An address on an external network.",
-        common.dropFirst() + [
+        networkCommon.dropFirst() + [
             .reference("floating_network", .networks).required,
             .string("floating_subnet").naming(.subnets).sent(as: "subnet_id"),
             .string("floating_ip_address"), .reference("port_id", .ports).updatable,
@@ -193,79 +196,4 @@ extension ResourceType {
             return true
         }
     }
-
-    private static let ruleProperties: [Property] = [
-        .string("direction").oneOf("ingress", "egress").or("ingress"),
-        .string("ethertype").oneOf("IPv4", "IPv6").or("IPv4"), .string("protocol"),
-        .integer("port_range_min").within(0...65535), .integer("port_range_max").within(0...65535),
-        .string("remote_ip_prefix"),
-        .reference("remote_group", .securityGroups),
-    ]
-
-    private static let securityGroup = RESTResource(collection: .securityGroups, special: ["rules"], extra: applyRules)
-        .type(
-            "OS::Neutron::SecurityGroup", "A security group with its rules.",
-            common + [
-                .boolean("stateful").updatable,
-                .list(
-                    "rules", of: ruleProperties + [.string("remote_mode").oneOf("remote_ip_prefix", "remote_group_id")]
-                ).unsent.updatable,
-            ])
-
-    /// The group's own rules are recognized by their descriptions, so rules that others add stay.
-    private static func applyRules(_ group: Resource) throws -> Bool {
-        guard group.changed.contains("rules") else { return true }
-        var rules = try (group["rules"]?.elements ?? []).map { rule in
-            var body = try Property.apiBody(rule, ruleProperties, group.session)
-            if rule["remote_mode"] == "remote_group_id" {
-                (body[given: "remote_group_id"], body[given: "remote_ip_prefix"]) = (
-                    body["remote_group_id"] ?? .string(group.id), .none
-                )
-            }
-            return body
-        }
-        // A group without egress rules of its own keeps or regains the default ones.
-        let hasEgress = rules.contains { $0["direction"] == "egress" }
-        if !hasEgress {
-            rules += [["direction": "egress", "ethertype": "IPv4"], ["direction": "egress", "ethertype": "IPv6"]]
-        }
-        var missing = Dictionary(
-            rules.map {
-                ("\(group.row.physicalName) \(group.context.store.signature(of: "rule " + $0.text).prefix(8))", $0)
-            }
-        ) { $1 }
-        for rule in try group.show()["security_group_rules"]?.elements ?? [] {
-            let description = rule["description"]?.plainText ?? ""
-            let isDefault =
-                description.isEmpty && rule["direction"] == "egress"
-                && ["protocol", "remote_ip_prefix", "remote_group_id"].allSatisfy { rule[given: $0] == .none }
-            guard missing.removeValue(forKey: description) == .none,
-                description.hasPrefix(group.row.physicalName) || isDefault && hasEgress
-            else { continue }
-            try group.session.sendUnlessGone("DELETE", .securityRules, [rule["id"]?.plainText ?? ""])
-        }
-        for (description, rule) in missing {
-            let body = rule.with([
-                JSONMember("description", .string(description)), JSONMember("security_group_id", .string(group.id)),
-            ])
-            do {
-                try group.session.send("POST", .securityRules, body: ["security_group_rule": body])
-            } catch let fault as Fault where fault.name == "SecurityGroupRuleExists" {}
-        }
-        return true
-    }
-
-    /// A rule cannot be changed, so its description keeps the generated name.
-    private static let securityRule: ResourceType = {
-        let api = RESTResource(
-            collection: .securityRules, identity: .key(["security_group_id", "description"]),
-            adjust: { rule, body in
-                let own = rule.string("description").map { "\($0.prefix(180)) " } ?? ""
-                body[given: "description"] = .string(own + "(\(rule.row.physicalName))")
-            })
-        return api.type(
-            "OS::Neutron::SecurityGroupRule", "One rule of a security group.",
-            ruleProperties + [.reference("security_group", .securityGroups).required, .string("description")]
-        ).with { $0.hasNaturalKey = false }
-    }()
 }

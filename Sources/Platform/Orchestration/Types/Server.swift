@@ -115,8 +115,8 @@ enum Server {
             guard try apply(property, to: server) else { return false }
             server.changed.remove(property)
         }
-        for (entry, port) in zip(server["networks"]?.elements ?? [], try ports(of: server)) {
-            guard let address = entry["floating_ip"]?.string else { continue }
+        for (entry, port) in try existingPorts(of: server) {
+            guard let address = entry["floating_ip"]?.string, let port else { continue }
             try server.session.send("PUT", .floatingIPs, [address], body: ["floatingip": ["port_id": .string(port)]])
         }
         return true
@@ -221,30 +221,51 @@ enum Server {
         return ids.isEmpty ? .none : .some(JSONValue(strings: ids))
     }
 
-    /// The name of the port for each entry of `networks`. It changes when the entry does.
-    private static func portNames(of server: Resource) -> [String] {
-        var counts: [String: Int] = [:]
-        return (server["networks"]?.elements ?? []).map { entry in
-            let key = JSONValue.object(entry.entries.filter { $0.name != "floating_ip" }).text
-            counts[key, default: 0] += 1
-            return
-                "\(server.row.physicalName)-\(server.context.store.signature(of: "port \(counts[key] ?? 0) \(key)").prefix(8))"
+    /// Ports for entries with the same `port_extra_properties` have the same name.
+    private static func portName(for entry: JSONValue, of server: Resource) -> String {
+        let options = (entry["port_extra_properties"] ?? [:]).text
+        return "\(server.row.physicalName)-\(server.context.store.signature(of: "port " + options).prefix(8))"
+    }
+
+    /// For each entry of `networks`, the port that it names, or else one of the server's own that fits it.
+    /// So a server keeps its addresses when a template describes them differently.
+    private static func existingPorts(of server: Resource) throws -> [(entry: JSONValue, port: String?)] {
+        var matches = try (server["networks"]?.elements ?? []).map { given in
+            let entry = try Property.apiBody(given, network, server.session)
+            return (entry: entry, port: entry["port"]?.string)
         }
+        let own = try matches.isEmpty ? [] : server.session.list(.ports, where: [("description", server.row.id)])
+        // The most specific entries choose first.
+        for key in ["fixed_ip", "subnet", "network"] {
+            for (index, (entry, known)) in matches.enumerated() where known == nil && entry[key] != .none {
+                let name = portName(for: entry, of: server)
+                let fitting = own.filter { $0["name"]?.string == name && fits($0, entry) }.compactMap {
+                    $0["id"]?.string
+                }
+                matches[index].port = fitting.filter { id in !matches.contains { $0.port == id } }.min()
+            }
+        }
+        return matches
+    }
+
+    private static func fits(_ port: JSONValue, _ entry: JSONValue) -> Bool {
+        func agrees(_ key: String, _ actual: JSONValue?) -> Bool { entry[key] == .none || entry[key] == actual }
+        let addresses: [JSONValue] = (port["fixed_ips"]?.elements ?? []) + [[:]]
+        return agrees("network", port["network_id"])
+            && addresses.contains { agrees("subnet", $0["subnet_id"]) && agrees("fixed_ip", $0["ip_address"]) }
     }
 
     /// The id of the port for each entry of `networks`. Creates those that are missing.
     private static func ports(of server: Resource) throws -> [String] {
         let session = server.session
-        return try zip(server["networks"]?.elements ?? [], portNames(of: server)).map { entry, name in
-            let ids = try Property.apiBody(entry, network, session)
-            if let id = try ids["port"]?.string ?? session.list(.ports, where: [("name", name)]).first?["id"]?.string {
-                return id
-            }
-            var (port, address): (JSONValue, JSONValue) = (ids["port_extra_properties"] ?? [:], [:])
-            (address[given: "subnet_id"], address[given: "ip_address"]) = (ids["subnet"], ids["fixed_ip"])
+        return try existingPorts(of: server).map { entry, known in
+            if let known { return known }
+            var (port, address): (JSONValue, JSONValue) = (entry["port_extra_properties"] ?? [:], [:])
+            (address[given: "subnet_id"], address[given: "ip_address"]) = (entry["subnet"], entry["fixed_ip"])
             port[given: "network_id"] =
-                try ids["network"] ?? session.show(ids["subnet"]?.plainText ?? "", in: .subnets)?["network_id"]
-            (port[given: "name"], port[given: "description"]) = (.string(name), .string(server.row.id))
+                try entry["network"] ?? session.show(entry["subnet"]?.plainText ?? "", in: .subnets)?["network_id"]
+            port[given: "name"] = .string(portName(for: entry, of: server))
+            port[given: "description"] = .string(server.row.id)
             if address != [:] { port[given: "fixed_ips"] = [address] }
             if port["port_security_enabled"] != false {
                 port[given: "security_groups"] = try securityGroups(of: server)
@@ -256,34 +277,28 @@ enum Server {
     /// Detaches or attaches one port, and returns true when the server has exactly those in `networks`.
     private static func attachPorts(_ server: Resource) throws -> Bool {
         guard server["networks"] != .none else { return true }
-        let (session, names, path) = (server.session, portNames(of: server), [server.id, "os-interface"])
-        let named = try (server["networks"]?.elements ?? []).compactMap {
-            try $0["port"].map { try session.id(of: $0.plainText, in: .ports) }
+        let (kept, path) = (try existingPorts(of: server).compactMap(\.port), [server.id, "os-interface"])
+        let attached = try server.session.list(.ports, where: [("device_id", server.id)]).compactMap {
+            $0["id"]?.string
         }
-        let attached = try session.list(.ports, where: [("device_id", server.id)])
-        if let extra = attached.first(where: {
-            !names.contains($0["name"]?.plainText ?? "") && !named.contains($0["id"]?.plainText ?? "")
-        }) {
-            try server.waitingForServer {
-                try $0.sendUnlessGone("DELETE", .servers, path + [extra["id"]?.plainText ?? ""])
-            }
+        if let extra = attached.first(where: { !kept.contains($0) }) {
+            try server.waitingForServer { try $0.sendUnlessGone("DELETE", .servers, path + [extra]) }
             return false
         }
-        _ = try deletePorts(of: server, except: names)
-        guard let missing = try ports(of: server).first(where: { id in !attached.contains { $0["id"]?.string == id } })
-        else { return true }
+        _ = try deletePorts(of: server, except: kept)
+        guard let missing = try ports(of: server).first(where: { !attached.contains($0) }) else { return true }
         try server.waitingForServer {
             try $0.send("POST", .servers, path, body: ["interfaceAttachment": ["port_id": .string(missing)]])
         }
         return false
     }
 
-    private static func deletePorts(of server: Resource, except names: [String]) throws -> Bool {
+    private static func deletePorts(of server: Resource, except kept: [String]) throws -> Bool {
         guard server.session.has("networking") else { return true }
-        for port in try server.session.list(.ports, where: [("description", server.row.id)])
-        where !names.contains(port["name"]?.plainText ?? "") {
-            try server.session.sendUnlessGone("DELETE", .ports, [port["id"]?.plainText ?? ""])
+        let own = try server.session.list(.ports, where: [("description", server.row.id)]).compactMap {
+            $0["id"]?.string
         }
+        for id in own where !kept.contains(id) { try server.session.sendUnlessGone("DELETE", .ports, [id]) }
         return true
     }
 }

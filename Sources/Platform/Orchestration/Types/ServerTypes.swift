@@ -79,7 +79,8 @@ extension Resource {
     /// Makes a request that a server refuses while it is busy with another task, and waits in that case.
     func waitingForServer(_ request: (Session) throws -> Void) throws {
         do { try request(session) } catch let fault as Fault
-            where fault.status == 409 && ["task_state", "has not finished"].contains(where: fault.message.contains)
+            where ["task_state", "has not finished", "being attached or detached"].contains(
+                where: fault.message.contains)
         {
             throw Workflow.Wait(for: "the server")
         }

@@ -1,0 +1,79 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    private static let ruleProperties: [Property] = [
+        .string("direction").oneOf("ingress", "egress").or("ingress"),
+        .string("ethertype").oneOf("IPv4", "IPv6").or("IPv4"), .string("protocol"),
+        .integer("port_range_min").within(0...65535), .integer("port_range_max").within(0...65535),
+        .string("remote_ip_prefix"),
+        .reference("remote_group", .securityGroups),
+    ]
+
+    static let securityGroup = RESTResource(collection: .securityGroups, special: ["rules"], extra: applyRules)
+        .type(
+            "OS::Neutron::SecurityGroup", "A security group with its rules.",
+            networkCommon + [
+                .boolean("stateful").updatable,
+                .list(
+                    "rules", of: ruleProperties + [.string("remote_mode").oneOf("remote_ip_prefix", "remote_group_id")]
+                ).unsent.updatable,
+            ])
+
+    /// The group's own rules are recognized by their descriptions, so rules that others add stay.
+    private static func applyRules(_ group: Resource) throws -> Bool {
+        guard group.changed.contains("rules") else { return true }
+        var rules = try (group["rules"]?.elements ?? []).map { rule in
+            var body = try Property.apiBody(rule, ruleProperties, group.session)
+            if rule["remote_mode"] == "remote_group_id" {
+                (body[given: "remote_group_id"], body[given: "remote_ip_prefix"]) = (
+                    body["remote_group_id"] ?? .string(group.id), .none
+                )
+            }
+            return body
+        }
+        // A group without egress rules of its own keeps or regains the default ones.
+        let hasEgress = rules.contains { $0["direction"] == "egress" }
+        if !hasEgress {
+            rules += [["direction": "egress", "ethertype": "IPv4"], ["direction": "egress", "ethertype": "IPv6"]]
+        }
+        var missing = Dictionary(
+            rules.map {
+                ("\(group.row.physicalName) \(group.context.store.signature(of: "rule " + $0.text).prefix(8))", $0)
+            }
+        ) { $1 }
+        for rule in try group.show()["security_group_rules"]?.elements ?? [] {
+            let description = rule["description"]?.plainText ?? ""
+            let isDefault =
+                description.isEmpty && rule["direction"] == "egress"
+                && ["protocol", "remote_ip_prefix", "remote_group_id"].allSatisfy { rule[given: $0] == .none }
+            guard missing.removeValue(forKey: description) == .none,
+                description.hasPrefix(group.row.physicalName) || isDefault && hasEgress
+            else { continue }
+            try group.session.sendUnlessGone("DELETE", .securityRules, [rule["id"]?.plainText ?? ""])
+        }
+        for (description, rule) in missing {
+            let body = rule.with([
+                JSONMember("description", .string(description)), JSONMember("security_group_id", .string(group.id)),
+            ])
+            do {
+                try group.session.send("POST", .securityRules, body: ["security_group_rule": body])
+            } catch let fault as Fault where fault.name == "SecurityGroupRuleExists" {}
+        }
+        return true
+    }
+
+    /// A rule cannot be changed, so its description keeps the generated name.
+    static let securityRule: ResourceType = {
+        let api = RESTResource(
+            collection: .securityRules, identity: .key(["security_group_id", "description"]),
+            adjust: { rule, body in
+                let own = rule.string("description").map { "\($0.prefix(180)) " } ?? ""
+                body[given: "description"] = .string(own + "(\(rule.row.physicalName))")
+            })
+        return api.type(
+            "OS::Neutron::SecurityGroupRule", "One rule of a security group.",
+            ruleProperties + [.reference("security_group", .securityGroups).required, .string("description")]
+        ).with { $0.hasNaturalKey = false }
+    }()
+}

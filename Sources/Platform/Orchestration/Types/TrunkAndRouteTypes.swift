@@ -1,0 +1,57 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    private static let subport: [Property] = [
+        .reference("port", .ports).required, .string("segmentation_type").required,
+        .integer("segmentation_id").required,
+    ]
+
+    static let trunk = RESTResource(collection: .trunks, special: ["sub_ports"], extra: applySubports).type(
+        "OS::Neutron::Trunk", "A port that carries other ports as VLANs.",
+        networkCommon + [
+            adminState, .reference("port", .ports).required, .list("sub_ports", of: subport).unsent.updatable,
+        ],
+        attributes: "port_id"
+    ).with { $0.conflicts = { _ in true } }
+
+    private static func applySubports(_ trunk: Resource) throws -> Bool {
+        let wanted = Set(
+            try (trunk["sub_ports"]?.elements ?? []).map {
+                try Property.apiBody($0, subport, trunk.session).sortedByKey
+            })
+        let present = Set(try trunk.show()["sub_ports"]?.elements.map(\.sortedByKey) ?? [])
+        for (action, ports) in [
+            ("remove_subports", present.subtracting(wanted)), ("add_subports", wanted.subtracting(present)),
+        ]
+        where !ports.isEmpty {
+            try trunk.session.send("PUT", .trunks, [trunk.id, action], body: ["sub_ports": .array(Array(ports))])
+        }
+        return true
+    }
+
+    static let extraRoutes = ResourceType(
+        "OS::Neutron::ExtraRouteSet", "Static routes of a router, beside those that others have added.",
+        [
+            .reference("router", .routers).required,
+            .list("routes", of: [.string("destination").required, .string("nexthop").required]).updatable,
+        ]
+    ).with { type in
+        // Routes are recorded before they are added, so that a crash leaves none that a deletion would miss.
+        @Sendable func keepOnly(_ wanted: Set<JSONValue>, of resource: Resource) throws -> Bool {
+            let recorded = Set(resource.data["routes"]?.elements ?? [])
+            let isRecorded = wanted.isSubset(of: recorded)
+            for (action, routes) in [("remove_extraroutes", recorded.subtracting(wanted)), ("add_extraroutes", wanted)]
+            where isRecorded && !routes.isEmpty {
+                let body: JSONValue = ["router": ["routes": .array(Array(routes))]]
+                try resource.session.sendUnlessGone("PUT", .routers, [resource.id, action], body: body)
+            }
+            resource.data[given: "routes"] = .array(Array(isRecorded ? wanted : recorded.union(wanted)))
+            return isRecorded
+        }
+        (type.service, type.follows) = ("networking", ["OS::Neutron::RouterInterface"])
+        type.create = { try $0.reference("router", in: .routers) ?? "" }
+        type.converge = { try keepOnly(Set($0["routes"]?.elements ?? []), of: $0) }
+        type.delete = { try keepOnly([], of: $0) }
+    }
+}
