@@ -36,6 +36,7 @@ test:
 # The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
 SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
 SLOW_CHECKS += conformance-networks conformance-compute
+SLOW_CHECKS += conformance-orchestration
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -170,6 +171,17 @@ bench-compute: release
 conformance-access: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/tempest_plugins.py $(ARGS)
+
+# Heat's API and functional tests. `make conformance-orchestration ARGS=test_hooks`.
+.PHONY: conformance-orchestration bench-orchestration
+conformance-orchestration: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/stacks.py $(ARGS)
+
+# A stack of ports and volumes against the same calls made directly. `make bench-orchestration ARGS=200`.
+bench-orchestration: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Orchestration/bench.py $(ARGS)
 
 # Containers that a store of ours and an OpenStack Swift (Debian's) keep the same, both ways.
 conformance-sync:

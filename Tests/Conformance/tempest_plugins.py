@@ -61,16 +61,16 @@ RESULT = re.compile(r"^\{\d+\} (.+?)(?: \[[\d.]+s\])? \.\.\. (ok|FAILED|SKIPPED)
 NOT_REFUSED = re.compile(r"MismatchError: <bound method .* returned ")
 
 
-def install():
+def install(venv=VENV, requirements=REQUIREMENTS):
     """Creates the plugins' own virtual environment, unless it already has the pinned versions."""
-    installed = VENV / "requirements.txt"
-    if installed.exists() and installed.read_text() == REQUIREMENTS.read_text():
+    installed = venv / "requirements.txt"
+    if installed.exists() and installed.read_text() == requirements.read_text():
         return
     print("installing the tempest plugins", flush=True)
-    subprocess.run(["/usr/bin/python3", "-m", "venv", "--clear", VENV], check=True)
+    subprocess.run(["/usr/bin/python3", "-m", "venv", "--clear", venv], check=True)
     options = ["--quiet", "--disable-pip-version-check", "--no-compile", "--no-deps"]
-    subprocess.run([VENV / "bin/pip", "install", *options, "--requirement", REQUIREMENTS], check=True)
-    installed.write_text(REQUIREMENTS.read_text())
+    subprocess.run([venv / "bin/pip", "install", *options, "--requirement", requirements], check=True)
+    installed.write_text(requirements.read_text())
 
 
 def run(pattern):

@@ -4,10 +4,9 @@ import concurrent.futures
 import json
 import shlex
 import time
-import unittest
 import uuid
 
-from mode import IS_FULL, assert_faster
+from mode import assert_faster, full_only
 from ringfort import call
 from test_cloud_postgresql import OnPostgreSQL
 from test_identity import CloudTestCase
@@ -223,7 +222,7 @@ class RuleTests(PlacementTestCase):
         self.api("PUT", f"allocations/{new_id()}", claim({}), user=member, status=403)
 
 
-@unittest.skipUnless(IS_FULL, "only in make test-all")
+@full_only
 class ScaleTests(PlacementTestCase):
     def test_candidates_among_a_thousand_hosts(self):
         traits = self.api("GET", "traits?name=startswith:COMPUTE_IMAGE")["traits"]

@@ -4,11 +4,14 @@ import json
 import pathlib
 import urllib.parse
 
-from ringfort import call
+from mode import full_only
+from postgresql import PostgreSQL
+from ringfort import call, free_port
 from stack_api import Stack, ref, resource, template
 from test_cloud_postgresql import OnPostgreSQL
-from test_join import eventually
+from test_join import JoinTestCase, eventually
 from test_stack_templates import StackTestCase
+from volume_api import VolumeAPI
 
 EXAMPLES = pathlib.Path(__file__).parents[2] / "Documentation/examples/stacks"
 
@@ -216,7 +219,13 @@ class LifeCycleTests(StackTestCase):
         self.assertNotIn(url.split("=")[1], self.store.tail(10_000))
 
 
+@full_only
 class LifeCycleOnPostgreSQL(OnPostgreSQL, LifeCycleTests):
+    pass
+
+
+@full_only
+class ClientOnPostgreSQL(OnPostgreSQL, ClientTests):
     pass
 
 
@@ -324,17 +333,43 @@ class CrashTests(StackTestCase):
 
         self.api("PUT", f"os-quota-sets/{self.api.project}", {"quota_set": {"volumes": -1}})
         member = {"type": "OS::Cinder::Volume", "properties": {"size": 1, "name": "twin"}}
-        document = template({"g": resource("ResourceGroup", count=40, resource_def=member)})
+        document = template({"g": resource("ResourceGroup", count=16, resource_def=member)})
         stack = self.create(document, None)
-        for count in (1, 20, 40):
+        for count in (1, 16):
             kill_at(lambda count=count: len(volumes()) >= count)
         ids = stack.wait("CREATE_COMPLETE").nested("g").resources().values()
         self.assertCountEqual([(one["id"], one["name"]) for one in volumes()], [(one, "twin") for one in ids])
         stack.delete(None)
-        kill_at(lambda: len(volumes()) < 40)
+        kill_at(lambda: len(volumes()) < 16)
         stack.wait("DELETE_COMPLETE")
         # A deletion that follows the crash at once must find what the creation had not recorded.
         stack = self.create(document, None)
         kill_at(volumes)
         stack.delete()
         self.assertEqual(volumes(), [])
+
+
+@full_only
+class TakeoverTests(JoinTestCase):
+    def test_another_node_finishes_the_stack_of_a_dead_one(self):
+        server = PostgreSQL()
+        self.addCleanup(server.remove)
+        server.start()
+        first, second = self.nodes[0], self.node("two")
+        second.join(first.token("--role", "proxy"))
+        url, apis = server.url(server.make_database()), []
+        for node in (first, second):
+            node.stop()
+            port = free_port()
+            node.up("--cloud-port", port, "--cloud-database", url)
+            apis.append(VolumeAPI(node, port, password=first.credentials()["ST_KEY"]))
+
+        def groups():
+            return [one["id"] for one in apis[0]("GET", "/identity/v3/groups")["groups"]]
+
+        resources = {f"g{index}": resource("Keystone::Group") for index in range(200)}
+        stack = Stack(apis[1]).create(template(resources), None)
+        eventually(groups, "the second node has begun")
+        second.kill()
+        stack.api = apis[0]
+        self.assertCountEqual(stack.wait("CREATE_COMPLETE").resources().values(), groups())

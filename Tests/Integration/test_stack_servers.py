@@ -1,0 +1,236 @@
+"""Stacks of networks, load balancers and servers, on a host with OVN and libvirt's test driver."""
+
+import base64
+import unittest
+
+import isolation
+from compute_api import SIMULATED_HOST, ComputeAPI
+from mode import full_only
+from network_hosts import EXTERNAL_NETWORK, Hypervisor
+from stack_api import Stack, ref, resource, template
+from test_identity import CloudTestCase
+from test_join import eventually
+from test_stacks import EXAMPLES, post
+
+NETWORK = {
+    "net": resource("Neutron::Net", name="own", tags=["a"]),
+    "subnet": resource("Neutron::Subnet", network=ref("net"), cidr="10.1.0.0/24"),
+}
+
+
+def setUpModule():
+    isolation.enter()
+
+
+class SimulatedHypervisor(Hypervisor):
+    prefix = SIMULATED_HOST
+
+
+class ServerStackTests(unittest.TestCase):
+    openstack = CloudTestCase.openstack
+
+    @classmethod
+    def setUpClass(cls):
+        cls.store = SimulatedHypervisor("--external-network", EXTERNAL_NETWORK)
+        cls.addClassCleanup(cls.store.remove)
+        cls.store.start()
+        cls.admin = ComputeAPI(cls.store, cls.store.cloud_port)
+        cls.image = cls.admin.public_image(name="guest", os_shutdown_timeout="0")
+        eventually(lambda: cls.admin("GET", "os-hypervisors")["hypervisors"], "the host has registered")
+
+    def setUp(self):
+        self.api = self.admin.new_user()
+
+    def listed(self, kind):
+        """The project's own networks, ports and so on."""
+        (items, *_) = self.api("GET", f"/networking/v2.0/{kind}?project_id={self.api.project}").values()
+        return items
+
+    def assert_nothing_left(self):
+        for kind in ("networks", "ports", "routers", "floatingips"):
+            self.assertEqual(self.listed(kind), [], kind)
+        self.assertLessEqual({group["name"] for group in self.listed("security-groups")}, {"default"})
+        for path in ("servers", "os-keypairs", "os-server-groups", "/volume/v3/volumes"):
+            self.assertFalse(any(self.api("GET", path).values()), path)
+
+    def test_the_example_of_web_servers(self):
+        user = {"OS_USERNAME": self.api.name, "OS_PROJECT_NAME": self.api.name, "OS_PASSWORD": "secret"}
+        self.openstack("stack", "create", "-t", EXAMPLES / "web.yaml", "--parameter", "image=guest", "web", **user)
+        stack = Stack(self.api, "web").find().wait("CREATE_COMPLETE")
+
+        def assert_balanced(count):
+            members = self.api("GET", f"/load-balancer/v2/lbaas/pools/{stack.resources()['pool']}/members")["members"]
+            servers = self.api("GET", "servers/detail")["servers"]
+            addresses = [one[0]["addr"] for server in servers for one in server["addresses"].values()]
+            self.assertCountEqual([member["address"] for member in members], addresses)
+            self.assertEqual([(server["status"], server["tags"]) for server in servers], [("ACTIVE", [])] * count)
+            return servers
+
+        server = self.admin.server(assert_balanced(2)[0]["id"])
+        self.assertIn(b"nginx", base64.b64decode(server["OS-EXT-SRV-ATTR:user_data"]))
+        (address,) = self.listed("floatingips")
+        self.assertEqual(
+            (stack.outputs()["url"], address["description"]), (f"http://{address['floating_ip_address']}", "")
+        )
+        self.assertEqual(post(stack.outputs()["scale_out_url"]), 200)
+        stack.nested("servers").wait("UPDATE_COMPLETE")
+        assert_balanced(3)
+        stack.delete()
+        self.assert_nothing_left()
+
+    def test_a_server_changes_in_place(self):
+        def document(**changes):
+            properties = {
+                "name": "one",
+                "image": "guest",
+                "flavor": "m1.tiny",
+                "key_name": ref("key"),
+                "networks": [{"network": ref("net")}],
+            }
+            resources = {
+                **NETWORK,
+                "key": resource("Nova::KeyPair", name="key", save_private_key=True),
+                "group": resource("Nova::ServerGroup", policies=["soft-affinity"]),
+                "port": resource("Neutron::Port", network=ref("net"), fixed_ips=[{"ip_address": "10.1.0.50"}]),
+                "server": resource(
+                    "Nova::Server", scheduler_hints={"group": ref("group")}, **{**properties, **changes}
+                ),
+                "volume": resource("Cinder::Volume", size=1),
+                "attachment": resource(
+                    "Cinder::VolumeAttachment", instance_uuid=ref("server"), volume_id=ref("volume")
+                ),
+            }
+            return template(
+                resources,
+                {"key": {"get_attr": ["key", "private_key"]}, "addresses": {"get_attr": ["server", "networks", "own"]}},
+            )
+
+        stack = Stack(self.api).create(document())
+        ids = stack.resources()
+        self.assertIn("PRIVATE KEY", stack.outputs()["key"])
+        self.assertEqual([(one["name"], one["tags"]) for one in self.listed("networks")], [("own", ["a"])])
+        image, flavor = self.admin.public_image(os_shutdown_timeout="0"), self.admin.flavor(ram=768)
+        changes = {"name": "two", "metadata": {"n": 1}, "tags": ["t"], "networks": [{"port": ref("port")}]}
+        stack.update(document(image=image, flavor=flavor, **changes))
+        server = self.api.server(ids["server"])
+        shown = [server["name"], server["metadata"], server["tags"], server["image"]["id"], server["flavor"]["ram"]]
+        self.assertEqual(shown, ["two", {"n": "1"}, ["t"], image, 768])
+        self.assertEqual((stack.resources(), stack.outputs()["addresses"]), (ids, ["10.1.0.50"]))
+        for action, status in (("suspend", "SUSPENDED"), ("resume", "ACTIVE"), ("check", "ACTIVE")):
+            stack.act(action, f"{action.upper()}_COMPLETE")
+            self.assertEqual(self.api.server(ids["server"])["status"], status)
+
+        new = stack.update(document(user_data="new", **changes)).resources()["server"]
+        self.assertEqual([one["id"] for one in self.api("GET", "servers")["servers"]], [new])
+        self.assertEqual(
+            [
+                one["server_id"]
+                for one in self.api("GET", f"/volume/v3/volumes/{ids['volume']}")["volume"]["attachments"]
+            ],
+            [new],
+        )
+        stack.delete()
+        self.assert_nothing_left()
+
+    @full_only
+    def test_a_server_that_fails_leaves_no_port(self):
+        server = resource(
+            "Nova::Server",
+            image="guest",
+            flavor=self.admin.flavor(vcpus=2, specs={"trait:HW_NUMA_ROOT": "required"}),
+            networks=[{"subnet": ref("subnet")}],
+        )
+        stack = Stack(self.api).create(
+            template({**NETWORK, "server": server}), "ROLLBACK_COMPLETE", disable_rollback=False
+        )
+        self.assertTrue(any("No valid host" in reason for _, _, reason in stack.events()))
+        self.assert_nothing_left()
+
+    @full_only
+    def test_security_group_rules_and_floating_addresses(self):
+        def document(port, *rules):
+            resources = {
+                **NETWORK,
+                "router": resource("Neutron::Router", external_gateway_info={"network": "public"}),
+                "interface": resource("Neutron::RouterInterface", router=ref("router"), subnet=ref("subnet")),
+                "group": resource("Neutron::SecurityGroup", name="web", rules=rules),
+                "rule": resource("Neutron::SecurityGroupRule", security_group=ref("group"), protocol="icmp"),
+                **{
+                    name: resource("Neutron::Port", network=ref("net"), security_groups=[ref("group")]) for name in "ab"
+                },
+                "address": resource("Neutron::FloatingIP", floating_network="public"),
+                "link": resource("Neutron::FloatingIPAssociation", floatingip_id=ref("address"), port_id=ref(port)),
+            }
+            return template(resources)
+
+        def check(port, *expected):
+            ids = stack.resources()
+            rules = [one for one in self.listed("security-group-rules") if one["security_group_id"] == ids["group"]]
+            self.assertCountEqual(
+                [f"{one['direction']} {one['protocol']}" for one in rules], ["ingress icmp", *expected]
+            )
+            self.assertEqual([one["port_id"] for one in self.listed("floatingips")], [ids[port]])
+
+        stack = Stack(self.api).create(document("a", {"protocol": "tcp", "remote_mode": "remote_group_id"}))
+        check("a", "ingress tcp", "egress None", "egress None")
+        stack.update(document("b", {"protocol": "udp", "direction": "egress"}))
+        check("b", "egress udp")
+        stack.update(document("b"))
+        check("b", "egress None", "egress None")
+        stack.act("check", "CHECK_COMPLETE").delete()
+        self.assert_nothing_left()
+
+    @full_only
+    def test_a_flavor(self):
+        def specs(**wanted):
+            return template({"flavor": resource("Nova::Flavor", ram=64, vcpus=1, extra_specs=wanted)})
+
+        stack = Stack(self.admin).create(specs(a=1))
+        path = f"flavors/{stack.resources()['flavor']}"
+        stack.update(specs(b=2))
+        self.assertEqual(self.admin("GET", path)["flavor"]["extra_specs"], {"b": "2"})
+        stack.delete()
+        self.assertNotIn(path.split("/")[1], [one["id"] for one in self.admin("GET", "flavors")["flavors"]])
+
+    @full_only
+    def test_the_remaining_types(self):
+        grants = [{"role": ref("role"), "domain": ref("domain")}]
+        server = resource(
+            "Nova::Server",
+            flavor="m1.tiny",
+            networks=[{"subnet": ref("subnet")}],
+            block_device_mapping_v2=[{"image": "guest", "volume_size": 1, "delete_on_termination": True}],
+            user_data=ref("script"),
+        )
+        resources = {
+            "prefixes": resource("Neutron::SubnetPool", prefixes=["10.64.0.0/16"]),
+            "net": resource("Neutron::ProviderNet", network_type="geneve"),
+            "subnet": resource("Neutron::Subnet", network=ref("net"), subnetpool=ref("prefixes"), prefixlen=26),
+            "balancer": resource("Octavia::LoadBalancer", vip_subnet=ref("subnet"), name="named"),
+            "pool": resource("Octavia::Pool", loadbalancer=ref("balancer"), protocol="TCP", lb_algorithm="SOURCE_IP"),
+            "monitor": resource(
+                "Octavia::HealthMonitor", pool=ref("pool"), type="TCP", delay=5, timeout=3, max_retries=2
+            ),
+            "script": resource("SoftwareConfig", config="#!/bin/sh"),
+            "server": server,
+            "delay": resource("Delay", min_wait=0.2),
+            "domain": resource("Keystone::Domain"),
+            "role": resource("Keystone::Role"),
+            "user": resource("Keystone::UserRoleAssignment", user=self.api.name, roles=grants),
+        }
+        stack = Stack(self.admin).create(template(resources, {"cidr": {"get_attr": ["subnet", "cidr"]}}))
+        ids, shown = stack.resources(), self.admin.server(stack.resources()["server"])
+        self.assertEqual(stack.outputs()["cidr"], "10.64.0.0/26")
+        self.assertEqual(base64.b64decode(shown["OS-EXT-SRV-ATTR:user_data"]), b"#!/bin/sh")
+        self.assertEqual((shown["image"], len(shown["os-extended-volumes:volumes_attached"])), ("", 1))
+        self.assertEqual(
+            len(self.admin("GET", f"/identity/v3/role_assignments?role.id={ids['role']}")["role_assignments"]), 1
+        )
+        paths = [
+            f"/load-balancer/v2/lbaas/healthmonitors/{ids['monitor']}",
+            f"/networking/v2.0/subnetpools/{ids['prefixes']}",
+            f"/identity/v3/domains/{ids['domain']}",
+        ]
+        self.assertEqual([self.admin.status("GET", path) for path in paths], [200] * 3)
+        stack.delete()
+        self.assertEqual([self.admin.status("GET", path) for path in paths], [404] * 3)
