@@ -73,13 +73,15 @@ class SwitchingTests(HostTestCase):
         ringfort("host", "unplug", guest.port["id"], "--data", self.store.data)
         self.api.until("port", guest.port, status="DOWN")
 
-    def lease(self, guest):
+    def lease(self, guest, *options):
         """What dhclient receives."""
         script, result = self.store.scratch / "dhclient-script", self.store.scratch / f"{guest.name}.lease"
-        script.write_text(f'#!/bin/sh\n[ "$reason" != BOUND ] || {{ env >{result}.new; mv {result}.new {result}; }}\n')
+        script.write_text(
+            f'#!/bin/sh\n[ "${{reason%6}}" != BOUND ] || {{ env >{result}.new; mv {result}.new {result}; }}\n'
+        )
         script.chmod(0o755)
         files = ["-sf", script, "-lf", f"{result}s", "-pf", f"{result}.pid"]
-        guest.run("dhclient", "-1", *files, "eth0", timeout=90)
+        guest.run("dhclient", "-1", *options, *files, "eth0", timeout=90)
         pid = pathlib.Path(f"{result}.pid")
         os.kill(int(eventually(lambda: pid.exists() and pid.read_text(), "dhclient runs")), signal.SIGKILL)
         return dict(line.split("=", 1) for line in result.read_text().splitlines())
@@ -101,6 +103,26 @@ class SwitchingTests(HostTestCase):
             "new_rfc3442_classless_static_routes": "32 169 254 169 254 0 0 0 0 24 192 0 2 10 1 0 9 0 10 1 0 1",
         }
         self.assertEqual({key: lease.get(key) for key in expected}, expected)
+
+    def test_dhcpv6_gives_the_address(self):
+        subnet = self.api.subnet("fd00:6::/64", ipv6_address_mode="dhcpv6-stateful", dns_nameservers=["fd00:6::53"])
+        guest = self.guest(subnet, is_bare=True)
+        eventually(lambda: guest.ip("-6 address show dev eth0 scope link -tentative"), "a link-local address")
+        lease = self.lease(guest, "-6")
+        self.assertEqual((lease["new_ip6_address"], lease["new_dhcp6_name_servers"]), (guest.address, "fd00:6::53"))
+
+    def test_a_dscp_rule_marks_a_networks_packets(self):
+        policy = self.admin.create("policy", shared=True)
+        self.admin("POST", f"qos/policies/{policy['id']}/dscp_marking_rules", {"dscp_marking_rule": {"dscp_mark": 26}})
+        subnet = self.api.subnet("10.6.0.0/24", self.api.create("network", qos_policy_id=policy["id"])["id"])
+        sender, receiver = self.guest(subnet), self.guest(subnet)
+        sender.reach(receiver.address, 80)
+        with receiver.socket("", udp=True) as sink, sender.socket("", udp=True) as source:
+            sink.bind(("", 9))
+            sink.settimeout(60)
+            sink.setsockopt(socket.IPPROTO_IP, socket.IP_RECVTOS, 1)
+            source.sendto(b"?", (receiver.address, 9))
+            self.assertEqual(sink.recvmsg(1, 100)[1][0][2][0] >> 2, 26)
 
     def resolve(self, guest, name, kind=1):
         """The response's code, and its last record."""
@@ -248,6 +270,14 @@ class FirewallTests(HostTestCase):
             self.api.remove("security_group_rule", egress)
         client.lose(server.address, 53, udp=True)
 
+    def test_a_stateless_group_needs_a_rule_for_responses(self):
+        subnet, group = self.api.subnet("10.0.0.0/24"), self.api.create("security_group", stateful=False)
+        client = self.guest(subnet, security_groups=[group["id"]])
+        server = self.guest(subnet, security_groups=self.api.open_group())
+        self.assertIsNone(client.ask(server.address, 80))
+        self.api.allow(group, protocol="tcp", remote_ip_prefix=server.address)
+        client.reach(server.address, 80)
+
     def test_spoofed_addresses_are_dropped_unless_they_are_allowed(self):
         subnet, groups = self.api.subnet("10.0.0.0/24"), self.api.open_group()
         liar, server = self.guest(subnet, security_groups=groups), self.guest(subnet, security_groups=groups)
@@ -363,7 +393,7 @@ class RoutingTests(HostTestCase):
 class BalancerTests(HostTestCase):
     def servers(self, client, address, port, **options):
         """Who answers twenty connections."""
-        return {(client.ask(address, port, **options) or [None])[0] for _ in range(20)}
+        return {(client.ask(address, port, timeout=2, **options) or [None])[0] for _ in range(20)}
 
     def test_from_the_openstack_client_to_a_member_that_dies(self):
         subnet, front = self.admin.subnet("10.8.0.0/24", name="backend"), self.admin.subnet("10.9.0.0/24")
