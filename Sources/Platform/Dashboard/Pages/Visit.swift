@@ -31,8 +31,8 @@ final class Visit {
             response.operation = "\(request.method) /\(name)"
         } catch {
             let fault = dashboard.fault(of: error)
-            let isTransfer = request.name == "upload" || request.method == "PUT"
-            response = isTransfer ? .text(fault) : try page.failure(fault)
+            let isUpload = request.name == "upload" || request.method == "PUT"
+            response = isUpload ? .text(fault) : try page.failure(fault)
         }
         response.user = session.userName
         return response

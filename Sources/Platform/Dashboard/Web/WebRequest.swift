@@ -31,8 +31,8 @@ struct WebRequest: Sendable {
     var host: String { head.host.map { String(decoding: $0, as: UTF8.self) } ?? "localhost" }
     var origin: String { "\(isSecure ? "https" : "http")://\(host)" }
     var target: String { String(decoding: head.pathAndQuery, as: UTF8.self) }
-    /// Whether it holds a thread for as long as the client takes.
-    var isTransfer: Bool { method == "PUT" || name == "download" }
+    /// Whether it can hold a thread for long: a transfer, or the deletion of folders.
+    var isTransfer: Bool { method == "PUT" || name == "download" || method == "POST" && name == ObjectBrowser.panel }
     /// Whether the page's script sent it, and not a link or a form.
     var isScripted: Bool { head.string("x-requested-with") != nil }
 
