@@ -91,9 +91,9 @@ class Page(Element, html.parser.HTMLParser):
 class Cloud(Store):
     """A node with the cloud's services."""
 
-    def __init__(self, *arguments):
+    def __init__(self, *arguments, prefix=()):
         super().__init__()
-        self.cloud_port = free_port()
+        self.cloud_port, self.prefix = free_port(), prefix
         self.arguments += ["--cloud-port", str(self.cloud_port), *map(str, arguments)]
 
     def visitor(self, user="admin", password=None):

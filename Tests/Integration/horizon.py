@@ -20,6 +20,7 @@ OPENSTACK_CINDER_FEATURES = {{"enable_backup": True}}
 SECRET_KEY = "only for this test"
 ALLOWED_HOSTS = ["127.0.0.1"]
 DEBUG = COMPRESS_ENABLED = COMPRESS_OFFLINE = False
+DEBUG_PROPAGATE_EXCEPTIONS = True
 COMPRESS_PRECOMPILERS = ()
 STATIC_ROOT = COMPRESS_ROOT = "{directory}/static"
 CACHES = {{"default": {{"BACKEND": "django.core.cache.backends.locmem.LocMemCache"}}}}

@@ -1,4 +1,4 @@
-"""The dashboard's scripts in headless Chromium. Runs in `make test-all`, and alone with `make test-dashboard`."""
+"""The dashboard's scripts in headless Chromium. Runs with `make test-dashboard`, a part of `make test-all`."""
 
 import random
 import unittest
