@@ -37,6 +37,7 @@ test:
 SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
 SLOW_CHECKS += conformance-networks conformance-compute
 SLOW_CHECKS += conformance-orchestration
+SLOW_CHECKS += test-dashboard
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -248,6 +249,17 @@ bench-volumes:
 	scripts/install-dependencies test
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
+
+# The dashboard in Chromium, and the real Horizon against our APIs.
+.PHONY: test-dashboard bench-dashboard
+test-dashboard: release
+	scripts/install-dependencies browser
+	PYTHONPATH=Tests/Integration .venv/bin/python -m unittest discover Tests/Dashboard
+
+# The server list and a folder, in the dashboard and in Horizon. `make bench-dashboard ARGS="--servers 100 --objects 20000"`.
+bench-dashboard: release
+	scripts/install-dependencies browser
+	.venv/bin/python benchmarks/Dashboard/bench.py $(ARGS)
 
 # Ringfort, OpenStack Swift and nginx in turn under the same load, then identity services. `make bench-peers ARGS="--quick --only ringfort,nginx"`.
 bench-peers:

@@ -15,6 +15,7 @@ class ServerTests(unittest.TestCase):
         cls.admin = admin = cls.cloud.start().visitor()
         image = {"name": "base", "disk_format": "raw", "visibility": "Everyone", "file": b"boot" * 1024}
         admin.do(admin.get("images"), "Upload image", **image)
+        admin.do(admin.get("networks"), "Create network", name="public", cidr="203.0.113.0/24", external="on")
 
     def setUp(self):
         admin, name = self.admin, self.id().rsplit(".", 1)[1][:60]
@@ -94,6 +95,61 @@ class ServerTests(unittest.TestCase):
         self.assertRegex(refused.errors[0], "(?i)quota")
         self.assertIn("kept", [field["value"] for field in refused.all("input")])
 
+    def test_networks_routers_and_floating_addresses(self):
+        user = self.user
+        refused = user.submit(user.click(user.get("networks"), "Create network"), name="half", cidr="10.0.0.300/24")
+        self.assertEqual([field["name"] for field in refused.all("input") if field["aria-invalid"]], ["cidr"])
+        self.assertIsNone(user.get("networks").row("half"))
+        router = user.do(user.get("routers"), "Create router", name="edge")
+        user.do(user.get("networks"), "Create network", name="private", router="edge", dns_nameservers="10.9.9.9")
+        server = self.launch(name="web")
+        self.assertIn("Addresses 192.168.10.", server.text)
+        self.assertIn("web now has 203.0.113.", user.do(server, "Add floating IP").message)
+        for title in ("Disassociate", "Associate", "Release"):
+            user.do(user.get("floating-ips"), title)
+        drawing = user.get("topology").with_class("topology")[0]
+        self.assertEqual({name.text for name in drawing.all("title")}, {"public", "edge", "private", "web"})
+        self.assertEqual(len(drawing.with_class("wire")), 3)
+
+        user.do(user.get("networks"), "Create network", name="second", cidr="")
+        second = user.do(user.click(user.get("networks"), "second"), "Create subnet", cidr="10.2.0.0/24")
+        user.do(user.do(second, "Create port", ip_address="10.2.0.9").row("10.2.0.9"), "Delete")
+        user.do(user.do(user.get(router.url), "Connect subnet", subnet_id="10.2.").row("second"), "Disconnect")
+        user.do(server, "Attach interface", net_id="second")
+        self.wait(server, "Active")
+        user.do(self.wait_for_row(server.url, "second"), "Detach")
+        eventually(lambda: not user.get(server.url).row("second"), "the interface is gone", DEADLINE_SECONDS)
+        self.assertNotIn("public", user.do(user.get(router.url), "Edit", network_id="None").main.text)
+        self.assertIn("public", user.do(user.get(router.url), "Edit", network_id="public").main.text)
+        self.admin.do(self.project_page, "Edit network quotas", network="7")
+        self.assertIn("Networks 2 of 7", user.get("").text)
+
+    def test_security_groups_and_load_balancers(self):
+        user = self.user
+        group = user.do(user.get("security-groups"), "Create security group", name="web")
+        user.do(group, "Allow a service", service="SSH")
+        user.do(group, "Allow a service", service="Ping")
+        page = user.do(group, "Add rule", protocol="UDP", port_range_min="53", remote_group_id="web")
+        self.assertIn("udp 53–53 web", page.row("udp").text)
+        self.assertIsNone(user.do(page.row("22–22"), "Delete").row("tcp"))
+        user.do(user.get("networks"), "Create network", name="private")
+        chosen = [group.url.rsplit("=", 1)[1]]
+        server = self.launch(security_groups=chosen)
+        self.assertIsNotNone(user.do(server.row("private"), "Edit security groups").row("web"))
+        balancer = user.do(user.get("load-balancers"), "Create load balancer", name="front")
+        pool = user.do(self.wait(balancer, "Active"), "Add listener", protocol_port="443")
+        user.do(pool, "Add member", address="192.168.10.50")
+        self.assertIn("Health checks Yes", user.do(pool, "Check health").text)
+        user.do(user.get(pool.url).row("192.168.10.50"), "Remove")
+        user.do(self.wait(balancer, "Active").with_class("heading")[0], "Delete")
+        eventually(lambda: "No load balancers" in user.get("load-balancers").text, "it is gone", DEADLINE_SECONDS)
+
     def test_every_page_with_names_full_of_markup(self):
+        user = self.user
+        user.do(user.get("routers"), "Create router", name=MARKUP)
+        user.do(user.get("networks"), "Create network", name=MARKUP, router=MARKUP)
+        user.do(user.get("security-groups"), "Create security group", name=MARKUP, description=MARKUP)
+        user.do(user.get("floating-ips"), "Allocate floating IP", description=MARKUP)
+        user.do(user.do(user.get("load-balancers"), "Create load balancer", name=MARKUP), "Add listener")
         self.launch(name=MARKUP, metadata=f"key={MARKUP}")
         self.assertIn("/dashboard/servers?action=resize", " ".join(check_pages(self, self.user)))
