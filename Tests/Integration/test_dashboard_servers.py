@@ -144,6 +144,23 @@ class ServerTests(unittest.TestCase):
         user.do(self.wait(balancer, "Active").with_class("heading")[0], "Delete")
         eventually(lambda: "No load balancers" in user.get("load-balancers").text, "it is gone", DEADLINE_SECONDS)
 
+    def test_stacks(self):
+        user = self.user
+        form = user.click(user.get("stacks"), "Create stack")
+        refused = user.submit(form, template="resources: [")
+        self.assertEqual((refused.status, refused.result), (400, "resources: ["))
+        page = user.submit(form, template=form.control("Use the example")["data-example"])
+        page = self.wait(page, "Create complete")
+        self.assertIn(user.get("volumes").row("1 GiB")["data-key"], page.row("volume").text)
+        template = user.click(page, "Update").result.replace('"size": 1', '"size": 2')
+        page = self.wait(user.do(page, "Update", template=template), "Update complete")
+        self.assertIsNotNone(user.get("volumes").row("2 GiB"))
+        for title in ("Check", "Suspend", "Resume"):
+            page = self.wait(user.do(page, title), f"{title} complete")
+        check_pages(self, user)
+        user.do(page, "Delete")
+        eventually(lambda: "No stacks" in user.get("stacks").text, "the stack is gone", DEADLINE_SECONDS)
+
     def test_every_page_with_names_full_of_markup(self):
         user = self.user
         user.do(user.get("routers"), "Create router", name=MARKUP)
