@@ -29,7 +29,6 @@ class ConsoleTests(test_browser.BrowserTestCase):
     def test_launch_type_attach_and_delete(self):
         browser, admin = self.browser, self.admin
         admin.do(admin.get("volumes"), "Create volume", name="data", size="3")
-        admin.do(admin.get("networks"), "Create network")
         browser.open("images")
         browser.click("Upload image")
         browser.type("dialog [type=file]", GUEST / "guest.qcow2")
@@ -57,7 +56,7 @@ class ConsoleTests(test_browser.BrowserTestCase):
         for line, prompt in (("", "login:"), ("root", "Password:"), ("guest", "#")):
             self.type_line("#screen", line)
             browser.see(prompt, "#screen")
-        self.type_line("#screen", "until [ -e /dev/vdb ]; do sleep 1; done; echo \"<b>$(cat /sys/block/vdb/size)\"")
+        self.type_line("#screen", 'until [ -e /dev/vdb ]; do sleep 1; done; echo "<b>$(cat /sys/block/vdb/size)"')
         browser.see(f"<b>{3 << 21}", "#screen")
 
         browser.click("Servers")

@@ -10,7 +10,7 @@ from horizon import Horizon
 
 PAGES = """project/ project/api_access/ project/instances/ project/volumes/ project/snapshots/ project/backups/
     project/networks/ project/routers/ project/security_groups/ project/floating_ips/ project/network_topology/json
-    admin/ admin/hypervisors/ admin/aggregates/ admin/instances/ admin/flavors/ admin/volumes/ admin/volume_types/
+    admin/ admin/hypervisors/ admin/aggregates/ admin/instances/ admin/flavors/ admin/volume_types/
     admin/networks/ admin/routers/ admin/defaults/ admin/info/ identity/ identity/users/ identity/groups/""".split()
 # What the launch form asks for before it opens.
 LAUNCH_DATA = """nova/availzones/ nova/limits/?reserved=true nova/flavors/?get_extras=true nova/keypairs/

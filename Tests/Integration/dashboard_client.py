@@ -5,6 +5,7 @@ import json
 import urllib.parse
 
 from ringfort import Store, call, free_port
+from test_join import eventually
 
 VOID_TAGS = {"input", "meta", "link", "img", "br"}
 # Breaks out of text and of attributes, also where a combining mark follows the quote.
@@ -165,9 +166,17 @@ class Visitor:
 
     def do(self, within, title, **entered):
         """Carries an action out, with its form if it has one, and requires that it succeeds."""
-        page = self.click(within, title)
-        if page.status == 200 and "action=" in page.url and any(page.main.all("form")):
-            page = self.submit(page, **entered)
+        start = self.url
+
+        def attempt():
+            self.url = start
+            page = self.click(within, title)
+            if page.status == 200 and "action=" in page.url and any(page.main.all("form")):
+                page = self.submit(page, **entered)
+            return page if page.status != 409 else None
+
+        # The resource may still be busy with the previous action.
+        page = eventually(attempt, f"{title} has no conflict", 120, pause=0.5)
         assert page.status == 200, (title, page.status, page.errors or page.body)
         return page
 

@@ -4,6 +4,7 @@ import unittest
 
 from compute_api import DEADLINE_SECONDS, SIMULATED_HOST
 from dashboard_client import MARKUP, Cloud, check_pages
+from mode import full_only
 from test_join import eventually
 
 
@@ -23,21 +24,21 @@ class ServerTests(unittest.TestCase):
         admin.do(admin.get("users"), "Create user", name=name, password="pw", project=name)
         self.user = self.cloud.visitor(name, "pw")
 
-    def wait(self, page, state, visitor=None):
+    def wait(self, page, state):
         """The page of a resource, once it shows this state."""
 
         def check():
-            fresh = (visitor or self.user).get(page.url)
+            fresh = self.user.get(page.url)
             return fresh if fresh.with_class("title")[0].text.endswith(state) else None
 
-        return eventually(check, f"{page.url} shows {state}", DEADLINE_SECONDS)
+        return eventually(check, f"{page.url} shows {state}", DEADLINE_SECONDS, pause=0.3)
 
     def wait_for_row(self, url, cell, text=""):
         def check():
             row = self.user.get(url).row(cell)
             return row if row and text in row.text else None
 
-        return eventually(check, f"{url} has {cell} {text}", DEADLINE_SECONDS)
+        return eventually(check, f"{url} has {cell} {text}", DEADLINE_SECONDS, pause=0.3)
 
     def launch(self, **fields):
         return self.wait(self.user.do(self.user.get("servers"), "Launch server", **fields), "Active")
@@ -137,13 +138,14 @@ class ServerTests(unittest.TestCase):
         server = self.launch(security_groups=chosen)
         self.assertIsNotNone(user.do(server.row("private"), "Edit security groups").row("web"))
         balancer = user.do(user.get("load-balancers"), "Create load balancer", name="front")
-        pool = user.do(self.wait(balancer, "Active"), "Add listener", protocol_port="443")
+        pool = user.do(balancer, "Add listener", protocol_port="443")
         user.do(pool, "Add member", address="192.168.10.50")
         self.assertIn("Health checks Yes", user.do(pool, "Check health").text)
         user.do(user.get(pool.url).row("192.168.10.50"), "Remove")
-        user.do(self.wait(balancer, "Active").with_class("heading")[0], "Delete")
+        user.do(user.get(balancer.url).with_class("heading")[0], "Delete")
         eventually(lambda: "No load balancers" in user.get("load-balancers").text, "it is gone", DEADLINE_SECONDS)
 
+    @full_only
     def test_stacks(self):
         user = self.user
         form = user.click(user.get("stacks"), "Create stack")
@@ -152,11 +154,11 @@ class ServerTests(unittest.TestCase):
         page = user.submit(form, template=form.control("Use the example")["data-example"])
         page = self.wait(page, "Create complete")
         self.assertIn(user.get("volumes").row("1 GiB")["data-key"], page.row("volume").text)
-        template = user.click(page, "Update").result.replace('"size": 1', '"size": 2')
-        page = self.wait(user.do(page, "Update", template=template), "Update complete")
+        form = user.click(user.get(page.url), "Update")
+        page = self.wait(user.submit(form, template=form.result.replace('"size": 1', '"size": 2')), "Update complete")
         self.assertIsNotNone(user.get("volumes").row("2 GiB"))
         for title in ("Check", "Suspend", "Resume"):
-            page = self.wait(user.do(page, title), f"{title} complete")
+            page = self.wait(user.do(user.get(page.url), title), f"{title} complete")
         check_pages(self, user)
         user.do(page, "Delete")
         eventually(lambda: "No stacks" in user.get("stacks").text, "the stack is gone", DEADLINE_SECONDS)

@@ -50,7 +50,9 @@ struct FieldView {
             chosen = choices.first(where: \.isPreset).map { [$0.value] } ?? []
         }
         if field.kind == .select, !field.isRequired { choices.insert(("", field.noneLabel ?? "None", false), at: 0) }
-        return choices.map { ["value": $0.value, "label": $0.label, "isChosen": chosen.contains($0.value)] }
+        return choices.map {
+            ["name": field.name, "value": $0.value, "label": $0.label, "isChosen": chosen.contains($0.value)]
+        }
     }
 
     private func choices() throws -> [Choice] {
