@@ -18,7 +18,8 @@ FLAGS = [
     "--no-proxy-server",
 ]
 # The browser reaches nothing but this machine.
-FLAGS += ["--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+FLAGS += ["--no-proxy-server", "--disable-background-networking"]
+FLAGS += ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 
 
 class Browser:
