@@ -91,7 +91,8 @@ class SessionTests(DashboardTestCase):
             self.assertEqual(
                 self.user.send("POST", "sign-in", "user=a&password=b", headers).headers["Set-Cookie"], None
             )
-        self.user.get(url, name="forged")
+        form = self.user.get("buckets", action="create", name="forged")
+        self.assertNotIn("forged", [field["value"] for field in form.form.all("input")])
         self.assertIn("No buckets", self.user.get("buckets").text)
 
     def test_switching_projects(self):
@@ -106,6 +107,7 @@ class SessionTests(DashboardTestCase):
         for url, status in (
             ("nothing", 404), ("volumes?id=%00", 400), ("volumes?id=missing", 404), ("volumes?action=nothing", 404),
             ("volumes?action=delete", 400), ("volumes?marker=%ff", 404), ("objects", 404), ("objects?id=/", 404),
+            ("objects?id=a" + "/" * 2000, 400),
             ("download?id=bucket", 400), ("versions?parent=x", 404), ("static/../panels/store.json", 404),
         ):  # fmt: skip
             self.assertEqual(self.user.send("GET", url).status, status, url)
@@ -115,7 +117,8 @@ class SessionTests(DashboardTestCase):
 class ObjectTests(DashboardTestCase):
     def test_upload_browse_download_and_delete(self):
         bucket = self.make_bucket()
-        self.user.do(bucket, "Create folder", name="empty")
+        self.assertIn("exists", self.user.post("buckets?action=create", name=self.name).errors[0])
+        self.user.do(self.user.get(bucket.url), "Create folder", name="empty")
         names = ["a b+c?#%41.txt", "..", MARKUP]
         for name in names:
             self.user.upload(f"{self.name}/docs/{name}", name.encode(), type="text/plain")
@@ -204,6 +207,10 @@ class ObjectTests(DashboardTestCase):
             self.assertIn("".join(example.splitlines()[-3].split()), "".join(stored.split()))
             self.user.do(settings, title, document=stored)
         self.assertEqual(call(CLOUD.port, "GET", f"/{self.name}/page").body, b"public")
+        self.admin.do(self.admin.get("buckets"), "Create bucket", name=self.name)
+        taken = self.admin.post(f"buckets?action=policy&id={self.name}", document="{}")
+        self.assertEqual(taken.status, 409)
+        self.admin.post(f"buckets?action=delete&id={self.name}")
         self.user.do(settings, "Edit policy", document="")
         self.assertEqual(call(CLOUD.port, "GET", f"/{self.name}/page").status, 403)
 
@@ -215,6 +222,8 @@ class ProjectTests(DashboardTestCase):
         user.do(self.wait_for("images", "disk", "Active"), "Create volume", name="data", size="1")
         volume = user.click(self.wait_for("volumes", "data", "Available"), "data")
         self.assertIsNotNone(volume.main.control("disk"))
+        unlisted = user.get("volumes", action="create", imageRef="unlisted")
+        self.assertIn("unlisted", [one["value"] for one in unlisted.all("option") if "selected" in one.attributes])
         for title, fields in (("Extend", {"new_size": "2"}), ("Create backup", {"name": "kept"})):
             user.do(self.wait_for("volumes", "data", "Available"), title, **fields)
         self.assertIn("2 GiB", self.wait_for("backups", "kept", "Available").text)
@@ -317,7 +326,7 @@ class AdministratorTests(DashboardTestCase):
 
 class DeploymentTests(unittest.TestCase):
     def test_public_addresses_and_restarts(self):
-        cloud = Cloud("--public-url", "https://s3.example.com", "--cloud-public-url", "https://cloud.example.com")
+        cloud = Cloud("--public-url", "https://s3.example.com:443", "--cloud-public-url", "https://cloud.example.com")
         self.addCleanup(cloud.remove)
         visitor = cloud.start().visitor()
         self.assertEqual(visitor.send("GET", "", headers={"Host": "s3.example.com"}).status, 403)

@@ -203,7 +203,8 @@ final class CloudAssembly: Sendable {
     /// Where the keys are that secrets are sealed with in the database.
     static func secrets(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/credential-keys" }
 
-    var dashboardURL: String { "\(origin)/dashboard/" }
+    /// Never the store's public URL, at which the dashboard is refused.
+    var dashboardURL: String { "\(frontend.cloudPublicURL ?? origin(of: listener))/dashboard/" }
 
     /// Where clients sign in.
     private var url: String { "\(origin)/identity" }

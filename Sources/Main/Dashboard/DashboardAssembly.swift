@@ -13,7 +13,7 @@ extension Dashboard {
     ) throws -> Dashboard {
         var configuration = DashboardConfiguration(
             key: try directory.open().accessKey.derive("dashboard"), http: http, recorder: proxy.frontend.recorder)
-        configuration.publicOrigin = proxy.frontend.settings.cloudOrigin
+        configuration.publicOrigin = proxy.frontend.settings.cloudPublicURL
         configuration.storeOrigin = proxy.frontend.settings.publicURL
         #if DEBUG
             configuration.assetDirectory = getenv("DASHBOARD_ASSETS").map { String(cString: $0) }

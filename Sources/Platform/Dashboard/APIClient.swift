@@ -36,11 +36,17 @@ final class APIClient {
             let value = header.template.value(in: scope)
             return value == .null ? nil : (header.label, value.plain)
         }
+        let response: JSONValue
         do {
-            return try json(call.method, path, body: call.body?.value(in: scope), headers: headers).at(call.key[...])
-        } catch let fault as Fault where Int(fault.status) == call.ignoredStatus {
+            response = try json(call.method, path, body: call.body?.value(in: scope), headers: headers)
+        } catch let fault as Fault {
+            guard Int(fault.status) == call.ignoredStatus, fault.message.hasPrefix(call.ignoredMessage) else {
+                throw fault
+            }
             return .null
         }
+        if let message = call.conflict { throw Fault.conflict(message) }
+        return response.at(call.key[...])
     }
 
     /// The response as JSON: the headers for HEAD, and a string for a body of another type. A string is sent as it is.

@@ -92,6 +92,8 @@ struct Field: Sendable {
     let kind: Kind
     let help: String?
     let isRequired: Bool
+    /// Whether a link may fill it in. Others could hide a value in a form that looks as usual.
+    let isLinkable: Bool
     /// Whether it is folded away at first.
     let isAdvanced: Bool
     let condition: Condition
@@ -122,6 +124,7 @@ struct Field: Sendable {
         self.kind = kind
         help = definition.string("help")
         isRequired = definition.flag("required")
+        isLinkable = definition.flag("linkable")
         isAdvanced = definition.flag("advanced")
         condition = try definition.condition("when")
         initial = try definition.template("value")

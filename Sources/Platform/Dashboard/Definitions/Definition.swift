@@ -74,6 +74,10 @@ struct APICall: Sendable {
     var variable = "$result"
     /// A status that means an empty response, and not a failure.
     var ignoredStatus: Int?
+    /// Narrows `ignoredStatus` to the responses whose message begins with this.
+    var ignoredMessage = ""
+    /// For a call that checks that something does not exist: the error if it succeeds.
+    var conflict: String?
     /// Made if a later call of the same action fails.
     var undo: [APICall] = []
 
@@ -87,6 +91,8 @@ struct APICall: Sendable {
                 call.condition = try definition.condition("when")
                 call.variable = definition.string("as") ?? call.variable
                 call.ignoredStatus = definition["ignore"]?.integer
+                call.ignoredMessage = definition.string("ignore_if") ?? ""
+                call.conflict = definition.string("conflict")
                 call.undo = try definition.call("undo").map { [$0] } ?? []
                 return call
             }

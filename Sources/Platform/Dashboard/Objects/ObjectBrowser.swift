@@ -15,8 +15,9 @@ struct ObjectBrowser {
         "audio/ogg", "audio/wav",
     ]
     private static let maxPreviewBytes = 64 << 10
-    /// Of a folder, in one request.
+    /// In one request.
     private static let maxDeleted = 10_000
+    private static let maxKeyBytes = 1024
     private static let slash = UInt8(ascii: "/")
 
     /// The path in the Swift API of a bucket, or of an object in it.
@@ -34,6 +35,7 @@ struct ObjectBrowser {
 
     func item(_ id: String) throws -> JSONValue {
         let (bucket, key) = id.splitAtFirstSlash
+        guard key.utf8.count <= Self.maxKeyBytes else { throw Fault.invalid("The name is too long.") }
         let item = Self.entry(bucket, key)
         guard item["is_folder"] == false else {
             try page.api.json("HEAD", try path(bucket))
@@ -139,11 +141,13 @@ struct ObjectBrowser {
                 $0["name"]?.string
             }
         }
-        for key in keys {
+        let allowed = Self.maxDeleted - page.deletedObjects
+        page.deletedObjects += min(keys.count, allowed)
+        for key in keys.prefix(allowed) {
             do { try page.api.json("DELETE", try path(bucket, key)) } catch let fault as Fault where fault.status == 404
             {}
         }
-        guard keys.count < Self.maxDeleted else {
+        guard keys.count < allowed else {
             throw Fault.conflict("The first 10,000 objects were deleted. Repeat this to delete the rest.")
         }
     }

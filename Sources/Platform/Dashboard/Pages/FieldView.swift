@@ -9,12 +9,11 @@ struct FieldView {
 
     private typealias Choice = (value: String, label: String, isPreset: Bool)
 
-    /// A link can fill in a field through its query.
     private var entered: [String] {
         let request = page.request
         if field.kind == .password { return [] }
         if request.method == "POST" { return request.form.values(field.name) }
-        let given = field.name == "id" ? [] : request.query.values(field.name)
+        let given = field.isLinkable ? request.query.values(field.name) : []
         guard given.isEmpty, let initial = field.initial?.value(in: scope) else { return given }
         return field.kind == .checkbox && !initial.isTrue ? [] : initial.elements.map(\.plain)
     }
@@ -34,18 +33,22 @@ struct FieldView {
         case .textarea, .pairs: view.set("isTextarea", true)
         case .select, .checks:
             view.set(field.kind == .select ? "isSelect" : "isChecks", true)
-            do {
-                let options = try options()
-                view.set("options", options)
-                if options.isEmpty { view.set("help", field.noneLabel ?? "There is nothing to choose from yet.") }
-            } catch { view.set("error", page.visit.dashboard.fault(of: error).message) }
+            var listed: [Choice] = []
+            do { listed = try choices() } catch { view.set("error", page.visit.dashboard.fault(of: error).message) }
+            let options = options(listed)
+            view.set("options", options)
+            if options.isEmpty { view.set("help", field.noneLabel ?? "There is nothing to choose from yet.") }
         }
         return view
     }
 
-    private func options() throws -> [View] {
-        var choices = try choices()
+    private func options(_ listed: [Choice]) -> [View] {
+        var choices = listed
         var chosen = entered
+        // A current value stays, even if it cannot be chosen anew.
+        for value in chosen where !listed.contains(where: { $0.value == value }) {
+            choices.append((value, value, false))
+        }
         if chosen.isEmpty, page.request.method == "GET" {
             chosen = choices.first(where: \.isPreset).map { [$0.value] } ?? []
         }

@@ -11,6 +11,7 @@ final class Page {
     var isBusy = false
     /// The names of linked resources by panel and id; `nil` for one that the user cannot see.
     var linkedNames: [[String]: String?] = [:]
+    var deletedObjects = 0
     private var menuCount = 0
 
     var request: WebRequest { visit.request }

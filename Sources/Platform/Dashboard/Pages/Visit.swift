@@ -65,7 +65,8 @@ final class Visit {
 
     private func checkOrigin() throws {
         let configuration = dashboard.configuration
-        if configuration.storeOrigin?.lowercased().hasSuffix("://" + request.host.lowercased()) == true {
+        let reached = ["http://", "https://"].map { Address.normalized($0 + request.host) }
+        if let store = configuration.storeOrigin, reached.contains(Address.normalized(store)) {
             throw Fault(
                 403,
                 "The dashboard is not served at the object store's address, where uploaded pages could take over a "
@@ -73,7 +74,7 @@ final class Visit {
         }
         guard request.method != "GET" else { return }
         // SameSite cookies are also sent from other ports of this host, such as the store's.
-        let own = ["http://" + request.host, "https://" + request.host, configuration.publicOrigin]
+        let own = reached + [configuration.publicOrigin].compactMap { $0.map(Address.normalized) }
         let isOwn = request.head.string("sec-fetch-site").map { $0 == "same-origin" }
         guard isOwn ?? request.head.string("origin").map({ own.contains($0) }) ?? true else {
             throw Fault(403, "The request came from another site.")

@@ -25,7 +25,9 @@ struct WebRequest: Sendable {
         clientAddress = exchange.clientAddress?.ipAddress
         let isForwarded = head.string("x-forwarded-proto") == "https" && exchange.trustsForwardedScheme
         let host = head.host.map { String(decoding: $0, as: UTF8.self) } ?? ""
-        isSecure = exchange.isEncrypted || isForwarded || publicOrigin == "https://\(host)"
+        isSecure =
+            exchange.isEncrypted || isForwarded
+            || publicOrigin.map(Address.normalized) == Address.normalized("https://\(host)")
     }
 
     var host: String { head.host.map { String(decoding: $0, as: UTF8.self) } ?? "localhost" }
@@ -83,6 +85,13 @@ enum Address {
     static func of(_ name: String, _ query: [(String, String?)] = []) -> String {
         let fields = query.compactMap { name, value in value.map { "\(name)=\(RequestTarget.encoded($0))" } }
         return root + name + (fields.isEmpty ? "" : "?" + fields.joined(separator: "&"))
+    }
+
+    /// An origin as browsers write it: in lower case, and without the default port.
+    static func normalized(_ origin: String) -> String {
+        let origin = origin.lowercased()
+        let port = origin.hasPrefix("https:") ? ":443" : ":80"
+        return origin.hasSuffix(port) ? String(origin.dropLast(port.count)) : origin
     }
 
     /// The address if a redirect to it stays in the dashboard.

@@ -118,7 +118,8 @@ async function uploadFiles(folder, files) {
   const [queue, failures] = [files.values(), []];
   async function work() {
     for (const [path, file] of queue) {
-      await uploadObject(transfer, folder + path, file).catch((error) => failures.push(`${path}: ${error.message}`));
+      if (transfer.isCancelled) failures.push(`${path}: Cancelled.`);
+      else await uploadObject(transfer, folder + path, file).catch((error) => failures.push(`${path}: ${error.message}`));
     }
   }
   await Promise.all(Array.from({ length: PARALLEL_FILES }, work));
