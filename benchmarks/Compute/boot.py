@@ -44,7 +44,7 @@ def create(api: Any, image: str, fields: dict[str, Any]) -> tuple[str, float]:
     began = time.monotonic()
     server = api.launch(image, **fields)
     while (shown := api.server(server))["status"] == "BUILD":
-        time.sleep(0.02)
+        time.sleep(max(0.02, (time.monotonic() - began) / 100))
     if shown["status"] != "ACTIVE":
         sys.exit(json.dumps(shown))
     return server, time.monotonic() - began
