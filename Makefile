@@ -160,7 +160,7 @@ conformance-compute: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/compute.py $(ARGS)
 
-# The compute API on simulated hosts; then, as root, the boot of real guests. `make bench-compute ARGS="--mebibytes 100"`.
+# The compute API on simulated hosts; then, as root, the boot of real guests. `make bench-compute ARGS="--mebibytes 100 --samples 3"`.
 .PHONY: bench-compute
 bench-compute: release
 	scripts/install-dependencies test

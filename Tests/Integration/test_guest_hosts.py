@@ -1,25 +1,19 @@
 """A real guest on two hosts: it writes a counter to a volume through live migrations and an evacuation."""
 
 import os
-import pathlib
 import re
-import shutil
 import subprocess
-import tempfile
 import unittest
 
 import isolation
 import websocket
-from broker import Broker
 from compute_api import HOST
 from guests import BOOT_SECONDS, GuestAPI, Shell
 from mode import IS_FULL
-from network_hosts import clean_host
-from postgresql import PostgreSQL
-from ringfort import free_port, ringfort
-from test_join import Node, eventually
+from ringfort import ringfort
+from test_join import eventually
+from two_hosts import TwoHosts
 
-FIRST, SECOND = "10.99.0.1", "10.99.0.2"
 # Sector N gets the number N, which is printed once it has been flushed.
 COUNTER = """
 n=0
@@ -40,54 +34,11 @@ def shell(script):
     subprocess.run(["sh", "-ec", script], check=True, stdout=subprocess.DEVNULL)
 
 
-def connect_hosts(*loopback_ports):
-    """Host one is this namespace. Host two has a link to it for the nodes, and another for guests' packets."""
-    ports = "tcp dport { " + ", ".join(map(str, loopback_ports)) + " }"
-    shell(f"""
-        ip netns add two; ip -n two link set lo up
-        ip link add nodes type veth peer nodes netns two; ip link add wire type veth peer wire netns two
-        ip address add {FIRST}/24 dev nodes; ip -n two address add {SECOND}/24 dev nodes
-        ip link set nodes up; ip -n two link set nodes up
-        ethtool -K wire tx off; ip netns exec two ethtool -K wire tx off
-        sysctl net.ipv4.conf.nodes.route_localnet=1
-        nft 'table ip services {{
-            chain a {{ type nat hook prerouting priority -100; ip daddr {FIRST} {ports} dnat 127.0.0.1; }}
-            chain b {{ type nat hook output priority -100; ip daddr {FIRST} {ports} dnat 127.0.0.1; }}
-            chain c {{ type nat hook input priority 100; {ports} snat 127.0.0.1; }}
-            chain d {{ type nat hook postrouting priority 100; ip daddr 127.0.0.1 {ports} snat 127.0.0.1; }}
-        }}'
-    """)
-
-
 class TwoHostTests(unittest.TestCase):
     def setUp(self):
-        scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-hosts-"))
-        self.addCleanup(shutil.rmtree, scratch, ignore_errors=True)
-        self.database = database = PostgreSQL()
-        self.addCleanup(database.remove)
-        database.start()
-        broker = Broker(scratch, free_port())
-        self.addCleanup(broker.stop)
-        connect_hosts(database.port, broker.port)
-        self.one = Node(scratch, "one")
-        self.two = Node(scratch, "two", self.one)
-        self.two.prefix = ("nsenter", "--net=/run/netns/two")
-        for node, address in ((self.one, FIRST), (self.two, SECOND)):
-            self.addCleanup(clean_host, node)
-            node.places[node.places.index("127.0.0.1")] = "0.0.0.0"
-            node.places += ["--advertise", address]
-        self.one.up()
-        ringfort("settings", "set", "--data", self.one.data, "cloud.broker", broker.url.replace("127.0.0.1", FIRST))
-        self.two.arguments = ["join", self.one.url.replace("127.0.0.1", FIRST), "--name", "two"]
-        self.two.arguments += ["--token", self.one.token("--role", "proxy"), *map(str, self.two.places)]
-        self.two.start()
-        url, port = database.url(database.make_database()).replace("127.0.0.1", FIRST), free_port()
-        for number, node in enumerate((self.one, self.two), 1):
-            node.stop()
-            cloud = ("--cloud-port", port, "--cloud-database", url, "--host-name", node.name)
-            tunnels = ("--physical-network", f"wire:wire:10.98.0.{number}/24", "--tunnel-address", f"10.98.0.{number}")
-            node.up(*cloud, *tunnels, "--hypervisor", "--virt-type", "qemu")
-        self.api = GuestAPI(self.one, port)
+        hosts = TwoHosts(self.addCleanup)
+        self.one, self.two, self.database = hosts.one, hosts.two, hosts.database
+        self.api = GuestAPI(self.one, hosts.port)
 
     def boot(self):
         """Starts the guest on host two, and a namespace on its network on host one."""

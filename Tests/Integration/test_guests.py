@@ -1,6 +1,7 @@
 """Servers on real libvirt, QEMU and OVN, on one host in a network namespace with no route out."""
 
 import base64
+import contextlib
 import json
 import os
 import socket
@@ -138,6 +139,11 @@ class BootSectorTests(GuestTestCase):
         # Clients must mask their frames.
         vnc.sock.sendall(b"\x82\x01x")
         self.assertEqual(vnc.recv_data(), (websocket.ABNF.OPCODE_CLOSE, (1002).to_bytes(2)))
+
+        with contextlib.ExitStack() as consoles, self.assertRaises(websocket.WebSocketBadStatusException) as refusal:
+            for _ in range(9):
+                consoles.callback(websocket.create_connection(url, timeout=120).shutdown)
+        self.assertEqual(refusal.exception.status_code, 503)
 
         path = "/console?" + urllib.parse.urlsplit(url).query
         self.assertIn(b"rfb.js", call(cloud.cloud_port, "GET", path).body)

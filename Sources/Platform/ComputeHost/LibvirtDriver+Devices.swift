@@ -1,6 +1,7 @@
 import HostNetwork
 package import Hypervisor
 import Libvirt
+import Logging
 
 extension LibvirtDriver {
     /// A guest that is booting or busy takes a while to release a device.
@@ -66,7 +67,12 @@ extension LibvirtDriver {
     func unquiesce(_ record: inout GuestRecord, _ domain: Domain?) throws {
         if let domain, try domain.state().isActive {
             if try domain.state() == .paused { try domain.perform(.resume) }
-            do { try agent(of: domain).setFileSystems(frozen: false) } catch HypervisorError.unsupported {}
+            do { try agent(of: domain).setFileSystems(frozen: false) } catch HypervisorError.unsupported {
+            } catch let error as LibvirtError where error.kind == .other {
+                // Repeating it would let a guest's broken agent hold up the whole host.
+                logger.warning(
+                    "Failed to thaw a guest's file systems", metadata: ["server": "\(record.id)", "error": "\(error)"])
+            }
         }
         try update(&record) { $0.isQuiesced = false }
     }

@@ -9,7 +9,7 @@ struct AgentCommand: StoredValue, Equatable {
         case start, shutDown, powerOff, pause, unpause, suspend, remove, copyDisks
         case attachDisk, detachDisk, attachPort, detachPort, prepareIncoming, migrate, finishIncoming
         // These are done during the call.
-        case uptime, consoleLog, statistics, setPassword, abortMigration, forceMigration
+        case uptime, status, consoleLog, statistics, setPassword, abortMigration, forceMigration
         /// Only the agent gives itself this.
         case reconcile
     }

@@ -25,6 +25,7 @@ struct GuestOperation {
     func run() throws -> JSONValue {
         switch command.method {
         case .uptime: return try Self.uptime().stored
+        case .status: return (try driver.status(of: id)?.state.rawValue).stored
         case .consoleLog: return try driver.consoleLog(of: id).stored
         case .statistics: return try diagnostics()
         case .abortMigration: try driver.abortMigration(of: id)

@@ -85,6 +85,12 @@ final class Reconciler: Sendable {
             context.logger.notice("Removing a guest that no longer belongs on this host", metadata: ["server": "\(id)"])
             return try driver.remove(id)
         }
+        // The last step of a live migration to this host was skipped. If the guest has not survived, it boots below.
+        if try driver.status(of: id)?.state == .incoming {
+            do { try driver.finishIncoming(id) } catch HypervisorError.wrongState, HypervisorError.failed {
+                try driver.remove(id)
+            }
+        }
         var guest = try driver.status(of: id)
         let wasOn = [Server.Power.running, Server.Power.paused, Server.Power.crashed].contains(server.powerState)
         let shouldRun = [.active, .paused, .rescued].contains(server.vmState) || server.vmState == .resized && wasOn

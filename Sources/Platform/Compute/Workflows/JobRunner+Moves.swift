@@ -208,11 +208,14 @@ extension JobRunner {
         Step("transfer") { server in
             do { try order(.migrate, on: server.host) } catch let fault as Fault {
                 // The source may have been lost, or restarted, after the guest had left it.
-                do { try context.ask(server.otherHost, AgentCommand(.finishIncoming, server: server.id)) } catch let
-                    other as Fault
-                {
+                let status = AgentCommand(.status, server: server.id)
+                let state: String?
+                do { state = try context.ask(server.otherHost, status).string } catch let other as Fault {
                     throw other.status == 503 ? Workflow.Wait(for: other.message) as any Error : fault
                 }
+                guard state != "running", state != "paused" else { return nil }
+                // A copy that has only arrived is stale unless the source has given the guest up.
+                guard (try? context.ask(server.host, status).string) == "migrated" else { throw fault }
             }
             return nil
         }

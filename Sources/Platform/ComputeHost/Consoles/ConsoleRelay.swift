@@ -18,9 +18,10 @@ package final class ConsoleRelay: HTTPApplication {
     private let credentials: WireCredentials
     private let workers: WorkerPool
     private let logger: Logger
-    private let sessions = Atomic(0)
+    /// The open consoles of each guest.
+    private let sessions = Mutex<[String: Int]>([:])
 
-    private static let maxSessions = 512
+    private static let (maxSessions, maxSessionsPerGuest) = (512, 8)
     private static let maxTokenBytes = 255
 
     private struct Refusal: Error {
@@ -93,11 +94,18 @@ package final class ConsoleRelay: HTTPApplication {
 
     private func open(_ target: ConsoleTarget, on loop: any EventLoop) -> EventLoopFuture<Link> {
         let host = TunnelClient(address: target.address, credentials: credentials, loop: loop)
+        let hasRoom = sessions.withLock { sessions in
+            let count = sessions[target.guest, default: 0] + 1
+            sessions[target.guest] = count
+            return count <= Self.maxSessionsPerGuest && sessions.values.reduce(0, +) <= Self.maxSessions
+        }
         let link: EventLoopFuture<Link> =
-            sessions.add(1, ordering: .relaxed).newValue <= Self.maxSessions
+            hasRoom
             ? host.open(TunnelRequest(target.kind == .vnc ? .vnc : .serial, target.guest))
             : loop.makeFailedFuture(Refusal(status: .serviceUnavailable, message: "Too many consoles are open."))
-        link.flatMap { $0.channel.closeFuture }.whenComplete { [self] _ in sessions.subtract(1, ordering: .relaxed) }
+        link.flatMap { $0.channel.closeFuture }.whenComplete { [self] _ in
+            sessions.withLock { $0[target.guest] = $0[target.guest].flatMap { $0 > 1 ? $0 - 1 : nil } }
+        }
         return link
     }
 

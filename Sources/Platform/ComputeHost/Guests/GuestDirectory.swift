@@ -19,7 +19,7 @@ struct GuestDirectory {
     var privatePath: String { "\(path)/private" }
     private var recordPath: String { "\(privatePath)/guest.json" }
 
-    static let maxBootFileBytes = 1 << 30
+    static let maxBootFileBytes = 256 << 20
     /// An export may have to replay a long log, and its last flush waits 20 seconds for the store.
     private static let (exportStartTimeout, exportStopTimeout) = (Duration.seconds(300), Duration.seconds(30))
 
@@ -101,11 +101,13 @@ struct GuestDirectory {
         try removeFiles(keeping: images.map { "boot-\($0.imageID)" })
         let draft = "\(privatePath)/draft"
         defer { try? Files.remove(draft) }
+        // They take host disk and memory that no flavor accounts for.
+        let limit = min(Self.maxBootFileBytes, guest.memoryMiB << 20)
         for image in images where !Files.exists("\(path)/boot-\(image.imageID)") {
             var size = 0
             try image.download { bytes in
-                guard bytes.readableBytes <= Self.maxBootFileBytes - size else {
-                    throw HypervisorError.invalid("A kernel or ramdisk has at most 1 GiB.")
+                guard bytes.readableBytes <= limit - size else {
+                    throw HypervisorError.invalid("A kernel or ramdisk must fit in 256 MiB and in the server's memory.")
                 }
                 try bytes.withUnsafeReadableBytes { try Files.write($0, to: draft, at: size) }
                 size += bytes.readableBytes

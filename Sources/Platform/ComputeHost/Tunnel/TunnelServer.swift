@@ -20,7 +20,7 @@ final class TunnelServer: Sendable {
 
     private let credentials: WireCredentials
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    private let workers = WorkerPool(named: "tunnel", threads: 4)
+    private let workers = WorkerPool(named: "tunnel", threads: 6, backgroundThreads: 3)
     private let boundPort = Atomic(0)
     private let connections = Atomic(0)
 
@@ -65,9 +65,13 @@ final class TunnelServer: Sendable {
         }
         try channel.pipeline.syncOperations.addHandler(credentials.makeTLSHandler(isServer: true))
         let (link, loop) = (try Link(on: channel), channel.eventLoop)
-        let target = link.receiveFrame(within: Self.requestTimeout).flatMap { [workers] frame in
-            workers.run(on: loop, inBackground: false) { () -> Target? in
-                guard let request = TunnelRequest(frame: frame) else {
+        let target = link.receiveFrame(within: Self.requestTimeout).flatMap {
+            [workers] frame -> EventLoopFuture<Target?> in
+            let request = TunnelRequest(frame: frame)
+            // Opening a console can wait for libvirt, and must leave threads for migrations.
+            let isConsole = request?.verb == .vnc || request?.verb == .serial
+            return workers.run(on: loop, inBackground: isConsole) { () -> Target? in
+                guard let request else {
                     throw HypervisorError.invalid("The host does not understand the request.")
                 }
                 return try handle(request)
