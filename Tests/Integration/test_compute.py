@@ -134,6 +134,35 @@ class ServerTests(ComputeTestCase):
         self.assertEqual(path.with_suffix(".qcow2.raw").read_bytes(), b"next" * 1024)
         self.user.boot(image["id"])
 
+    def test_a_failed_rebuild_keeps_the_old_image(self):
+        server, image = self.user.boot(self.image), self.admin.public_image(disk_format="qcow2", contents=self.broken())
+        self.assertEqual(self.user.do(server, "rebuild", "ERROR", "Error", imageRef=image)["image"]["id"], self.image)
+        self.user.do(server, "reboot", type="HARD")
+
+    def broken(self):
+        """A qcow2 image whose header is sound, and whose first table entry is not."""
+        path = self.store.scratch / "broken.qcow2"
+        subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", path, "1M"], check=True)
+        contents = bytearray(path.read_bytes())
+        table = int.from_bytes(contents[40:48], "big")
+        contents[table : table + 8] = (1 << 63 | 0x200).to_bytes(8, "big")
+        return bytes(contents)
+
+    def test_a_volume_that_is_being_detached_outlives_the_server(self):
+        volume = self.user.new_volume()
+        server = self.user.boot(
+            self.image, block_device_mapping_v2=[mapping("volume", volume, delete_on_termination=True)]
+        )
+        self.user("DELETE", f"servers/{server}/os-volume_attachments/{volume}")
+        self.user.remove(server)
+        self.assertEqual(self.user.volume(volume)["status"], "available")
+
+    def test_local_disks_stay_within_bounds(self):
+        swap = {"source_type": "blank", "destination_type": "local", "guest_format": "swap", "volume_size": 1}
+        self.refused(400, "POST", "servers", self.user.request(self.image, block_device_mapping_v2=[swap]), says="swap")
+        rescue = {"rescue": {"rescue_image_ref": self.admin.public_image(min_disk=10_000)}}
+        self.refused(400, "POST", f"servers/{self.user.boot(self.image)}/action", rescue, says="at most 20 GiB")
+
     def test_a_finished_image_outlives_its_server(self):
         server = self.user.boot(self.image)
         image = self.user("POST", f"servers/{server}/action", {"createImage": {"name": "last"}})["image_id"]
@@ -222,11 +251,12 @@ class ServerTests(ComputeTestCase):
     def test_bad_requests_create_nothing(self):
         small, missing = self.admin.public_image(min_ram=4096), str(uuid.uuid4())
         cases = [
-            {"name": ""}, {"name": " x"}, {"name": "x" * 256}, {"name": 1}, {"flavorRef": "none"}, {"imageRef": missing},
+            {"name": ""}, {"name": " x"}, {"name": "x" * 256}, {"name": 1}, {"flavorRef": "none"},
+            {"imageRef": missing}, {"security_groups": [{"name": "no"}]},
             {"imageRef": ""}, {"imageRef": small}, {"key_name": "none"}, {"user_data": "?"}, {"accessIPv4": "1.2.3"},
             {"metadata": {"<": "x"}}, {"tags": ["a,b"]}, {"min_count": 0}, {"min_count": 2, "max_count": 1},
             {"min_count": 2**62}, {"availability_zone": "mars"}, {"networks": [{"uuid": missing}]}, {"networks": 1},
-            {"hints": {"group": missing}}, {"hints": {"query": "x"}}, {"unknown": 1}, {"security_groups": [{"name": "no"}]},
+            {"hints": {"group": missing}}, {"hints": {"query": "x"}}, {"unknown": 1},
             {"block_device_mapping_v2": [mapping("volume", missing)]}, {"block_device_mapping_v2": [mapping("blank")]},
             {"block_device_mapping_v2": [mapping("blank", volume_size=-(2**63))]},
         ]  # fmt: skip
@@ -278,8 +308,9 @@ class ServerTests(ComputeTestCase):
         self.user.do(servers[1], "os-stop", "SHUTOFF")
         self.user.remove(servers[2])
         cases = {
-            "": [3, 2], "name=b-[12]$": [2], "status=SHUTOFF": [2], "tags=a,b": [3], "not-tags-any=b": [2], "limit=1": [3],
-            f"marker={servers[0]}": [2], "sort_key=display_name&sort_dir=asc": [2, 3], "changes-since=2020-01-01": [3, 2, 1],
+            "": [3, 2], "name=b-[12]$": [2], "status=SHUTOFF": [2], "tags=a,b": [3], "not-tags-any=b": [2],
+            "limit=1": [3], "limit=0": [], "changes-since=2020-01-01": [3, 2, 1],
+            f"marker={servers[0]}": [2], "sort_key=display_name&sort_dir=asc": [2, 3],
         }  # fmt: skip
         for query, numbers in cases.items():
             names = [one["name"] for one in self.user("GET", f"servers/detail?{query}")["servers"]]

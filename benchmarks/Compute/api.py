@@ -1,6 +1,7 @@
 """Measures the compute API on libvirt's test driver: memory, parallel creates, long lists and scheduling.
 
 The 1,000 servers and the 1,000 hosts are copies of real rows; the hosts' resource providers are made through the API.
+`--quick` takes 3 samples instead of 20.
 """
 
 import concurrent.futures
@@ -20,7 +21,7 @@ from compute_api import ComputeAPI, ComputeCloud  # noqa: E402
 
 COUNT = 1000
 PARALLEL = 100
-SAMPLES = 20
+SAMPLES = 3 if "--quick" in sys.argv else 20
 
 
 def cpu_seconds(pid: int) -> float:

@@ -14,6 +14,8 @@ final class Context: Sendable {
     let workflows: Workflows
     let logger: Logger
     private let ownAgent = Mutex<Agent?>(nil)
+    /// When each job first and last found something unavailable.
+    private let outages = Mutex<[String: (first: Int64, last: Int64)]>([:])
 
     init(_ configuration: ComputeConfiguration, logger: Logger) throws {
         self.configuration = configuration
@@ -63,6 +65,17 @@ final class Context: Sendable {
             return JobRunner(context: self, job: job).workflow
         }
         return id
+    }
+
+    /// Notes that a job has found something unavailable, and returns for how long it has done so without a break.
+    func noteOutage(of job: String) -> Int64 {
+        let now = Timestamp.now
+        return outages.withLock { outages in
+            outages = outages.filter { now - $0.value.last < 60 * Timestamp.second }
+            let first = outages[job]?.first ?? now
+            outages[job] = (first, now)
+            return now - first
+        }
     }
 
     // MARK: Other services

@@ -65,6 +65,9 @@ struct DiskPlan {
         guard others.filter({ $0.role == .ephemeral }).map(\.size).reduce(0, +) <= server.flavor.ephemeral else {
             throw Fault.invalid("Ephemeral disks requested are larger than the flavor allows.")
         }
+        guard others.count(where: { $0.role == .swap }) <= min(1, server.flavor.swap) else {
+            throw Fault.invalid("A server has one swap disk at most, and only if its flavor has swap.")
+        }
         others = Self.scratchDisks(server.flavor).filter { disk in !others.contains { $0.role == disk.role } } + others
         for var disk in others {
             guard !server.disks.contains(where: { $0.volumeID == disk.volumeID }) else {

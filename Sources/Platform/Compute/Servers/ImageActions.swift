@@ -5,6 +5,9 @@ import SQL
 
 /// The actions that boot a server from another image, or make an image of it.
 struct ImageActions: Sendable {
+    /// In GiB, unless the root disk is larger. No quota counts a rescue disk.
+    private static let maxRescueSize = 20
+
     let context: Context
 
     var all: [Action] {
@@ -47,6 +50,7 @@ struct ImageActions: Sendable {
                 ServerDisk(role: $0.role, source: .blank, size: $0.size, device: $0.device, tag: $0.tag)
             }
             job.stage(try DiskPlan.bootDisks(image, server.flavor) + blank, replacing: Array(old), in: &server)
+            (job.previousImageID, job.previousImage) = (server.imageID, server.image)
             (server.imageID, server.image, server.postedPassword, server.rescueImage) = (image.id, boot, nil, nil)
             return job
         } then: { rows in
@@ -62,6 +66,10 @@ struct ImageActions: Sendable {
         try known.require([.active, .stopped, .error], to: "rescue", call)
         guard let own = known.imageID else { throw Fault.invalid("Cannot rescue a volume-backed instance") }
         let image = try plan.find(image: request.rescueImageRef ?? own)
+        let maxSize = max(known.rootDisk?.size ?? 0, Self.maxRescueSize)
+        guard DiskPlan.size(of: image) <= maxSize else {
+            throw Fault.invalid("A rescue image can need at most \(maxSize) GiB.")
+        }
         let (boot, password) = (
             try plan.bootImage(image.fields, known.flavor), try Validation.password(request.adminPass)
         )

@@ -30,16 +30,21 @@ struct Housekeeping: Sendable {
             try change.rows.run(
                 "DELETE FROM server_action WHERE finished_at < ?", [.integer(change.now - Self.retention)])
         }
+        var failure: (any Error)?
         let condition = "deleted_at IS NULL AND last_job_id IS NULL AND disks LIKE ?"
         for server in try context.read({ try Server.all(where: condition, ["%\"state\": \"discarded\"%"], in: $0) }) {
             guard goesOn() else { return }
             let disks = Array(server.disks.filter { $0.state == .discarded })
-            try ServerResources(context: context, server: server).release(disks)
+            do { try ServerResources(context: context, server: server).release(disks) } catch {
+                failure = failure ?? error
+                continue
+            }
             try context.write { change in
                 guard var server = try Server.find(server.id, in: change.rows) else { return }
                 server.disks.removeAll { disk in disks.contains { $0.attachmentID == disk.attachmentID } }
                 try change.save(&server)
             }
         }
+        if let failure { throw failure }
     }
 }

@@ -65,6 +65,9 @@ struct Job: StoredValue {
     var replaced = StoredList<String>()
     /// The ids of the snapshots to take, by volume.
     var snapshots: [String: String] = [:]
+    /// What a rebuild goes back to if it fails while the server still has its old disk.
+    var previousImageID: String?
+    var previousImage: BootImage?
     /// How many backups to keep.
     var rotation = 0
 

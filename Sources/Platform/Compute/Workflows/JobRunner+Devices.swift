@@ -29,7 +29,7 @@ extension JobRunner {
     }
 
     /// Releases the job's disks, unless they are all that the server has left.
-    private func dropStaged(_ server: Server) throws -> Commit? {
+    func dropStaged(_ server: Server) throws -> Commit? {
         var disks = staged(server).filter { job.kind != .rebuild || $0.state == .staged }
         for index in disks.indices { disks[index].discard() }
         try resources.release(disks)
@@ -72,6 +72,19 @@ extension JobRunner {
 
     /// Brings attachments and port bindings to the server's host. Deleting the old attachments fences the old host.
     var connect: Step { Step("connect") { try connecting($0) } }
+
+    /// Finishes connecting a server whose last move has failed halfway.
+    var repair: Step {
+        Step("repair") { try $0.disks.contains { $0.staleAttachmentID != nil } ? connecting($0) : nil }
+    }
+
+    /// Deletes the attachments that such a move has left, so that the next host gets new ones.
+    var fenceEarlierHosts: Step {
+        Step("fence earlier hosts") { server in
+            try resources.dropStaleAttachments(of: Array(server.disks))
+            return { server, _ in server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil } }
+        }
+    }
 
     func connecting(_ server: Server) throws -> Commit? {
         let disks = Array(server.disks.filter(\.isInGuest))
@@ -126,7 +139,9 @@ extension JobRunner {
             try wait(for: "an image upload") {
                 // The volume is read first: an upload changes the image before it lets go of the volume.
                 let copy = try job.staged.first.flatMap { try volumes.find(.volume, $0) }
-                guard let status = try images.find(id)?.status else { throw Fault.conflict("The image was not saved.") }
+                guard let status = try images.find(id)?.status,
+                    ["queued", "active"].contains(status) || copy?.field("status") == "uploading"
+                else { throw Fault.conflict("The image was not saved.") }
                 guard status == "queued", copy?.field("status") != "uploading" else {
                     return status == "active" && copy?.field("status") != "uploading"
                 }
@@ -146,6 +161,8 @@ extension JobRunner {
     func deleteUnfinishedImage() throws {
         let images = try context.images(as: .nova, job.requestID)
         guard let id = job.imageID, try images.find(id)?.status != "active" else { return }
+        let volumes = try context.volumes(as: job.caller, job.requestID)
+        for snapshot in job.snapshots.values { try? volumes.delete(.snapshot, snapshot) }
         try images.delete(id)
     }
 

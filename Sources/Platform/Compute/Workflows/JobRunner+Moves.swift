@@ -40,8 +40,23 @@ extension JobRunner {
             let migration = try migration()
             try giveBack(migration, context.placement(job.requestID))
             guard migration == nil else { return nil }
-            _ = try resources.bind(job.kind == .unshelve ? server.portIDs : [], to: nil)
-            return { server, _ in server.host = nil }
+            if job.kind == .unshelve {
+                // The next host must not get the attachments of this one, which may only be cut off.
+                try resources.dropStaleAttachments(of: Array(server.disks))
+                _ = try resources.bind(server.portIDs, to: nil)
+                return { server, _ in
+                    server.host = nil
+                    server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil }
+                    server.renewAttachments()
+                }
+            }
+            // The row forgets ports and disks only once they are released.
+            try resources.releasePorts(of: server)
+            let forgetDisks = try dropStaged(server)
+            return { server, change in
+                (server.host, server.interfaces) = (nil, StoredList())
+                try forgetDisks?(&server, change)
+            }
         }
     }
 
@@ -207,6 +222,8 @@ extension JobRunner {
     var transfer: Step {
         Step("transfer") { server in
             do { try order(.migrate, on: server.host) } catch let fault as Fault {
+                // While the source is alive, only it knows how the migration ends.
+                guard fault.status != 503 else { throw Workflow.Wait(for: fault.message, maxPause: 2) }
                 // The source may have been lost, or restarted, after the guest had left it.
                 let status = AgentCommand(.status, server: server.id)
                 let state: String?

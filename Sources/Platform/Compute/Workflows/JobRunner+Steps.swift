@@ -9,7 +9,7 @@ extension JobRunner {
         switch job.kind {
         case .create: [schedule, createPorts, createDisks, swapDisks, boot, completeAttachments, awaitPorts, launch]
         case .delete: [leave(\.host), leave(\.otherHost), releaseAll, releaseClaim, finish(markDeleted)]
-        case .start, .resume: [powerOn, finish(as: .active)]
+        case .start, .resume: [repair, powerOn, finish(as: .active)]
         case .stop: [command(.shutDown), finish(as: .stopped)]
         case .reboot: [command(.shutDown), powerOn, finish(as: .active)]
         case .hardReboot: [command(.powerOff), endRescue, connect, powerOn, finish(as: .active)]
@@ -18,10 +18,11 @@ extension JobRunner {
         case .suspend: [command(.suspend), finish(as: .suspended)]
         case .rebuild:
             [
-                createDisks, command(.shutDown), swapDisks, restart, completeAttachments, releaseDisks,
+                createDisks, command(.shutDown), repair, swapDisks, restart, completeAttachments, releaseDisks,
                 finish(as: resumedState),
             ]
-        case .rescue: [createDisks, shutDown, swapDisks, boot, completeAttachments, releaseDisks, finish(as: .rescued)]
+        case .rescue:
+            [createDisks, shutDown, repair, swapDisks, boot, completeAttachments, releaseDisks, finish(as: .rescued)]
         case .unrescue: [command(.powerOff), endRescue, powerOn, releaseDisks, finish(as: .active)]
         case .shelve: [shutDown, leave(\.host), offload, connect.optional, releaseClaim.optional, finish(as: .shelved)]
         case .unshelve: [schedule, connect, boot, awaitPorts, finish(as: .active)]
@@ -40,7 +41,11 @@ extension JobRunner {
                 command(.finishIncoming).optional, leave(\.otherHost).optional, connect.optional, releaseSource,
                 finish(endMove),
             ]
-        case .evacuate: [schedule, endRescue, switchOver, connect, arrive, releaseSource, awaitPorts, finish(endMove)]
+        case .evacuate:
+            [
+                schedule, endRescue, fenceEarlierHosts, switchOver, connect, arrive, releaseSource, awaitPorts,
+                finish(endMove),
+            ]
         case .attachVolume: [createDisks, plugDisk, swapDisks, completeAttachments, finish()]
         case .detachVolume: [unplugDisk, detachDisk, finish()]
         case .attachPort: [bindPort, plugPort, awaitPorts, finish()]
@@ -114,7 +119,12 @@ extension JobRunner {
 
     private var releaseAll: Step {
         Step("release") { server in
-            try resources.release(Array(server.disks))
+            // A user's volume that the server was giving up, or had not got yet, is only detached.
+            var disks = server.disks
+            disks.update(where: { $0.state == .detaching || $0.state == .staged && $0.source == .existing }) {
+                $0.deletesWithServer = false
+            }
+            try resources.release(Array(disks))
             try resources.releasePorts(of: server)
             return { server, _ in
                 (server.disks, server.interfaces, server.addresses, server.securityGroups) = (

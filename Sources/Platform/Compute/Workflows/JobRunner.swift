@@ -123,12 +123,9 @@ struct JobRunner: Sendable {
             metadata: ["server": "\(job.serverID)", "step": "\(step.name)", "reason": "\(error)"])
     }
 
-    /// Throws `Workflow.Wait` if the error is likely to pass, and the step has not waited too long.
+    /// Throws `Workflow.Wait` if the error is likely to pass, and the outage has not lasted too long.
     private func waitOut(_ error: any Error, limit: Int64) throws {
-        guard let fault = error as? Fault, fault.status == 503,
-            let action = try context.read({ try ServerAction.find(job.id, in: $0) }),
-            Timestamp.now - action.updatedAt < limit
-        else { return }
+        guard let fault = error as? Fault, fault.status == 503, context.noteOutage(of: job.id) < limit else { return }
         throw Workflow.Wait(for: fault.message)
     }
 
@@ -173,8 +170,10 @@ struct JobRunner: Sendable {
                 (server.cores, server.ram, server.otherHost) = (server.flavor.vcpus, server.flavor.ram, nil)
             }
             if job.kind == .create { (server.cores, server.ram, server.host) = (0, 0, nil) }
-            if job.kind == .create {
-                (server.interfaces, server.disks) = (StoredList(), server.disks.filter { $0.source != .existing })
+            if let image = job.previousImage,
+                server.disks.contains(where: { $0.isInGuest && job.replaced.contains($0.volumeID) })
+            {
+                (server.imageID, server.image) = (job.previousImageID, image)
             }
         }
         try conclude(&server, problem: problem, change)
