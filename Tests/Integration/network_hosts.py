@@ -134,7 +134,7 @@ class Namespace:
 
 
 class Guest(Namespace):
-    """A namespace on a new port. It has the port's first address and the routes that DHCP would give, unless `is_bare`."""
+    """A namespace on a new port, with the address and routes that DHCP would give, unless `is_bare`."""
 
     def __init__(self, node, api, subnet, is_bare=False, **fields):
         super().__init__(next(NAMES))
