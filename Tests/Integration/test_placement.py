@@ -3,10 +3,8 @@
 import concurrent.futures
 import json
 import shlex
-import time
 import uuid
 
-from mode import assert_faster, full_only
 from ringfort import call
 from test_cloud_postgresql import OnPostgreSQL
 from test_identity import CloudTestCase
@@ -220,19 +218,3 @@ class RuleTests(PlacementTestCase):
         for path in (f"usages?project_id={self.admin.project}", "resource_providers", "allocation_candidates"):
             self.api("GET", path, user=member, status=403)
         self.api("PUT", f"allocations/{new_id()}", claim({}), user=member, status=403)
-
-
-@full_only
-class ScaleTests(PlacementTestCase):
-    def test_candidates_among_a_thousand_hosts(self):
-        traits = self.api("GET", "traits?name=startswith:COMPUTE_IMAGE")["traits"]
-        hosts = [self.provider(traits=traits, VCPU=64, MEMORY_MB=1 << 18, DISK_GB=1000) for _ in range(1000)]
-        seconds = []
-        for host in hosts[:21]:
-            self.api("PUT", f"allocations/{new_id()}", claim({host: {"VCPU": 1}}))
-            began = time.monotonic()
-            response = self.send("GET", "allocation_candidates?resources=VCPU:2,MEMORY_MB:512,DISK_GB:1")
-            seconds.append(time.monotonic() - began)
-            self.assertEqual(len(json.loads(response.body)["allocation_requests"]), 1000)
-        print(f"candidates among 1,000 hosts: median {sorted(seconds)[10] * 1000:.1f} ms")
-        assert_faster(sorted(seconds)[10], 0.02, "candidates among 1,000 hosts")

@@ -53,6 +53,14 @@ class ServerStackTests(unittest.TestCase):
         for path in ("servers", "os-keypairs", "os-server-groups", "/volume/v3/volumes"):
             self.assertFalse(any(self.api("GET", path).values()), path)
 
+    def test_a_colleagues_key_pair_of_the_same_name_survives(self):
+        colleague = self.admin.new_user(project=(self.api.name, self.api.project))
+        colleague("POST", "os-keypairs", {"keypair": {"name": "deploy"}})
+        stack = Stack(self.api).create(template({"key": resource("Nova::KeyPair", name="deploy")}))
+        Stack(colleague, stack.name).find().delete("DELETE_FAILED")
+        stack.delete()
+        self.assertEqual([api.status("GET", "os-keypairs/deploy") for api in (colleague, self.api)], [200, 404])
+
     def test_the_example_of_web_servers(self):
         user = {"OS_USERNAME": self.api.name, "OS_PROJECT_NAME": self.api.name, "OS_PASSWORD": "secret"}
         self.openstack("stack", "create", "-t", EXAMPLES / "web.yaml", "--parameter", "image=guest", "web", **user)

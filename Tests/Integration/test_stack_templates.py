@@ -146,7 +146,7 @@ class RefusalTests(StackTestCase):
             return template(parameters={"p": schema})
 
         bomb = HEAD + "description:\n- &a0 [x, x]\n" + "".join(f"- &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40))
-        many = {"repeat": {"for_each": dict.fromkeys("ABCDEFGH", list(range(100))), "template": "A"}}
+        many = {"repeat": {"for_each": {"A": list(range(100))}, "template": "x" * 50_000}}
         group = {
             "type": "OS::Heat::ResourceGroup",
             "properties": {"count": 99, "resource_def": {"type": "OS::Heat::None"}},

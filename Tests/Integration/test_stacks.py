@@ -285,6 +285,31 @@ class ResourceTests(StackTestCase):
         stack.delete()
         self.assertEqual({self.api.status("GET", f"/identity/v3/{kind}s/{ids[kind]}") for kind in ids}, {404})
 
+    def test_an_administrator_lends_no_rights_by_a_check_and_loses_none_by_a_deletion(self):
+        member = self.api.make_user("colleague", "member", ("admin", self.api.project))
+        group = resource("AutoScalingGroup", min_size=0, max_size=1, resource={"type": "OS::Keystone::Role"})
+        policy = resource(
+            "ScalingPolicy", auto_scaling_group_id=ref("g"), adjustment_type="exact_capacity", scaling_adjustment=1
+        )
+        stack = Stack(member).create(template({"g": group, "up": policy}))
+        Stack(self.api, stack.name).find().act("check", "CHECK_COMPLETE")
+        stack.signal("up")
+        self.assertIn("not authorized", stack.nested("g").wait("UPDATE_FAILED").reason)
+
+        held = resource(
+            "Keystone::UserRoleAssignment", user="colleague", roles=[{"role": "member", "project": "admin"}]
+        )
+        self.create(template({"held": held})).delete()
+        self.assertEqual(member.status("GET", stack.path), 200)
+
+    def test_secrets_of_containers_and_provider_templates_are_not_shown(self):
+        inner = template(parameters={"p": {"type": "string", "hidden": True, "default": "nested-secret"}})
+        container = resource("Swift::Container", **{"X-Container-Meta": {"Temp-URL-Key": "signing-key"}})
+        stack = self.create(template({"c": container, "n": {"type": "a.yaml"}}), files={"a.yaml": json.dumps(inner)})
+        self.assertNotRegex(
+            json.dumps([stack.get("/files"), stack.get("/resources/c?with_attr=show")]), "nested-secret|signing-key"
+        )
+
     def test_a_stack_has_only_its_owners_rights(self):
         owner, stranger = self.api.make_user("owner"), self.api.make_user("stranger")
         reader = self.api.make_user("reader", "reader", ("owner", owner.project))

@@ -2,7 +2,7 @@ import JSON
 import PlatformKit
 import SQL
 
-/// The requests that start an operation. Each gives the stack a trust from its caller, with which the work is done.
+/// The requests that start an operation. All but the actions give the stack a trust from their caller.
 struct StackChanges {
     let engine: Engine
 
@@ -64,7 +64,8 @@ struct StackChanges {
         ]
         let names = try call.body.map(allowing: actions.keys.sorted() + cancellations.keys.sorted()).map(\.name)
         guard names.count == 1 else { throw Fault.invalid("Exactly one action must be given.") }
-        try change(changeable(call), call) { stack, rows in
+        // The caller has not seen the template, so it must not get their rights.
+        try change(changeable(call), call, renewsTrust: false) { stack, rows in
             guard let action = actions[names[0]] else {
                 let cancellable: [Action] =
                     cancellations[names[0]] == .stop ? [.create, .update, .rollback] : [.create, .update]
@@ -74,7 +75,10 @@ struct StackChanges {
                 stack.cancellation = cancellations[names[0]]
                 return try stack.update(in: rows)
             }
-            guard stack.status != .inProgress else { throw Self.busy(stack) }
+            // A scaling group may be at work by itself.
+            let running = try Stack.all(
+                where: "root_id = ? AND status = 'IN_PROGRESS' LIMIT 1", [.text(stack.id)], in: rows)
+            if let busy = running.first { throw Self.busy(busy) }
             // A suspended stack can only be resumed, or suspended again.
             let isSuspended = stack.action == .suspend || stack.action == .resume && stack.status == .failed
             guard stack.action != .delete, action == .suspend || (action == .resume) == isSuspended else {
@@ -104,22 +108,20 @@ struct StackChanges {
     }
 
     /// Runs `start` on the stack's latest record, with the caller's trust in place of the old one.
-    private func change(_ known: Stack, _ call: Call, _ start: (inout Stack, SQLConnection) throws -> Void) throws {
+    private func change(
+        _ known: Stack, _ call: Call, renewsTrust: Bool = true, _ start: (inout Stack, SQLConnection) throws -> Void
+    ) throws {
         let keepsTrust =
             known.projectID != call["project"] && (try? Session(engine, .stack(rootID: known.id)).caller()) != nil
-        let trust = try keepsTrust ? nil : makeTrust(call)
+        let trust = try keepsTrust || !renewsTrust ? nil : makeTrust(call)
         do {
             let replaced = try store.database.write { rows -> String? in
                 var stack = try Stack.find(known.id, in: rows) ?? known
                 guard stack.deletedAt == nil else { throw Fault.notFound("Stack", stack.name) }
-                let (old, generation) = (stack.trustID, stack.generation)
+                let old = stack.trustID
                 stack.trustID = trust ?? old
                 try start(&stack, rows)
-                guard stack.generation == generation else { return trust == nil ? nil : old }
-                // A cancellation starts nothing, and the running operation still needs its own trust.
-                stack.trustID = old
-                try stack.update(in: rows)
-                return trust
+                return trust == nil ? nil : old
             }
             engine.wake(known.id)
             if let replaced { try? engine.deleteTrust(replaced) }

@@ -111,7 +111,16 @@ struct StackHandlers {
 
     func files(_ call: Call) throws -> Reply {
         let scope = try emptyScope(call)
-        return Reply(200, scope.context.secrets.masking(scope.definition.files))
+        let library = scope.context.library
+        var secrets = scope.context.secrets
+        for file in library.files.keys {
+            for parameter in library.type(stored: file).properties.compactMap(\.parameter) where parameter.isHidden {
+                try secrets.add([
+                    parameter.json["default"] ?? .null, library.environment.defaults[parameter.name] ?? .null,
+                ])
+            }
+        }
+        return Reply(200, secrets.masking(scope.definition.files))
     }
 
     func listOutputs(_ call: Call) throws -> Reply {

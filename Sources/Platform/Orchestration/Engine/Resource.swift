@@ -93,7 +93,7 @@ final class Resource: @unchecked Sendable {
 
     /// The properties, with those masked that are secret by type or by value.
     var maskedProperties: JSONValue { type.masking(properties, context.secrets) }
-    var maskedID: String { context.secrets.values.contains(id) ? Secrets.mask : id }
+    var maskedID: String { context.secrets.masking(id) }
 
     /// `path` starts with the attribute's name.
     func attribute(_ path: [JSONValue]) throws -> JSONValue {

@@ -85,7 +85,7 @@ struct Parameter: Sendable {
                 return (rule.name, rule.value, constraint["description"]?.string)
             }
         }
-        if let value = json[given: "default"] { try at("Invalid default") { try self.value(value, session: nil) } }
+        if let value = json[given: "default"] { try at("Invalid default") { try kind.convertParameter(value) } }
     }
 
     static func missing(_ name: String) -> Fault {
@@ -93,10 +93,10 @@ struct Parameter: Sendable {
     }
 
     /// Converts a value and checks the constraints.
-    func value(_ raw: JSONValue, session: Session?) throws -> JSONValue {
+    func value(_ raw: JSONValue, session: Session?, budget: inout RegularExpression.Budget) throws -> JSONValue {
         let value = try kind.convertParameter(raw)
         for constraint in constraints where !value.hasUnknown {
-            if let problem = try problem(with: value, constraint.name, constraint.argument, session) {
+            if let problem = try problem(with: value, constraint.name, constraint.argument, session, &budget) {
                 throw Fault.invalid(constraint.description ?? problem)
             }
         }
@@ -125,7 +125,10 @@ struct Parameter: Sendable {
         }
     }
 
-    private func problem(with value: JSONValue, _ rule: String, _ argument: JSONValue, _ session: Session?) throws
+    private func problem(
+        with value: JSONValue, _ rule: String, _ argument: JSONValue, _ session: Session?,
+        _ budget: inout RegularExpression.Budget
+    ) throws
         -> String?
     {
         let items = value.array ?? [value]
@@ -144,7 +147,8 @@ struct Parameter: Sendable {
             let allowed = Set(argument.elements.compactMap { try? (kind == .list ? .string : kind).convert($0) })
             return items.allSatisfy(allowed.contains) ? nil : "The value is not one of \(argument.text.prefix(500))."
         case "allowed_pattern":
-            let isMatch = try? RegularExpression(argument.plainText).matchesWhole(value.plainText)
+            let whole = try? RegularExpression("\\A(?:\(argument.plainText))\\z")
+            let isMatch = try? whole?.isFound(in: Array(value.plainText.utf8), budget: &budget)
             return isMatch == true ? nil : "The value does not match the pattern \(argument.text.prefix(500))."
         default:
             for item in items where item != "" {

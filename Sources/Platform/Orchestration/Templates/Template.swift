@@ -1,4 +1,5 @@
 import JSON
+import Patterns
 import PlatformKit
 
 /// A template in the Heat Orchestration Template (HOT) format whose structure is checked. Nothing is evaluated yet.
@@ -121,6 +122,7 @@ struct Definition: StoredValue {
                 400, "The Parameter (\(extra.prefix(100))) was not defined in template.", type: "UnknownUserParameter")
         }
         var secrets = secrets
+        var budget = RegularExpression.Budget()
         values = .object(
             try parameters.map { parameter in
                 let choices = [given[parameter.name], defaults[parameter.name], parameter.json["default"]]
@@ -129,7 +131,7 @@ struct Definition: StoredValue {
                     return JSONMember(parameter.name, .unknown)
                 }
                 let value = try at("Parameter '\(parameter.name)' is invalid") {
-                    try parameter.value(raw, session: session)
+                    try parameter.value(raw, session: session, budget: &budget)
                 }
                 if parameter.isHidden { try secrets.add(value) }
                 return JSONMember(parameter.name, value)

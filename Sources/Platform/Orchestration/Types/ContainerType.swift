@@ -56,7 +56,12 @@ extension ResourceType {
         }
         type.attribute = { container, name, path in
             let header = ["ObjectCount": "x-container-object-count", "BytesUsed": "x-container-bytes-used"][name]
-            return try container.show().following(header.map { [JSONValue.string($0)] } ?? path) ?? .null
+            // The stack's trust sees headers that the store withholds from a reader.
+            let withheld = [
+                "x-container-meta-temp-url-key", "x-container-read", "x-container-write", "x-container-sync",
+            ]
+            let shown = try container.show().entries.filter { entry in !withheld.contains { entry.name.hasPrefix($0) } }
+            return JSONValue.object(shown).following(header.map { [JSONValue.string($0)] } ?? path) ?? .null
         }
     }
 }

@@ -68,18 +68,26 @@ extension ResourceType {
         return try keepOnly(Set(paths), of: resource)
     }
 
-    /// Grants are recorded before they are made, so that a crash leaves none that a deletion would miss.
+    /// Grants are recorded before they are made, so that a crash leaves none that a deletion would miss. One that exists
+    /// already, or is refused, is not the stack's to revoke.
     private static func keepOnly(_ wanted: Set<[String]>, of resource: Resource) throws -> Bool {
-        let recorded = Set((resource.data["grants"]?.elements ?? []).map(\.strings))
-        let isRecorded = wanted.isSubset(of: recorded)
-        if isRecorded {
-            for path in wanted { try resource.session.send("PUT", .identityRoot, path) }
-            for path in recorded.subtracting(wanted) {
-                try resource.session.sendUnlessGone("DELETE", .identityRoot, path)
-            }
+        let session = resource.session
+        var own = Set((resource.data["grants"]?.elements ?? []).map(\.strings))
+        defer { resource.data[given: "grants"] = .array(own.map { JSONValue(strings: $0) }) }
+        func isAbsent(_ path: [String]) throws -> Bool {
+            try session.sendUnlessGone("HEAD", .identityRoot, path) == .none
         }
-        resource.data[given: "grants"] = .array(
-            (isRecorded ? wanted : recorded.union(wanted)).map { JSONValue(strings: $0) })
-        return isRecorded
+        let new = try wanted.subtracting(own).filter(isAbsent)
+        own.formUnion(new)
+        guard new.isEmpty else { return false }
+        do {
+            for path in own.intersection(wanted) { try session.send("PUT", .identityRoot, path) }
+        } catch let fault as Fault where fault.status < 500 {
+            own = own.filter { (try? isAbsent($0)) != true }
+            throw fault
+        }
+        for path in own.subtracting(wanted) { try session.sendUnlessGone("DELETE", .identityRoot, path) }
+        own.formIntersection(wanted)
+        return true
     }
 }

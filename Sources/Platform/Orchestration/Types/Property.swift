@@ -87,7 +87,8 @@ struct Property: Sendable {
     }
 
     private func normalize(_ given: JSONValue) throws -> JSONValue {
-        if let parameter { return try parameter.value(given, session: nil) }
+        // Constraints are checked when the nested stack binds its parameters.
+        if parameter != nil { return try kind.convertParameter(given) }
         let value = try kind.convert(given)
         guard value != .unknown else { return value }
         guard allowed.isEmpty || allowed.contains(value.plainText) else {

@@ -21,15 +21,35 @@ extension ResourceType {
                 return key.name
             }
             type.find = { key in
-                guard try key.session.show(key.name, in: .keyPairs) != .none else { return nil }
+                guard try request("GET", key) != .none else { return nil }
                 guard key.row.isInDoubt, key["save_private_key"] == true else { return key.name }
                 // The private key was lost with the response.
-                try key.session.sendUnlessGone("DELETE", .keyPairs, [key.name])
+                _ = try request("DELETE", key)
                 return nil
+            }
+            type.show = { try request("GET", $0) }
+            type.delete = { try request("DELETE", $0) == .none }
+            type.check = { key in
+                guard try request("GET", key) != .none else { throw Fault.unhealthy("The key pair does not exist.") }
+                return true
             }
             type.attribute = { key, name, _ in name == "private_key" ? key.data[name] ?? "" : .none }
         }
     }()
+
+    /// A key pair belongs to a user, and another user may have one of the same name.
+    private static func request(_ method: String, _ key: Resource) throws -> JSONValue? {
+        let user = try key.session.caller().user.id
+        let owner = key.data["user_id"]?.string ?? user
+        key.data[given: "user_id"] = .string(owner)
+        let query = owner == user ? [] : [(name: "user_id", value: owner)]
+        do {
+            return try key.session.send(method, .keyPairs, [key.row.physicalID ?? key.name], query: query)[
+                "keypair"]
+        } catch let fault as Fault where fault.status == 404 {
+            return .none
+        }
+    }
 
     private static let serverGroup = RESTResource(
         collection: .serverGroups, identity: .key(["name"]),

@@ -51,7 +51,11 @@ extension ResourceType {
         }
         (type.service, type.follows) = ("networking", ["OS::Neutron::RouterInterface"])
         type.create = { try $0.reference("router", in: .routers) ?? "" }
-        type.converge = { try keepOnly(Set($0["routes"]?.elements ?? []), of: $0) }
+        type.converge = { resource in
+            let present = try resource.session.show(resource.id, in: .routers)?["routes"]?.elements ?? []
+            let foreign = Set(present.map(\.sortedByKey)).subtracting(resource.data["routes"]?.elements ?? [])
+            return try keepOnly(Set(resource["routes"]?.elements ?? []).subtracting(foreign), of: resource)
+        }
         type.delete = { try keepOnly([], of: $0) }
     }
 }
