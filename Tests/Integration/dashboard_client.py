@@ -1,7 +1,9 @@
 """Uses the dashboard as a browser without JavaScript would: follows its links and submits its forms."""
 
+import contextlib
 import html.parser
 import json
+import sqlite3
 import urllib.parse
 
 from ringfort import Store, call, free_port
@@ -40,6 +42,9 @@ class Element:
     def control(self, title):
         """The link or button with this text, or None."""
         return next((control for control in self.all("a", "button") if control.text == title), None)
+
+    def table(self, panel):
+        return next(section for section in self.all("section") if section["id"] == f"table-{panel}")
 
     def row(self, text):
         """The table row with a cell that has this text, or None."""
@@ -96,6 +101,9 @@ class Cloud(Store):
         super().__init__()
         self.cloud_port, self.prefix = free_port(), prefix
         self.arguments += ["--cloud-port", str(self.cloud_port), *map(str, arguments)]
+
+    def database(self, service):
+        return contextlib.closing(sqlite3.connect(self.data / f"cloud/{service}.db", 60, isolation_level=None))
 
     def visitor(self, user="admin", password=None):
         visitor = Visitor(self.cloud_port)

@@ -1,5 +1,6 @@
 """The dashboard over plain HTTP: sessions, objects, images, volumes, identity and the store's pages."""
 
+import concurrent.futures
 import csv
 import io
 import json
@@ -9,6 +10,7 @@ import unittest
 import urllib.parse
 
 from dashboard_client import MARKUP, Cloud, Visitor, check_pages
+from mode import full_only
 from ringfort import call, ringfort_json
 from test_join import eventually
 from volume_api import VolumeAPI
@@ -103,6 +105,22 @@ class SessionTests(DashboardTestCase):
         self.assertEqual(self.admin.get("users").status, 403)
         self.assertEqual(self.admin.post("sign-out", csrf=old_token).status, 403)
 
+    @full_only
+    def test_one_user_cannot_take_every_thread(self):
+        body = f"name=waiting&size=1&csrf={self.user.csrf}"
+        self.admin.do(self.project_page, "Edit volume quotas", volumes="0")
+        with concurrent.futures.ThreadPoolExecutor(33) as pool, CLOUD.database("volumes") as database:
+            # While the database is locked, 4 requests run, 28 wait, and the last one is refused.
+            database.execute("BEGIN IMMEDIATE")
+            sent = [pool.submit(self.user.send, "POST", "volumes?action=create", body) for _ in range(33)]
+            refused = next(concurrent.futures.as_completed(sent)).result()
+            other = self.admin.get("roles")
+            database.execute("ROLLBACK")
+        self.assertEqual((refused.status, other.status), (503, 200))
+        self.assertIn(b"Too many requests", refused.body)
+        self.assertEqual(sum(bool(request.result().errors) for request in sent), 32)
+        self.assertEqual(self.user.get("volumes").status, 200)
+
     def test_malformed_requests_get_an_error(self):
         for url, status in (
             ("nothing", 404), ("volumes?id=%00", 400), ("volumes?id=missing", 404), ("volumes?action=nothing", 404),
@@ -179,6 +197,21 @@ class ObjectTests(DashboardTestCase):
         self.user.do(self.user.click(bucket, "Bucket settings"), "Revoke share links")
         self.assertEqual(call(link.port, "GET", f"{link.path}?{link.query}").status, 401)
 
+    @full_only
+    def test_copies_and_public_buckets(self):
+        user, name = self.user, "é %41?.txt"
+        bucket = self.make_bucket()
+        user.do(user.get("buckets"), "Create bucket", name="copies")
+        user.upload(f"{self.name}/{name}", b"contents")
+        row = user.get(bucket.url).row(name)
+        self.assertIn("exists", user.submit(user.click(row, "Copy object")).errors[0])
+        user.do(row, "Copy object", bucket="copies", key="a/b c")
+        self.assertEqual(user.get("download", id="copies/a/b c").body, b"contents")
+        path = f"/v1/AUTH_{self.project_page.url.rsplit('=', 1)[1]}/copies/a/b%20c"
+        for title, status in (("Make public", 200), ("Make private", 401)):
+            user.do(user.get("buckets", id="copies"), title)
+            self.assertEqual(call(CLOUD.port, "GET", path).status, status)
+
     def test_versions(self):
         bucket = self.make_bucket(versions="on")
         for text in (b"old", b"newer"):
@@ -233,6 +266,31 @@ class ProjectTests(DashboardTestCase):
         eventually(lambda: not user.get("volumes").row("copy"), "the volume is gone", 120)
         user.do(user.get("images").row("disk"), "Edit", name="renamed", protected="on")
         self.assertIsNone(user.get("images").row("renamed").control("Delete"))
+
+    def test_metadata_types_and_transfers(self):
+        user, admin = self.user, self.admin
+        user.do(user.get("images"), "Upload image", name="disk", disk_format="raw", file=b"\1" * 512)
+        image = user.do(user.click(user.get("images"), "disk"), "Set metadata", key="a/~b", value=MARKUP)
+        self.assertEqual([row["data-key"] for row in image.table("image-metadata").all("tr")], [None, "a/~b"])
+        self.assertIn("No metadata", user.do(image.row(MARKUP), "Remove").text)
+        user.do(user.get("volumes"), "Create volume", name="gift", size="1")
+        user.do(self.wait_for("volumes", "gift", "Available"), "Create snapshot", name="before")
+        user.do(self.wait_for("snapshots", "before", "Available"), "Edit", name="renamed")
+        for panel, name in (("snapshots", "renamed"), ("volumes", "gift")):
+            page = user.do(user.click(user.get(panel), name), "Set metadata", metadata="a=1\r\nb=x=y")
+            page = user.do(page.row("a"), "Remove")
+            self.assertEqual((page.row("a"), page.row("x=y")["data-key"]), (None, "b"))
+        admin.do(admin.get("volume-types"), "Create volume type", name="fast")
+        self.assertIn("Type fast", user.do(page, "Change type", new_type="fast").text)
+        user.do(page, "Transfer to another project")
+        user.do(user.get(page.url), "Cancel transfer")
+        offer = user.do(user.get(page.url), "Transfer to another project")
+        transfer, key = (field.raw_text for field in offer.main.all("textarea"))
+        wrong = admin.submit(admin.get("volumes", action="accept"), transfer=transfer, auth_key="wrong")
+        self.assertEqual(wrong.status, 400)
+        row = admin.do(admin.get("volumes"), "Accept transfer", transfer=transfer, auth_key=key).row("gift")
+        self.assertIn("No volumes", user.get("volumes").text)
+        self.assertIn("Error", admin.do(row, "Reset status", status="Error").row("gift").text)
 
     def test_an_error_stands_beside_its_field(self):
         self.admin.do(self.project_page, "Edit volume quotas", volumes="0")
@@ -301,6 +359,33 @@ class AdministratorTests(DashboardTestCase):
         for title in ("Create snapshot", "Create backup"):
             admin.do(self.wait_for("volumes", MARKUP, "Available"), title, name=MARKUP)
         self.assertGreater(len(check_pages(self, admin)), 60)
+
+    @full_only
+    def test_roles_on_a_domain(self):
+        admin, name = self.admin, f"member-{self.name}"
+        admin.do(admin.get("groups"), "Create group", name="auditors")
+        admin.do(admin.get("domains"), "Create domain", name="branch")
+        domain = admin.do(admin.click(admin.get("domains"), "branch"), "Add group", group="auditors")
+        self.assertIsNone(admin.do(domain.row("auditors"), "Remove").row("auditors"))
+        domain = admin.do(domain, "Add user", user=name, role="manager")
+        manager = CLOUD.visitor(name, "pw")
+        manager.click(manager.get(""), "branch (domain)")
+        self.assertEqual(manager.get("users").status, 200)
+        self.assertIn("No members", admin.do(domain.row(name), "Remove").text)
+
+    @full_only
+    def test_volume_types_and_qos_specs(self):
+        admin = self.admin
+        admin.do(admin.get("qos-specs"), "Create QoS spec", name="slow")
+        self.assertIn("front-end a=1", admin.do(admin.get("qos-specs"), "Set limits", qos_specs="a=1").row("slow").text)
+        admin.do(admin.get("volume-types"), "Create volume type", name="plain")
+        page = admin.do(admin.click(admin.get("volume-types"), "plain"), "Edit", name="limited")
+        page = admin.do(page, "Add extra specs", extra_specs="note=old")
+        self.assertIn("No extra specs", admin.do(page.row("note"), "Remove").text)
+        page = admin.do(page, "Add QoS spec")
+        self.assertRegex(page.main.text, "limited .*QoS spec slow")
+        admin.do(page, "Remove QoS spec")
+        self.assertIsNone(admin.do(admin.get("qos-specs"), "Delete").row("slow"))
 
     def test_the_store(self):
         page = self.admin.get("store")

@@ -1,5 +1,7 @@
 """The dashboard's panels for servers, networks and stacks, with libvirt's test driver as the hypervisor."""
 
+import csv
+import io
 import unittest
 
 from compute_api import DEADLINE_SECONDS, SIMULATED_HOST
@@ -71,7 +73,7 @@ class ServerTests(unittest.TestCase):
         self.assertEqual(refused.status, 400)
         page = self.launch(name="web", user_data="#cloud-config\r\n", metadata="role=web")
         self.assertIn("Key pair mine", page.text)
-        self.assertIn("role=web", page.text)
+        self.assertIn("web", page.row("role").text)
         user.do(user.get("volumes"), "Create volume", name="data", size="1")
         user.do(self.wait_for_row("volumes", "data", "Available"), "Attach")
         self.wait_for_row("volumes", "data", "In use 1 GiB web")
@@ -145,6 +147,118 @@ class ServerTests(unittest.TestCase):
         user.do(user.get(balancer.url).with_class("heading")[0], "Delete")
         eventually(lambda: "No load balancers" in user.get("load-balancers").text, "it is gone", DEADLINE_SECONDS)
 
+    def test_booting_from_volumes_and_snapshots(self):
+        user = self.user
+        user.do(user.get("volumes"), "Create volume", name="root", size="1", imageRef="base")
+        user.do(self.wait_for_row("volumes", "root", "Available"), "Create snapshot", name="saved")
+        self.wait_for_row("snapshots", "saved", "Available")
+        for panel, source, name in (("volumes", "root", "first"), ("snapshots", "saved", "second")):
+            self.wait(user.do(self.wait_for_row(panel, source, "Available"), "Launch server", name=name), "Active")
+        self.launch(name="third", volume_size="2")
+        volumes = user.get("volumes")
+        self.assertIn("root In use 1 GiB first", volumes.row("first").text)
+        self.assertIn("In use 1 GiB second", volumes.row("second").text)
+        self.assertIn("In use 2 GiB third", volumes.row("third").text)
+        for name in ("first", "second", "third"):
+            user.do(user.get("servers").row(name), "Delete")
+
+    def test_groups_zones_metadata_and_usage(self):
+        user, admin = self.user, self.admin
+        aggregate = admin.do(admin.get("aggregates"), "Create aggregate", name="rack", availability_zone="west")
+        admin.do(aggregate, "Add host")
+        self.assertIn("true", admin.do(aggregate, "Set metadata", metadata="ssd=true").row("ssd").text)
+        user.do(user.get("server-groups"), "Create server group", name="near", policy="The same host")
+        page = self.launch(name="web", group="near", availability_zone="west", config_drive="on", metadata="a=1")
+        self.assertIn("Zone west", page.text)
+        self.assertIn("affinity web", user.get("server-groups").row("near").text)
+        page = user.do(user.do(user.get(page.url), "Set metadata", metadata="b: c=2").row("b: c"), "Remove")
+        self.assertEqual([row["data-key"] for row in page.table("server-metadata").all("tr")], [None, "a"])
+        user.do(page, "Delete")
+        self.wait_for_row("usage", "web", "terminated")
+        self.assertIn("No server groups", user.do(user.get("server-groups"), "Delete").text)
+        self.assertNotIn("west", admin.do(aggregate, "Edit", availability_zone="").main.text)
+        page = admin.do(admin.get(aggregate.url).table("aggregate-hosts"), "Remove")
+        self.assertIn("No host aggregates", admin.do(page, "Delete").text)
+        self.check_usage()
+
+    def check_usage(self):
+        user, admin = self.user, self.admin
+        key = user.get("usage").row("web")["data-key"]
+        # More servers than one page of the API's report holds, each for the first two hours of 2020.
+        with self.cloud.database("compute") as database:
+            names = [column[1] for column in database.execute("PRAGMA table_info(server)")]
+            start = 1_577_836_800 * 10**6
+            changed = {
+                "id": "printf('%08d', n) || substr(id, 9)",
+                "launched_at": start,
+                "deleted_at": start + 72 * 10**8,
+            }
+            database.execute(
+                "WITH RECURSIVE copies(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM copies WHERE n < 1001) "
+                f"INSERT INTO server SELECT {', '.join(str(changed.get(name, name)) for name in names)} "
+                "FROM server, copies WHERE id = ?",
+                [key],
+            )
+        day = {"from": "2020-01-01", "to": "2020-01-01"}
+        report = admin.get("project-usage", **day)
+        (row,) = csv.DictReader(io.StringIO(admin.click(report, "CSV").body.decode()))
+        self.assertEqual((row["Server hours"], row["Disk GiB hours"]), ("2,002", "40,040"))
+        servers = admin.get(next(report.row("40,040").all("a"))["href"])
+        self.assertIn("web terminated 2 m1.small", admin.click(servers, "Next page").row("web").text)
+        self.assertIn("No usage", user.get("usage", **{"from": "2020-01-02", "to": "2020-12-31"}).text)
+        for query in ({"from": "2020-01-02", "to": "2020-01-01"}, {"to": "soon"}):
+            self.assertEqual(user.get("usage", **query).status, 400)
+        self.assertEqual(user.get("project-usage").status, 403)
+        self.assertEqual(user.get("usage", parent="projects/" + row["ID"]).status, 403)
+
+    @full_only
+    def test_static_routes_subnets_and_ports(self):
+        user = self.user
+        router = user.do(user.get("routers"), "Create router", name="edge")
+        network = user.click(user.do(user.get("networks"), "Create network", name="private", router="edge"), "private")
+        user.get(router.url)
+        for destination in ("10.1.0.0/16", "10.2.0.0/16"):
+            page = user.do(router, "Add route", destination=destination, nexthop="192.168.10.9")
+        page = user.do(page.row("10.1.0.0/16"), "Remove")
+        self.assertEqual(
+            [row["data-key"] for row in page.table("routes").all("tr")][1:], ["10.2.0.0/16 via 192.168.10.9"]
+        )
+        subnet = user.get(network.url).table("subnets")
+        self.assertIn("10.0.0.1 10.0.0.2", user.do(subnet, "Edit", dns_nameservers="10.0.0.1, 10.0.0.2").text)
+        self.assertIn("10.0.0.1 10.0.0.2", user.do(subnet, "Edit", name="renamed").row("renamed").text)
+        self.assertNotIn("10.0.0.1", user.do(subnet, "Edit", dns_nameservers="").text)
+        port = user.do(network, "Create port", ip_address="192.168.10.77").row("192.168.10.77")
+        self.assertIn("192.168.10.77", user.do(port, "Edit", name="spare").row("spare").text)
+        server = self.launch()
+        user.do(server, "Attach port", port_id="192.168.10.77")
+        self.wait_for_row(server.url, "192.168.10.77")
+
+    @full_only
+    def test_provider_networks(self):
+        admin, provider = self.admin, {"network_type": "VLAN", "physical_network": "trunk", "segmentation_id": "42"}
+        page = admin.click(admin.do(admin.get("networks"), "Create network", name="tagged", **provider), "tagged")
+        self.assertIn("Type vlan Physical network trunk Segmentation ID 42", page.text)
+        admin.do(page, "Delete")
+
+    @full_only
+    def test_private_flavors_defaults_and_services(self):
+        admin = self.admin
+        admin.do(admin.get("flavors"), "Create flavor", name="special", **{"os-flavor-access:is_public": []})
+        flavor = admin.do(admin.click(admin.get("flavors"), "special"), "Add extra specs", extra_specs="a:b=c")
+        self.assertIsNone(admin.do(flavor.row("a:b"), "Remove").row("a:b"))
+        flavor = admin.do(flavor, "Add project", tenant="test_private_flavors")
+        self.assertIn("special", self.user.get("servers", action="create").text)
+        admin.do(flavor.table("flavor-access"), "Remove")
+        self.assertNotIn("special", self.user.get("servers", action="create").text)
+        admin.do(admin.get("default-quotas"), "Edit compute defaults", instances="23")
+        self.assertEqual(admin.do(admin.get("default-quotas"), "Edit volume defaults", volumes="24").errors, [])
+        self.assertRegex(self.user.get("").text, "(?=.*Servers 0 of 23)(?=.*Volumes 0 of 24)")
+        system = admin.get("system")
+        self.assertEqual(system.errors, [])
+        self.assertIn("nova-compute", system.table("compute-services").text)
+        self.assertIn("cinder-volume", system.table("volume-services").text)
+        self.assertIn("Network agents", system.table("network-agents").text)
+
     @full_only
     def test_stacks(self):
         user = self.user
@@ -172,3 +286,33 @@ class ServerTests(unittest.TestCase):
         user.do(user.do(user.get("load-balancers"), "Create load balancer", name=MARKUP), "Add listener")
         self.launch(name=MARKUP, metadata=f"key={MARKUP}")
         self.assertIn("/dashboard/servers?action=resize", " ".join(check_pages(self, self.user)))
+
+
+class EvacuationTests(unittest.TestCase):
+    @full_only
+    def test_a_server_leaves_a_host_that_is_down(self):
+        cloud = Cloud("--host-name", "old", prefix=SIMULATED_HOST)
+        self.addCleanup(cloud.remove)
+        admin = cloud.start().visitor()
+        admin.do(admin.get("images"), "Upload image", name="base", disk_format="raw", file=b"boot" * 1024)
+        url = admin.do(admin.get("servers"), "Launch server").url
+
+        def is_active_on(host):
+            page = admin.get(url)
+            return page.with_class("title")[0].text.endswith("Active") and f"Host {host}" in page.text
+
+        eventually(lambda: is_active_on("old"), "the server runs", DEADLINE_SECONDS, pause=0.3)
+        self.assertIsNone(admin.get(url).control("Evacuate"))
+        # Under another name the node is a second host, and the first one is gone.
+        self.assertEqual(cloud.stop(), 0)
+        cloud.arguments[-1] = "new"
+        cloud.start()
+
+        def service(host):
+            return admin.get("system").table("compute-services").row(host)
+
+        eventually(lambda: service("new"), "the new host registers", DEADLINE_SECONDS, pause=0.3)
+        admin.do(service("old"), "Mark as down")
+        admin.do(admin.get(url), "Evacuate", host="new")
+        eventually(lambda: is_active_on("new"), "the server has moved", DEADLINE_SECONDS, pause=0.3)
+        self.assertIn("Mark as down", admin.do(service("old"), "Mark as repaired").row("old").text)

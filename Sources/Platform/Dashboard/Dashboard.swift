@@ -16,6 +16,7 @@ package final class Dashboard: HTTPApplication {
     private let transfers = WorkerPool(named: "dashboard file", threads: maxTransfers)
     /// Requests that are queued or running: transfers by user id, pages under the empty string.
     private let running = Mutex<[String: Int]>([:])
+    private let queues = UserQueues()
     /// Loaded by the first request, so that a node whose dashboard nobody opens does not pay for it.
     private let state = Mutex<(site: Site?, isClosed: Bool)>((nil, false))
 
@@ -60,27 +61,44 @@ package final class Dashboard: HTTPApplication {
 
     /// Has a thread answer the request and call `send`, which may block. False if too many are waiting.
     func submit(_ request: WebRequest, send: @escaping @Sendable (WebResponse) -> Void) -> Bool {
-        let user = request.isTransfer ? cookies.credentials(in: request)?.user ?? "" : ""
+        let user = request.name.hasPrefix("static/") ? nil : cookies.credentials(in: request)?.user
+        let key = request.isTransfer ? user ?? "" : ""
         let isAdmitted = running.withLock { running in
-            let (own, others) = (running[user, default: 0], running.values.reduce(0, +) - running["", default: 0])
-            guard user.isEmpty ? own < Self.maxPages : own < Self.maxTransfersPerUser && others < Self.maxTransfers
+            let (own, others) = (running[key, default: 0], running.values.reduce(0, +) - running["", default: 0])
+            guard key.isEmpty ? own < Self.maxPages : own < Self.maxTransfersPerUser && others < Self.maxTransfers
             else { return false }
-            running[user] = own + 1
+            running[key] = own + 1
             return true
         }
         guard isAdmitted else { return false }
         // Passwords take long to check, so sign-ins get few threads.
         let isSignIn = request.name == "sign-in" && request.method == "POST"
-        (user.isEmpty ? pages : transfers).submit(inBackground: isSignIn) { [self] activity in
-            defer { running.withLock { $0[user] = $0[user].flatMap { $0 > 1 ? $0 - 1 : nil } } }
-            do {
-                guard case .active = activity else { throw Fault.ending }
-                send(try Visit(request, site: try site(), dashboard: self).respond())
-            } catch {
-                send(.text(fault(of: error)))
+        let queuedUser = key.isEmpty ? user : nil
+        let start: UserQueues.Start = { [self] in
+            (key.isEmpty ? pages : transfers).submit(inBackground: isSignIn) { [self] activity in
+                defer {
+                    release(key)
+                    if let queuedUser { queues.finish(for: queuedUser) }
+                }
+                do {
+                    guard case .active = activity else { throw Fault.ending }
+                    send(try Visit(request, site: try site(), dashboard: self).respond())
+                } catch {
+                    send(.text(fault(of: error)))
+                }
             }
         }
-        return true
+        guard let queuedUser else {
+            start()
+            return true
+        }
+        if queues.add(for: queuedUser, start) { return true }
+        release(key)
+        return false
+    }
+
+    private func release(_ key: String) {
+        running.withLock { $0[key] = $0[key].flatMap { $0 > 1 ? $0 - 1 : nil } }
     }
 
     /// What the user is told about an error. The reason of an unexpected one goes only to the log.

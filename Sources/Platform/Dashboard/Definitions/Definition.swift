@@ -66,7 +66,7 @@ struct Labeled: Sendable {
 struct APICall: Sendable {
     let method: String
     let path: Template
-    let key: [String]
+    var key: [String]
     var body: BodyTemplate?
     var headers: [Labeled] = []
     var condition: Condition?

@@ -19,7 +19,7 @@ struct Scope {
 struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
-        case `where`, get, integer, or
+        case `where`, get, integer, or, words, encoded, pointer
         // These leave the value alone and say how it is shown, or put into a URL.
         case status, time, code, link, meter, path
     }
@@ -76,6 +76,9 @@ struct Expression: Sendable {
         case .get: return value.at([argument])
         case .integer: return Int(value.plain).map { .integer($0) } ?? .null
         case .or: return value.isEmpty ? .string(argument) : value
+        case .words: return .array(value.plain.split { $0 == "," || $0.isWhitespace }.map { .string(String($0)) })
+        case .encoded: return .string(RequestTarget.encoded(value.plain).replacing("%2F", with: "/"))
+        case .pointer: return .string(value.plain.replacing("~", with: "~0").replacing("/", with: "~1"))
         case .where:
             let name = argument.prefix { $0 != "=" }
             let wanted = String(argument.dropFirst(name.count + 1))
@@ -86,9 +89,11 @@ struct Expression: Sendable {
 
 extension JSONValue {
     /// Follows a path. A name applies to each element of an array, and `*` gives the values of an object.
+    /// `**` gives its members, each with `key` and `value`.
     func at(_ path: ArraySlice<String>) -> JSONValue {
         guard let name = path.first else { return self }
         if let array { return .array(array.flatMap { $0.at(path).elements }) }
+        if name == "**" { return .array((members ?? []).map { ["key": .string($0.name), "value": $0.value] }) }
         let next = name == "*" ? .array((members ?? []).flatMap(\.value.elements)) : self[name] ?? .null
         return next.at(path.dropFirst())
     }

@@ -62,6 +62,10 @@ struct Panel: Sendable {
     let list, show: APICall?
     /// Whether the API takes `limit` and `marker`.
     let isPaged: Bool
+    /// Whether the list is for days that the user chooses.
+    let hasPeriod: Bool
+    /// Whether the API's pages hold partial sums, so that rows with the same key have to be added up.
+    let isSummed: Bool
     let filter: Condition
     let key, name: Template
     /// Where a row leads, if not to its detail page.
@@ -88,6 +92,8 @@ struct Panel: Sendable {
         list = try definition.call("list")
         show = try definition.call("show")
         isPaged = definition.flag("paged")
+        hasPeriod = definition.flag("period")
+        isSummed = definition.flag("summed")
         filter = try definition.condition("where")
         key = try definition.template("key", or: "{id}")
         name = try definition.template("name", or: "{name??id}")

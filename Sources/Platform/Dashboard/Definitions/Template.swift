@@ -108,11 +108,16 @@ indirect enum BodyTemplate: Sendable {
     case template(Template)
     case array([BodyTemplate])
     case object([(name: String, value: BodyTemplate)])
+    /// An object with the member `$when`.
+    case conditional(Condition, BodyTemplate)
 
     init(_ json: JSONValue) throws {
         switch json {
         case .string(let text): self = .template(try Template(text))
         case .array(let values) where !values.isEmpty: self = .array(try values.map(BodyTemplate.init))
+        case .object(let members) where members.contains(where: { $0.name == "$when" }):
+            let rest = try BodyTemplate(.object(members.filter { $0.name != "$when" }))
+            self = .conditional(try Condition(json["$when"]?.string ?? ""), rest)
         case .object(let members) where !members.isEmpty:
             self = .object(try members.map { (name: $0.name, value: try BodyTemplate($0.value)) })
         default: self = .constant(json)
@@ -123,6 +128,9 @@ indirect enum BodyTemplate: Sendable {
     func value(in scope: Scope, depth: Int = 0) -> JSONValue? {
         switch self {
         case .constant(let value): return value
+        case .conditional(let condition, let body):
+            guard condition.holds(in: scope) else { return .none }
+            return body.value(in: scope, depth: depth)
         case .template(let template):
             let value = template.value(in: scope)
             return value == .null || value == .array([]) ? .none : value

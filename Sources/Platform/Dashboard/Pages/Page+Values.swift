@@ -48,6 +48,7 @@ extension Page {
         let state = state.lowercased()
         if state.hasPrefix("error") || state.hasSuffix("failed") || Self.badStates.contains(state) { return "bad" }
         if state.hasSuffix("complete") || Self.goodStates.contains(state) { return "good" }
+        if state == "awaiting-transfer" { return "neutral" }
         let isPassing = state.hasPrefix("pending") || state.hasSuffix("progress") || state.contains("ing")
         guard isPassing || Self.busyStates.contains(state) else { return "neutral" }
         isBusy = true

@@ -18,12 +18,20 @@ struct PanelPages {
         let canListAll = panel.owner != nil && page.scope["$admin"].isTrue
         let (search, all) = (query["q"], canListAll && query["all"] != nil ? "1" : nil)
         if all != nil { (resources.scope["$all"], resources.scope["$own"]) = (true, .null) }
+        let period = try panel.hasPeriod ? Period(query) : nil
+        if let period { resources.scope["$period"] = period.value }
         if query["format"] == "csv" { return try resources.csv(search: search) }
         let (items, next) = try resources.list(after: query["marker"], search: search)
-        let kept = [("q", search), ("all", all), ("parent", resources.parent)]
+        let kept = [
+            ("q", search), ("all", all), ("parent", resources.parent), ("from", period?.from), ("to", period?.to),
+        ]
         var table = resources.table(items)
         let filter: View = ["text": search, "all": all, "parent": resources.parent, "hint": "Search by name"]
-        table.set("search", items.isEmpty && search == nil && !canListAll ? nil : filter)
+        table.set("search", period != nil || items.isEmpty && search == nil && !canListAll ? nil : filter)
+        if let period {
+            let days: View = ["from": period.from, "to": period.to, "parent": resources.parent]
+            table.set("period", days)
+        }
         table.set("export", items.isEmpty ? nil : Address.of(panel.id, kept + [("format", "csv")]))
         table.set("first", query["marker"] == nil ? nil : Address.of(panel.id, kept))
         table.set("next", next.map { Address.of(panel.id, kept + [("marker", $0)]) })
@@ -34,7 +42,8 @@ struct PanelPages {
             ]
             table.set("projects", toggle)
         }
-        let heading: View = ["title": panel.title, "help": panel.help, "toolbar": resources.toolbar(isPrimary: true)]
+        let title = resources.scope["$parent"]["name"]?.string.map { "\(panel.title): \($0)" } ?? panel.title
+        let heading: View = ["title": title, "help": panel.help, "toolbar": resources.toolbar(isPrimary: true)]
         return try page.render(heading, [table], panel: panel, isLive: panel.isLive)
     }
 

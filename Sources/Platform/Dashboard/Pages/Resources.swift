@@ -13,6 +13,7 @@ struct Resources {
     /// A search looks at so many resources in one request.
     private static let maxScanned = 5000
     private static let scanSize = 1000
+    private static let maxSummedPages = 20
 
     init(page: Page, panel: Panel, scope: Scope) {
         self.page = page
@@ -65,7 +66,8 @@ struct Resources {
         }
         var (found, marker, scanned): ([JSONValue], String?, Int) = ([], marker, 0)
         if !panel.isPaged {
-            let all = try page.api.perform(call, in: scope).elements.filter(matches)
+            let rows = try panel.isSummed ? sums(call) : page.api.perform(call, in: scope).elements
+            let all = rows.filter(matches)
             found = Array(all.dropFirst(all.firstIndex { marker != nil && key(of: $0) == marker }.map { $0 + 1 } ?? 0))
         }
         while panel.isPaged, found.count <= limit {
@@ -78,6 +80,29 @@ struct Resources {
             (marker, scanned) = (key(of: last), scanned + size)
         }
         return (Array(found.prefix(limit)), found.count > limit ? key(of: found[limit - 1]) : nil)
+    }
+
+    /// Follows the `next` links of a report, and adds up the numbers of the rows that have the same key.
+    private func sums(_ call: APICall) throws -> [JSONValue] {
+        var (whole, totals, query): (APICall, [String: JSONValue], String?) = (call, [:], nil)
+        whole.key = []
+        for _ in 0..<Self.maxSummedPages {
+            let response = try page.api.perform(whole, in: scope, query: query)
+            for row in response.at(call.key[...]).elements {
+                let earlier = totals[key(of: row)]
+                let members = (row.members ?? []).map { member -> JSONMember in
+                    guard let new = member.value.double, let old = earlier?[member.name]?.double else { return member }
+                    return JSONMember(member.name, .number(old + new))
+                }
+                totals[key(of: row)] = JSONValue.object(members)
+            }
+            let next = response.at([call.key.joined() + "_links", "href"]).plain
+            guard let marker = Fields(Array(next.drop { $0 != "?" }.dropFirst().utf8))["marker"] else {
+                return totals.sorted { $0.key < $1.key }.map(\.value)
+            }
+            query = "marker=\(RequestTarget.encoded(marker))"
+        }
+        throw Fault(413, "The report is too large. Choose a shorter period.")
     }
 }
 
