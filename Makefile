@@ -167,6 +167,12 @@ bench-compute: release
 	.venv/bin/python benchmarks/Compute/api.py
 	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
 
+# Measures taken, read and stored. `make bench-metering ARGS="--metrics 20"`.
+.PHONY: bench-metering
+bench-metering: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Metering/bench.py $(ARGS)
+
 # Keystone's and Glance's tests of who may do what. `make conformance-access ARGS=test_grant`.
 .PHONY: conformance-access
 conformance-access: release

@@ -141,6 +141,12 @@ let package = Package(
                 .product(name: "Yams", package: "Yams"),
             ]),
         target(
+            "Metering", "Platform/Metering",
+            [
+                "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "HTTPClient", "PlatformKit", "Hypervisor",
+                "CCrypto", nioCore, logging,
+            ]),
+        target(
             "Compute", "Platform/Compute",
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "PlatformClients",
@@ -198,6 +204,7 @@ let package = Package(
                 "Compute",
                 // Stacks
                 "Orchestration",
+                "Metering",
                 // The dashboard
                 "Dashboard",
                 nioCore, nioPosix, logging, arguments,

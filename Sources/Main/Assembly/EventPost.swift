@@ -4,6 +4,7 @@ import JSON
 import Logging
 import Messaging
 import PlatformKit
+import Synchronization
 
 /// Brings what services tell of their changes to who listens: at a message broker where one is set, or else in this process.
 final class EventPost: Sendable {
@@ -11,6 +12,8 @@ final class EventPost: Sendable {
     private let broker: @Sendable () -> BrokerAddress?
     private let local: LocalBus
     private let distant: BrokerBus
+    private let logger: Logger
+    private let recorder = Mutex<(@Sendable (JSONValue) throws -> Void)?>(nil)
 
     /// Follows the proxy's settings, which may change.
     init(host: String, logger: Logger, settingsOf proxy: ProxyAssembly) throws {
@@ -23,6 +26,7 @@ final class EventPost: Sendable {
             }
         }
         self.host = host
+        self.logger = logger
         self.broker = broker
         local = LocalBus(logger: logger)
         distant = try BrokerBus(durability: durability(), logger: logger, broker)
@@ -40,12 +44,27 @@ final class EventPost: Sendable {
         }
     }
 
+    /// Hands every notification to `record` before it is sent. If that throws, an outbox offers it again later.
+    func record(with record: @escaping @Sendable (JSONValue) throws -> Void) { recorder.withLock { $0 = record } }
+
+    private func isRecorded(_ notification: JSONValue) -> Bool {
+        guard let record = recorder.withLock({ $0 }) else { return true }
+        do { try record(notification) } catch {
+            logger.error("Failed to meter an event", metadata: ["reason": "\(error)"])
+            return false
+        }
+        return true
+    }
+
     func tell(_ event: Event, of service: String) {
-        bus.notify(event.notification(from: "\(service).\(host)", time: WallClock.system.seconds))
+        let notification = event.notification(from: "\(service).\(host)", time: WallClock.system.seconds)
+        _ = isRecorded(notification)
+        bus.notify(notification)
     }
 
     /// Blocks until the broker has confirmed the notification. False if it has not.
     func publish(_ notification: JSONValue) -> Bool {
+        guard isRecorded(notification) else { return false }
         guard broker() == nil else { return distant.publish(notification) }
         local.notify(notification)
         return true

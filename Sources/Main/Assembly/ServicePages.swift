@@ -47,6 +47,14 @@ final class ServicePages: WebPages {
         }
     }
 
+    /// Posts JSON to a user's webhook, under the address rules of downloads, and returns the status.
+    func post(_ body: [UInt8], to url: HTTPURL, requestID: String) throws -> Int {
+        let headers = [HTTPField("Content-Type", "application/json"), HTTPField("X-OpenStack-Request-ID", requestID)]
+        var request = HTTPClientRequest("POST", url, headers: headers, deadline: .now + Self.providerTimeout)
+        request.allowsAddress = { [allowed = allowedNetworks()] in Self.isAllowed($0, allowed) }
+        return try client.open(request, body: .bytes(body)).head.status
+    }
+
     /// An address that cannot be parsed, such as one with a zone, is refused.
     private static func isAllowed(_ address: String, _ allowed: [AddressRange]) -> Bool {
         guard AddressRange(address) != nil else { return false }

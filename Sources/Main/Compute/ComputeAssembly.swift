@@ -3,6 +3,7 @@ import Daemon
 import HostNetwork
 import Hypervisor
 import Messaging
+import Metering
 import PlatformKit
 
 /// The compute service with its own threads, and on a hypervisor the agent of that host.
@@ -20,10 +21,12 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
     init(_ context: ServiceContext) throws {
         let (jobs, events) = (try Turns(named: "compute job"), context.events)
         var (opened, servers): (ComputeService?, [any MessageServer]) = (nil, [])
+        var sampler: PeriodicTask?
         do {
+            let driver = try HypervisorAssembly.makeDriver(context)
             let configuration = ComputeConfiguration(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
-                address: context.address, driver: try HypervisorAssembly.makeDriver(context),
+                address: context.address, driver: driver,
                 service: { context.service($0) }, caller: context.caller, bus: { events.bus },
                 publish: events.publish, work: { jobs.submit(for: $0, $1) })
             let compute = try ComputeService(configuration, logger: context.logger)
@@ -33,9 +36,11 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             }
             context.hostNetwork?.serveMetadata { compute.metadata(for: $0) }
             try requests.start()
-            tasks = try compute.startTasks()
+            if let driver { sampler = try context.metering?.startSampling(driver) }
+            tasks = try compute.startTasks() + [sampler].compactMap { $0 }
             (self.compute, self.jobs, agentServers) = (compute, jobs, servers)
         } catch {
+            sampler?.stop()
             for server in servers { server.close() }
             jobs.close()
             opened?.close()

@@ -4,6 +4,7 @@ import PlatformKit
 /// The services that run beside identity and images. Each may use those before it while it starts; they close in
 /// reverse order.
 let serviceAssemblies: [any ServiceAssembly.Type] = [
+    MeteringAssembly.self,
     BlockStorageAssembly.self,
     NetworkingAssembly.self,
     // Placement

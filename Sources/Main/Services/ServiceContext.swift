@@ -1,5 +1,6 @@
 import HostNetwork
 import Logging
+import Metering
 import NIOCore
 import PlatformKit
 import Synchronization
@@ -25,6 +26,7 @@ final class ServiceContext: Sendable {
     private struct State {
         var services: [String: LocalService] = [:]
         var hostNetwork: (any HostNetworking)?
+        var metering: MeteringService?
     }
     private let state = Mutex(State())
 
@@ -61,6 +63,12 @@ final class ServiceContext: Sendable {
     var hostNetwork: (any HostNetworking)? {
         get { state.withLock { $0.hostNetwork } }
         set { state.withLock { $0.hostNetwork = newValue } }
+    }
+
+    /// Takes the samples of this host's guests.
+    var metering: MeteringService? {
+        get { state.withLock { $0.metering } }
+        set { state.withLock { $0.metering = newValue } }
     }
 
     /// The path or URL of a service's database.

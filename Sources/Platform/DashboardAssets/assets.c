@@ -110,6 +110,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/stacks.json", (const unsigned char[]){
 #embed "panels/stacks.json" suffix(,)
     0}},
+    {"panels/metering.json", (const unsigned char[]){
+#embed "panels/metering.json" suffix(,)
+    0}},
     {"panels/identity.json", (const unsigned char[]){
 #embed "panels/identity.json" suffix(,)
     0}},

@@ -44,6 +44,8 @@ struct APICollection: Sendable {
     static let keyPairs = APICollection("compute", "v2.1/os-keypairs", "keypair", filters: false, idField: "name")
     static let serverGroups = APICollection("compute", "v2.1/os-server-groups", "server_group", filters: false)
 
+    static let alarms = APICollection("alarming", "v2/alarms", "alarm", idField: "alarm_id")
+
     static let domains = APICollection("identity", "v3/domains", "domain")
     static let projects = APICollection("identity", "v3/projects", "project")
     static let users = APICollection("identity", "v3/users", "user")

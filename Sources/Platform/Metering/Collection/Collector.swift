@@ -1,0 +1,254 @@
+import Hypervisor
+import JSON
+import PlatformKit
+import SQL
+
+/// A notification of another service.
+struct Notification: Sendable {
+    let id, type, project: String
+    let time: Int
+    /// The payload; for networking, the resource inside it.
+    let subject: JSONValue
+
+    /// Fails for notifications that concern no project.
+    init?(_ message: JSONValue) {
+        guard let id = message["message_id"]?.string, let type = message["event_type"]?.string,
+            !type.hasPrefix("identity."), let time = try? Time.parse(message.field("timestamp"))
+        else { return nil }
+        let payload = message.field("payload")
+        let subject = payload.given(String(type.prefix { $0 != "." })) ?? payload
+        guard let project = ["tenant_id", "project_id", "owner"].compactMap({ subject[$0]?.string }).first else {
+            return nil
+        }
+        (self.id, self.type, self.project, self.time, self.subject) = (id, type, project, time, subject)
+    }
+
+    var kind: String { String(type.prefix { $0 != "." }) }
+    var resourceID: String? {
+        subject[kind == "compute" ? "instance_id" : "\(kind)_id"]?.string ?? subject["id"]?.string
+    }
+    var isDeletion: Bool {
+        ["\(kind).delete.end", "compute.instance.delete.end", "image.delete"].contains(type)
+            || subject["state"]?.string == "deleted"
+    }
+
+    /// What event alarms can ask about: the common traits, and the subject's fields except those for administrators.
+    var traits: JSONValue {
+        let hidden = (subject.members ?? []).map(\.name).filter { $0.contains(":") } + ["host", "node"]
+        return subject.without(hidden).merging([
+            "project_id": .string(project), "tenant_id": .string(project), "resource_id": JSONValue(resourceID),
+        ])
+    }
+}
+
+/// Turns notifications and the counters of guests into resources, measures and usage.
+struct Collector: Sendable {
+    private typealias Measure = (name: String, unit: String, value: Double?)
+
+    private static let meteredKinds = ["compute", "volume", "snapshot", "backup", "floatingip", "image"]
+
+    let database: Database
+
+    /// Applies a notification in one transaction, and only once.
+    func record(_ event: Notification) throws {
+        if !Self.meteredKinds.contains(event.kind),
+            try database.read({ try Alarm.listening(in: event.project, $0).isEmpty })
+        {
+            return
+        }
+        try database.write { rows in
+            guard
+                try rows.run("INSERT OR IGNORE INTO seen_event VALUES (?, ?)", [.text(event.id), .int(Time.now)]) == 1
+            else { return }
+            try UsageSpan.record(event, in: rows)
+            try describe(event, in: rows)
+            for var alarm in try Alarm.listening(in: event.project, rows) { try alarm.hear(event, in: rows) }
+        }
+    }
+
+    private func describe(_ event: Notification, in rows: SQLConnection) throws {
+        let subject = event.subject
+        func measure(_ name: String, _ unit: String, _ field: String) -> Measure {
+            (name, unit, subject[field]?.double)
+        }
+        var (type, attributes, measures) = (event.kind, subject, [Measure]())
+        switch event.kind {
+        case "compute":
+            type = "instance"
+            attributes = subject.merging([
+                "flavor_id": subject.field("instance_flavor_id"), "flavor_name": subject.field("instance_type"),
+                "image_ref": subject.field("image_ref_url"),
+                "server_group": subject.field("metadata").field("metering.server_group"),
+            ])
+            measures = [
+                measure("vcpus", "vcpu", "vcpus"), measure("memory", "MiB", "memory_mb"),
+                measure("disk.root.size", "GiB", "root_gb"), measure("disk.ephemeral.size", "GiB", "ephemeral_gb"),
+            ]
+        case "volume": measures = [measure("volume.size", "GiB", "size")]
+        case "image": measures = [measure("image.size", "B", "size")]
+        default: return
+        }
+        guard let id = event.resourceID else { return }
+        let names = try ResourceType.require(type, in: rows).names
+        let resource = try upsert(id, type: type, since: event.time, in: rows) { resource in
+            (resource.projectID, resource.userID) = (event.project, subject["user_id"]?.string)
+            resource.attributes = .object(names.map { JSONMember($0, attributes.field($0)) })
+            if event.isDeletion, resource.endedAt == nil { resource.endedAt = max(event.time, resource.startedAt) }
+        }
+        if let end = resource.endedAt {
+            try rows.run("UPDATE resource SET ended_at = ? WHERE parent_id = ?", [.int(end), .text(resource.id)])
+        } else {
+            try add(measures, to: resource, at: event.time, in: rows)
+        }
+    }
+
+    /// A resource that a user has created under the same id is replaced.
+    private func upsert(
+        _ name: String, type: String, since time: Int, in rows: SQLConnection, _ change: (inout Resource) -> Void
+    ) throws -> Resource {
+        let id = try Resource.id(for: name, .collector)
+        if let old = try Resource.find(id, in: rows) {
+            if old.isCollected {
+                var resource = old
+                change(&resource)
+                try resource.save(replacing: old, in: rows)
+                return resource
+            }
+            try old.remove(in: rows)
+        }
+        var resource = Resource(
+            id: id, type: type, originalID: name, creatorUser: Rights.collector.user,
+            creatorProject: Rights.collector.project, startedAt: time)
+        change(&resource)
+        try resource.insert(in: rows)
+        return resource
+    }
+
+    private func add(_ measures: [Measure], to resource: Resource, at time: Int, in rows: SQLConnection) throws {
+        for (name, unit, value) in measures {
+            guard let value else { continue }
+            let fields: JSONValue = ["archive_policy_name": .string(Policy.collected), "unit": .string(unit)]
+            let metric =
+                try Metric.named(name, of: resource.id, in: rows)
+                ?? Metric.create(name, fields, on: resource.id, by: .collector, in: rows)
+            let frame = Frame(times: [time], columns: [[value]])
+            try metric.add(frame, under: Policy.require(metric.policyID, in: rows), in: rows)
+        }
+    }
+
+    // MARK: Samples
+
+    /// Records the counters of a guest, once a notification has said whose it is.
+    func record(_ guest: GuestStatistics, of id: String, node: String) throws {
+        let now = Time.now
+        try database.write { rows in
+            guard let server = try Resource.find(id, in: rows), server.isCollected, server.endedAt == nil else {
+                return
+            }
+            func advance(_ name: String, to reading: Int) throws -> (increase: Int, elapsed: Int?) {
+                let counter = Counter(
+                    id: "\(node)/\(id)/\(name)", reading: max(0, reading),
+                    bootedAt: now - guest.uptimeSeconds * Time.second, readAt: now)
+                return try counter.replacePrevious(in: rows)
+            }
+            func addDevice(_ type: String, _ name: String, _ measures: [(String, String, Int)]) throws {
+                let device = try upsert("\(id)-\(name)", type: type, since: now, in: rows) { device in
+                    (device.projectID, device.userID, device.parentID) = (server.projectID, server.userID, id)
+                    device.attributes = ["instance_id": .string(id), "name": .string(name)]
+                }
+                try add(measures.map { ($0.0, $0.1, Double(max(0, $0.2))) }, to: device, at: now, in: rows)
+            }
+            let cpu = try advance("cpu", to: guest.cpuNanoseconds)
+            let percent = cpu.elapsed.map { Double(cpu.increase) / 10 / Double($0) / Double(max(1, guest.vcpus)) }
+            let own: [Measure] = [
+                ("cpu", "ns", Double(guest.cpuNanoseconds)), ("memory.resident", "MiB", Double(guest.usedMemoryMiB)),
+                ("cpu_util", "%", percent.map { min(100, ($0 * 100).rounded() / 100) }),
+            ]
+            try add(own, to: server, at: now, in: rows)
+            for disk in guest.disks {
+                try addDevice(
+                    "instance_disk", disk.volumeID,
+                    [
+                        ("disk.device.read.bytes", "B", disk.readBytes),
+                        ("disk.device.write.bytes", "B", disk.writeBytes),
+                        ("disk.device.read.requests", "request", disk.readRequests),
+                        ("disk.device.write.requests", "request", disk.writeRequests),
+                    ])
+            }
+            for port in guest.interfaces {
+                try addDevice(
+                    "instance_network_interface", port.portID,
+                    [
+                        ("network.incoming.bytes", "B", port.receivedBytes),
+                        ("network.outgoing.bytes", "B", port.sentBytes),
+                        ("network.incoming.packets", "packet", port.receivedPackets),
+                        ("network.outgoing.packets", "packet", port.sentPackets),
+                    ])
+                // The driver reports zero for counters that it could not read, which is no reset.
+                for (direction, reading) in [("incoming", port.receivedBytes), ("outgoing", port.sentBytes)]
+                where reading > 0 {
+                    let bytes = try advance("\(port.portID)/\(direction)", to: reading).increase
+                    try UsageReport.addTraffic(bytes, direction, project: server.projectID ?? "", at: now, in: rows)
+                }
+            }
+        }
+    }
+
+    /// Records the size of a project's account.
+    func record(_ usage: StoreUsage, of project: String) throws {
+        let now = Time.now
+        try database.write { rows in
+            let account = try upsert(project, type: "swift_account", since: now, in: rows) { $0.projectID = project }
+            let measures: [Measure] = [
+                ("storage.objects.size", "B", Double(usage.bytes)),
+                ("storage.objects", "object", Double(usage.objects)),
+                ("storage.objects.containers", "container", Double(usage.containers)),
+            ]
+            try add(measures, to: account, at: now, in: rows)
+            let span = UsageSpan(
+                id: UUIDText.make(), resourceID: account.id, projectID: project, item: "objects", variant: "",
+                quantity: usage.bytes, startedAt: now)
+            try span.replaceOpen(isCounted: usage.containers > 0, in: rows)
+        }
+    }
+
+    /// Drops what is past its retention.
+    func sweep(goesOn: () -> Bool) throws {
+        let now = Time.now
+        let expiries = [
+            ("seen_event WHERE seen_at", Limits.eventRetention), ("counter WHERE read_at", Limits.usageRetention),
+            ("usage_span WHERE ended_at", Limits.usageRetention), ("traffic WHERE starts_at", Limits.usageRetention),
+        ]
+        for (rows, retention) in expiries {
+            let limit = [SQLValue.int(now - retention)]
+            guard try database.read({ try $0.row("SELECT 1 FROM \(rows) < ? LIMIT 1", limit) }) != nil else { continue }
+            try database.write { try $0.run("DELETE FROM \(rows) < ?", limit) }
+        }
+        let ended = try database.read {
+            try Resource.all(
+                where: "creator_project = '' AND ended_at < ?", [.int(now - Limits.endedResourceRetention)], in: $0)
+        }
+        for resource in ended where goesOn() { try database.write { try resource.remove(in: $0) } }
+    }
+}
+
+/// The last reading of a guest's counter on one host.
+private struct Counter: Record {
+    static let table = "counter"
+
+    let id: String
+    let reading, bootedAt, readAt: Int
+
+    /// Returns the increase since the previous reading, and the time since then unless the counter has started over.
+    func replacePrevious(in rows: SQLConnection) throws -> (increase: Int, elapsed: Int?) {
+        guard let previous = try Self.find(id, in: rows) else {
+            try insert(in: rows)
+            return (reading, nil)
+        }
+        try update(in: rows)
+        // Uptimes are whole seconds and are read a moment earlier, so one boot's time varies a little.
+        let isNewBoot = bootedAt > previous.readAt && bootedAt > previous.bootedAt + 30 * Time.second
+        if isNewBoot || reading < previous.reading { return (reading, nil) }
+        return (reading - previous.reading, readAt > previous.readAt ? readAt - previous.readAt : nil)
+    }
+}

@@ -1,0 +1,131 @@
+import JSON
+import NIOCore
+import PlatformKit
+import SQL
+
+/// A period in which a project had a resource of one size.
+struct UsageSpan: Record {
+    static let table = "usage_span"
+
+    let id, resourceID, projectID, item, variant: String
+    /// Bytes for objects, GiB for other storage, and otherwise 1.
+    let quantity: Int
+    var startedAt: Int
+    var endedAt: Int?
+
+    /// Applies what a notification says about its resource.
+    static func record(_ event: Notification, in rows: SQLConnection) throws {
+        guard let resourceID = event.resourceID else { return }
+        let subject = event.subject
+        var (item, variant, quantity) = (event.kind, "", 1)
+        var isCounted = !["creating", "downloading", "error"].contains(subject.field("status").plainText)
+        switch event.kind {
+        case "compute":
+            (item, variant) = ("server", subject.field("instance_type").plainText)
+            isCounted = subject["launched_at"]?.string != nil && subject["state"]?.string != "shelved_offloaded"
+        case "volume": (variant, quantity) = (subject["volume_type"]?.string ?? "", subject["size"]?.integer ?? 0)
+        case "snapshot": quantity = subject["volume_size"]?.integer ?? 0
+        case "backup": quantity = subject["size"]?.integer ?? 0
+        case "floatingip": (item, isCounted) = ("floating_ip", true)
+        default: return
+        }
+        let span = UsageSpan(
+            id: UUIDText.make(), resourceID: resourceID, projectID: event.project, item: item, variant: variant,
+            quantity: quantity, startedAt: event.time)
+        try span.replaceOpen(isCounted: isCounted && !event.isDeletion, in: rows)
+    }
+
+    /// Ends the resource's open span unless it counts the same, and starts this one if `isCounted`.
+    func replaceOpen(isCounted: Bool, in rows: SQLConnection) throws {
+        var next = self
+        if var open = try Self.all(where: "resource_id = ? AND ended_at IS NULL", [.text(resourceID)], in: rows).first {
+            if isCounted, (open.projectID, open.variant, open.quantity) == (projectID, variant, quantity) { return }
+            next.startedAt = max(startedAt, open.startedAt)
+            open.endedAt = next.startedAt
+            try open.update(in: rows)
+        }
+        if isCounted { try next.insert(in: rows) }
+    }
+}
+
+/// What projects have used in a period, as JSON or CSV.
+struct UsageReport: Sendable {
+    private static let columns = ["project_id", "item", "variant", "amount", "unit"]
+
+    let database: Database
+
+    var routes: [Route] { [Route("GET", "/v1/usage", .reader("metric:get_usage"), report)] }
+
+    static func addTraffic(_ bytes: Int, _ direction: String, project: String, at time: Int, in rows: SQLConnection)
+        throws
+    {
+        guard bytes > 0 else { return }
+        let key: [SQLValue] = [.text(project), .int(Time.floor(time, to: 3600)), .text(direction)]
+        try rows.run("INSERT OR IGNORE INTO traffic VALUES (?, ?, ?, 0)", key)
+        try rows.run(
+            "UPDATE traffic SET bytes = bytes + ? WHERE project_id = ? AND starts_at = ? AND direction = ?",
+            [.int(bytes)] + key)
+    }
+
+    private func report(_ call: Call) throws -> Reply {
+        let options = JSONValue.object(call.query.map { JSONMember($0.name, .string($0.value)) })
+        try options.allow(["start", "stop", "project_id", "all_projects", "format"])
+        let now = Time.now
+        let firstOfMonth = JSONValue.string(String(Time.view(now).plainText.prefix(8)) + "01")
+        let (start, stop) = (try call.time("start") ?? Time.parse(firstOfMonth), try call.time("stop") ?? now)
+        guard start <= stop else { throw Fault.input("start is after stop") }
+        let project =
+            try options.flag("all_projects", or: false) ? nil : call.query("project_id") ?? call.rights.project
+        guard call.rights.readsAll || project == call.rights.project else {
+            throw Fault.forbidden("metric:get_usage:all_projects")
+        }
+        let lines = try lines(of: project, from: start, to: max(start, min(stop, now)))
+        guard try options.choice("format", ["json", "csv"]) == "csv" else {
+            return Reply(200, ["start": Time.view(start), "stop": Time.view(stop), "usage": .array(lines)])
+        }
+        let table = [Self.columns] + lines.map { line in Self.columns.map { cell(line.field($0)) } }
+        let bytes = ByteBuffer(string: table.map { $0.joined(separator: ",") + "\r\n" }.joined())
+        var reply = Reply(200, headers: [("Content-Type", "text/csv; charset=utf-8")])
+        reply.stream = Reply.Stream(length: Int64(bytes.readableBytes)) { try $0(bytes) }
+        return reply
+    }
+
+    private func lines(of project: String?, from start: Int, to stop: Int) throws -> [JSONValue] {
+        let scope = project == nil ? "" : " AND project_id = ?"
+        let values: [SQLValue] = [.int(stop), .int(start)] + (project.map { [SQLValue.text($0)] } ?? [])
+        let (spans, traffic) = try database.read { rows in
+            (
+                try UsageSpan.all(
+                    where: "started_at < ? AND (ended_at IS NULL OR ended_at > ?)" + scope, values, in: rows),
+                try rows.rows("SELECT * FROM traffic WHERE starts_at < ? AND starts_at >= ?" + scope, values)
+            )
+        }
+        // Seconds are summed, and become hours only at the end.
+        var totals: [[String]: Double] = [:]
+        for span in spans {
+            let seconds = min(stop, span.endedAt ?? stop) / Time.second - max(start, span.startedAt) / Time.second
+            let unit = ["server", "floating_ip"].contains(span.item) ? "hours" : "GiB-hours"
+            totals[[span.projectID, span.item, span.variant, unit], default: 0] +=
+                Double(seconds) * Double(span.quantity) / (span.item == "objects" ? 0x1p30 : 1)
+        }
+        for row in traffic {
+            let key = [row.text("project_id") ?? "", "traffic", row.text("direction") ?? "", "bytes"]
+            totals[key, default: 0] += Double(row.int("bytes"))
+        }
+        return totals.filter { $0.value > 0 }.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { key, total in
+            [
+                "project_id": .string(key[0]), "item": .string(key[1]), "variant": .string(key[2]),
+                "amount": .number(key[3] == "bytes" ? total : total / 3600), "unit": .string(key[3]),
+            ]
+        }
+    }
+
+    /// Quotes a string, and keeps spreadsheets from taking it for a formula.
+    private func cell(_ value: JSONValue) -> String {
+        guard let text = value.string else { return value.text }
+        let quote = UInt8(ascii: "\"")
+        let isFormula = text.utf8.first.map { "=+-@\t\r\n".utf8.contains($0) } ?? false
+        let escaped: [UInt8] = text.utf8.flatMap { $0 == quote ? [quote, quote] : [$0] }
+        return (isFormula ? "\"'" : "\"") + String(decoding: escaped, as: UTF8.self) + "\""
+    }
+}

@@ -1,0 +1,169 @@
+package import HTTPClient
+package import Hypervisor
+package import JSON
+package import Logging
+package import PlatformKit
+import SQL
+
+/// What the metering service needs from its node.
+package struct MeteringConfiguration: Sendable {
+    /// Posts JSON to a user's URL and returns the status. Throws for addresses that users may not reach.
+    package typealias Post = @Sendable (HTTPURL, _ body: [UInt8], _ requestID: String) throws -> Int
+
+    let database, nodeID, version: String
+    /// Seconds between two samples of a guest, and between two evaluations of an alarm.
+    let interval: Int
+    let stores: any BulkStores
+    let caller: @Sendable (_ token: String) throws -> Caller?
+    let service: @Sendable (_ name: String) -> LocalService?
+    let post: Post
+    /// `nil` while the store cannot say.
+    let storeUsage: @Sendable (_ project: String) -> StoreUsage?
+
+    /// `database` is the path of a file or the URL of a PostgreSQL schema.
+    package init(
+        database: String, nodeID: String, version: String, interval: Int, stores: any BulkStores,
+        caller: @escaping @Sendable (String) throws -> Caller?, service: @escaping @Sendable (String) -> LocalService?,
+        post: @escaping Post, storeUsage: @escaping @Sendable (String) -> StoreUsage?
+    ) {
+        self.storeUsage = storeUsage
+        (self.database, self.nodeID, self.version, self.interval) = (database, nodeID, version, interval)
+        (self.stores, self.caller, self.service, self.post) = (stores, caller, service, post)
+    }
+}
+
+/// Gnocchi's and Aodh's APIs, the collection that feeds them, and usage reports.
+package struct MeteringService: Sendable {
+    private let configuration: MeteringConfiguration
+    private let archive: Archive
+    private let collector: Collector
+    private let actions: Actions
+    private let leases: Leases
+    private let logger: Logger
+
+    /// Opens the database. Call `close` when done.
+    package init(_ configuration: MeteringConfiguration, logger: Logger) throws {
+        let database = try Database(path: configuration.database, migrations: Schema.migrations)
+        (self.configuration, self.logger) = (configuration, logger)
+        archive = Archive(database: database, stores: configuration.stores)
+        collector = Collector(database: database)
+        actions = Actions(database: database, configuration: configuration, logger: logger)
+        leases = try Leases(database: database, node: configuration.nodeID)
+    }
+
+    /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
+    package static func move(from path: String, to address: String) throws {
+        try Database.move(from: path, to: address, migrations: Schema.migrations)
+    }
+
+    /// `/metric` and `/alarming`.
+    package var services: [Service] { [metric, alarming] }
+
+    /// Records a notification of another service durably. A repeated one has no effect.
+    package func record(_ notification: JSONValue) throws {
+        if let event = Notification(notification) { try collector.record(event) }
+    }
+
+    /// Starts the background work. The caller stops the tasks.
+    package func startTasks() throws -> [PeriodicTask] {
+        let evaluator = Evaluator(archive: archive, interval: configuration.interval)
+        let store = StoreSampler(collector: collector, configuration: configuration)
+        let tasks: [(name: String, seconds: Int, run: @Sendable (() -> Bool) throws -> Void)] = [
+            ("metric-archiver", min(5, configuration.interval), { try archive.run(leases: leases, goesOn: $0) }),
+            ("store-sampler", store.interval / 3, { try store.run(goesOn: $0) }),
+            ("metric-sweeper", 10 * configuration.interval, { try sweep(goesOn: $0) }),
+            ("alarm-evaluator", max(1, configuration.interval / 4), { try evaluator.run(leases: leases, goesOn: $0) }),
+            ("alarm-actions", min(2, configuration.interval), { try actions.deliver(leases: leases, goesOn: $0) }),
+        ]
+        var started: [PeriodicTask] = []
+        do {
+            for task in tasks {
+                started.append(
+                    try PeriodicTask(task.name, everySeconds: UInt64(task.seconds), logger: logger, task.run))
+            }
+        } catch {
+            for task in started { task.stop() }
+            throw error
+        }
+        return started
+    }
+
+    /// Starts sampling the guests of this host. The caller stops the task before it closes the driver.
+    package func startSampling(_ driver: any HypervisorDriver) throws -> PeriodicTask {
+        try PeriodicTask("guest-sampler", everySeconds: UInt64(configuration.interval), logger: logger) { goesOn in
+            var failure: (any Error)?
+            for id in try driver.guests().keys where goesOn() {
+                do {
+                    try collector.record(driver.statistics(of: id), of: id, node: configuration.nodeID)
+                } catch HypervisorError.wrongState, HypervisorError.noSuchGuest {
+                    continue
+                } catch {
+                    failure = error
+                }
+            }
+            if let failure { throw failure }
+        }
+    }
+
+    /// Stops renewing leases.
+    package func close() { leases.close() }
+
+    private func sweep(goesOn: () -> Bool) throws {
+        try collector.sweep(goesOn: goesOn)
+        try archive.collectGarbage(goesOn: goesOn)
+    }
+
+    private static func links(_ url: String) -> JSONValue { [["rel": "self", "href": .string(url)]] }
+
+    private var metric: Service {
+        let database = archive.database
+        let discovery = [
+            Route("GET", "/", .open) { call in
+                let version: JSONValue = ["id": "v1.0", "status": "CURRENT", "links": Self.links("\(call.base)/v1/")]
+                return Reply(200, ["build": .string(configuration.version), "versions": [version]])
+            },
+            Route("GET", "/v1", .open) { Reply(200, ["version": "1.0", "links": Self.links("\($0.base)/v1")]) },
+            Route("GET", "/v1/capabilities", .anybody("metric:get_capabilities")) { _ in
+                Reply(200, ["aggregation_methods": JSONValue(strings: Aggregation.names)])
+            },
+        ]
+        let routes: [[Route]] = [
+            discovery, PolicyHandlers(database: database).routes, MetricHandlers(archive: archive).routes,
+            ResourceTypeHandlers(database: database).routes, ResourceHandlers(database: database).routes,
+            AggregateHandlers(archive: archive).routes, UsageReport(database: database).routes,
+        ]
+        return Service(
+            name: "metric", routes: Array(routes.joined()), caller: configuration.caller,
+            challenge: { _ in "Keystone" },
+            render: { fault, title in
+                var description = JSONValue.string(fault.message)
+                if let name = fault.name, let detail = try? JSONValue(embedded: name) {
+                    description = ["cause": description, "detail": detail]
+                }
+                return ["code": .integer(Int(fault.status)), "title": .string(title), "description": description]
+            })
+    }
+
+    private var alarming: Service {
+        let discovery = [
+            Route("GET", "/", .open) { call in
+                let version: JSONValue = ["id": "v2", "status": "stable", "links": Self.links("\(call.base)/v2")]
+                return Reply(200, ["versions": ["values": [version]]])
+            },
+            Route("GET", "/v2/capabilities", .anybody("telemetry:get_capabilities")) { _ in
+                let features = ["query:simple", "query:complex", "history:query:simple", "history:query:complex"]
+                let api = JSONValue.object(features.map { JSONMember("alarms:\($0)", true) })
+                return Reply(200, ["api": api, "alarm_storage": ["storage:production_ready": true]])
+            },
+        ]
+        return Service(
+            name: "alarming", routes: discovery + AlarmHandlers(database: archive.database, actions: actions).routes,
+            caller: configuration.caller, challenge: { _ in "Keystone" },
+            render: { fault, _ in
+                let code = JSONValue.string(fault.status < 500 ? "Client" : "Server")
+                return [
+                    "error_message": ["faultcode": code, "faultstring": .string(fault.message), "debuginfo": .null]
+                ]
+            })
+    }
+}

@@ -1,0 +1,160 @@
+"""Alarms, their actions, and alarms in stacks."""
+
+import json
+import time
+
+from dashboard_client import MARKUP, Cloud
+from metering_api import MeteringTestCase, Receiver
+from mode import full_only
+from ringfort import ringfort
+from stack_api import Stack, ref, resource, template
+from test_cloud_postgresql import OnPostgreSQL
+from test_join import eventually
+
+ALARMS = "/alarming/v2/alarms"
+HOUR = 3600
+
+
+def event_alarm(event_type, **fields):
+    return {"name": "events", "type": "event", "event_rule": {"event_type": event_type}, **fields}
+
+
+class AlarmTests(MeteringTestCase):
+    def reaches(self, alarm, state):
+        eventually(lambda: self.api("GET", f"{ALARMS}/{alarm}/state") == state, f"the alarm's state is {state}")
+
+    def test_a_threshold_with_the_client_and_a_webhook(self):
+        run, receiver = self.aodh, self.enterContext(Receiver(503))
+        metric, now = self.api.metric(self.api.policy((HOUR, 10), back_window=5)), int(time.time())
+        rule = ("--metrics", metric, "--aggregation-method", "max", "--granularity", HOUR, "--evaluation-periods", 2)
+        alarm = run(
+            "alarm",
+            "create",
+            "--name",
+            "hot",
+            "-t",
+            "gnocchi_aggregation_by_metrics_threshold",
+            *rule,
+            "--comparison-operator",
+            "gt",
+            "--threshold",
+            50,
+            "--ok-action",
+            receiver.url,
+            "--alarm-action",
+            receiver.url,
+        )["alarm_id"]
+        self.assertEqual(run("alarm", "state", "get", "hot")["state"], "insufficient data")
+
+        self.api.add(metric, [(now - HOUR, 10), (now, 20)])
+        self.reaches(alarm, "ok")
+        eventually(lambda: self.store.count("metering", "delivery WHERE attempts > 0"), "loopback is refused")
+        self.assertEqual(receiver.bodies, [])
+        ringfort("settings", "set", "--data", self.store.data, "images.networks", "127.0.0.1/32")
+        eventually(lambda: receiver.bodies, "the action is retried", 240)
+
+        self.api.add(metric, [(now - HOUR, 60), (now, 70)])
+        fired = eventually(lambda: [one for one in receiver.bodies if one["current"] == "alarm"], "the alarm fires")[0]
+        self.assertEqual((fired["alarm_id"], fired["previous"], fired["reason_data"]["most_recent"]), (alarm, "ok", 70))
+        run("alarm", "update", "--enabled", "false", "--threshold", 100, alarm)
+        run("alarm", "state", "set", "--state", "ok", alarm)
+        self.assertEqual([one["name"] for one in run("alarm", "list", "--filter", "enabled=false")], ["hot"])
+        self.assertEqual(run("alarm", "list", "--query", "name='cold'"), [])
+        run("alarm", "delete", "hot")
+        kinds = [one["type"] for one in reversed(run("alarm-history", "show", alarm))]
+        self.assertEqual(kinds, ["creation", *["state transition"] * 2, "rule change", "state transition", "deletion"])
+
+    def test_an_event_alarm_hears_only_its_project_and_query(self):
+        user, stranger = self.api.new_user(), self.api.new_user()
+
+        def create(who, size):
+            query = [{"field": "traits.size", "op": "gt", "type": "integer", "value": size}]
+            body = event_alarm("", event_rule={"event_type": "volume.create.*", "query": query})
+            return f"{ALARMS}/{who('POST', ALARMS, body)['alarm_id']}"
+
+        matching, larger, foreign = create(user, "1"), create(user, "10"), create(stranger, "1")
+        user("POST", "/volume/v3/volumes", {"volume": {"size": 2}})
+        eventually(lambda: user("GET", f"{matching}/state") == "alarm", "the event fires the alarm")
+        self.assertEqual({self.api("GET", f"{one}/state") for one in (larger, foreign)}, {"insufficient data"})
+        self.assertEqual((len(stranger("GET", ALARMS)), stranger("GET", f"{matching}/history")), (1, []))
+        self.assertEqual([stranger.status(method, matching) for method in ("GET", "DELETE")], [404, 404])
+        self.assertEqual(stranger.status("POST", ALARMS, event_alarm("*", project_id=user.project)), 403)
+        self.assertEqual(stranger.status("GET", f"{ALARMS}?q.field=all_projects&q.value=true"), 403)
+
+    def test_what_is_not_supported_is_refused(self):
+        for fields in (
+            {"type": "composite"},
+            {"alarm_actions": ["zaqar://?topic=a"]},
+            {"alarm_actions": ["trust+http://127.0.0.1/hook"]},
+            {"time_constraints": [{"name": "night", "start": "0 23 * * *", "duration": 60}]},
+            {"severity": "high"},
+            {"event_rule": {"query": [{"field": "traits.size", "type": "integer", "value": "big"}]}},
+        ):
+            self.assertEqual(self.api.status("POST", ALARMS, event_alarm("*", **fields)), 400, fields)
+
+    def test_an_alarm_scales_a_stack(self):
+        policy = self.api.policy((HOUR, 10))
+        made = self.api(
+            "POST",
+            "/metric/v1/resource/generic",
+            {"id": "queue", "metrics": {"length": {"archive_policy_name": policy}}},
+        )
+        member = {"type": "OS::Heat::RandomString"}
+        action = {"list_join": ["", ["trust+", {"get_attr": ["grow", "signal_url"]}]]}
+
+        def document(threshold):
+            return template(
+                {
+                    "group": resource("AutoScalingGroup", min_size=1, max_size=2, resource=member),
+                    "grow": resource(
+                        "ScalingPolicy",
+                        auto_scaling_group_id=ref("group"),
+                        adjustment_type="change_in_capacity",
+                        scaling_adjustment=1,
+                    ),
+                    "busy": resource(
+                        "Aodh::GnocchiAggregationByResourcesAlarm",
+                        metric="length",
+                        resource_type="generic",
+                        query=json.dumps({"=": {"id": made["id"]}}),
+                        granularity=HOUR,
+                        comparison_operator="gt",
+                        threshold=threshold,
+                        alarm_actions=[action],
+                    ),
+                },
+                {"size": {"get_attr": ["group", "current_size"]}},
+            )
+
+        stack = Stack(self.api).create(document(100))
+        alarm = stack.resources()["busy"]
+        self.api.add(made["metrics"]["length"], [("now", 50)])
+        self.reaches(alarm, "ok")
+        stack.act("suspend", "SUSPEND_COMPLETE")
+        self.assertFalse(self.api("GET", f"{ALARMS}/{alarm}")["enabled"])
+        stack.act("resume", "RESUME_COMPLETE")
+        self.assertEqual(stack.outputs()["size"], 1)
+        stack.update(document(10))
+        eventually(lambda: stack.outputs()["size"] == 2, "the group grows")
+        stack.nested("group").wait("UPDATE_COMPLETE")
+        stack.delete()
+        self.assertEqual(self.api.status("GET", f"{ALARMS}/{alarm}"), 404)
+
+
+class DashboardTests(MeteringTestCase):
+    def test_usage_and_alarms(self):
+        visitor = Cloud.visitor(self.store)
+        server = self.api.boot(self.api.public_image())
+        eventually(lambda: visitor.get("usage").row("m1.tiny"), "the server's hours are shown")
+        visitor.do(visitor.get("alarms"), "Create alarm", name=MARKUP, resource_id=server, threshold="90")
+        (alarm,) = self.api("GET", ALARMS)
+        self.assertEqual((alarm["name"], alarm["gnocchi_resources_threshold_rule"]["threshold"]), (MARKUP, 90))
+        page = visitor.get("alarms", id=alarm["alarm_id"])
+        self.assertIn("creation", page.main.text)
+        visitor.do(page.main, "Delete")
+        self.assertEqual(self.api("GET", ALARMS), [])
+
+
+@full_only
+class AlarmsOnPostgreSQL(OnPostgreSQL, AlarmTests):
+    pass
