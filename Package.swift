@@ -198,14 +198,10 @@ let package = Package(
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent",
-                // Placement
                 "Placement",
-                // Servers
                 "Compute",
-                // Stacks
                 "Orchestration",
                 "Metering",
-                // The dashboard
                 "Dashboard",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),

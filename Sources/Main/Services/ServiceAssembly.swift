@@ -7,13 +7,9 @@ let serviceAssemblies: [any ServiceAssembly.Type] = [
     MeteringAssembly.self,
     BlockStorageAssembly.self,
     NetworkingAssembly.self,
-    // Placement
     PlacementAssembly.self,
-    // Servers
     ComputeAssembly.self,
-    // Stacks
     OrchestrationAssembly.self,
-    // The dashboard
     StoreAdministration.self,
 ]
 
