@@ -76,6 +76,7 @@ enum Schema {
         CREATE TABLE delivery (
             id TEXT PRIMARY KEY, project_id TEXT NOT NULL, url TEXT NOT NULL, body TEXT NOT NULL,
             attempts INTEGER NOT NULL, due_at INTEGER NOT NULL);
+        CREATE INDEX delivery_due ON delivery (project_id, due_at);
         """
 }
 

@@ -127,7 +127,7 @@ struct TransferHandlers: Sendable {
             }
             for var snapshot in snapshots {
                 (snapshot.projectID, snapshot.userID) = (project, call.userID)
-                try change.save(snapshot)
+                try change.save(snapshot, event: "update.end")
             }
             (volume.projectID, volume.userID, volume.status) = (project, call.userID, .available)
             try transfer.delete(in: change.rows)

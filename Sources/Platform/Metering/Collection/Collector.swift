@@ -89,6 +89,12 @@ struct Collector: Sendable {
         default: return
         }
         guard let id = event.resourceID else { return }
+        // Users choose the ids of images, so an image must not take the place of anything else.
+        if type == "image", let other = try Resource.find(Resource.id(for: id, .collector), in: rows),
+            other.isCollected, other.type != type
+        {
+            return
+        }
         let names = try ResourceType.require(type, in: rows).names
         let resource = try upsert(id, type: type, since: event.time, in: rows) { resource in
             (resource.projectID, resource.userID) = (event.project, subject["user_id"]?.string)
@@ -102,13 +108,13 @@ struct Collector: Sendable {
         }
     }
 
-    /// A resource that a user has created under the same id is replaced.
+    /// A resource or an image that a user has created under the same id is replaced.
     private func upsert(
         _ name: String, type: String, since time: Int, in rows: SQLConnection, _ change: (inout Resource) -> Void
     ) throws -> Resource {
         let id = try Resource.id(for: name, .collector)
         if let old = try Resource.find(id, in: rows) {
-            if old.isCollected {
+            if old.isCollected, old.type == type {
                 var resource = old
                 change(&resource)
                 try resource.save(replacing: old, in: rows)

@@ -63,7 +63,7 @@ struct AggregateQuery {
                 guard let snapshot = try archive.snapshot(source.metric.id) else { return Frame() }
                 let frame = try archive.read(
                     snapshot, source.reference.method, granularity: seconds, start: start, stop: stop)
-                budget -= frame.times.count
+                budget -= frame.times.count + snapshot.metric.buffered
                 guard budget >= 0 else { throw Fault.tooManyPoints }
                 return frame
             }

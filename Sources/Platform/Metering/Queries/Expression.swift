@@ -76,6 +76,8 @@ indirect enum Expression {
         case ("rolling", 3):
             let method = try Aggregation(rest[0].plainText)
             guard let width = Int(rest[1].plainText), (1...100).contains(width), !method.isRate else { throw malformed }
+            // It costs as much as many terms.
+            budget -= width
             func roll(_ values: [Double]) -> [Double] {
                 values.indices.map { $0 + 1 < width ? Double.nan : method.apply(values[($0 + 1 - width)...$0]) }
             }

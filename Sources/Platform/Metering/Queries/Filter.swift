@@ -108,6 +108,8 @@ struct Filter: Sendable {
             return { $0.field(field).string.map(pattern.matches) ?? false }
         }
         if name == "in", let choices = value.array, choices.count <= Limits.page {
+            budget -= choices.count / 10
+            guard budget >= 0 else { throw Fault.input("a query has at most \(Limits.filterTerms) terms") }
             return { document in choices.contains { Comparison.eq.holds(document.field(field), $0) } }
         }
         guard let comparison = Comparison.named(name), value.array == nil, value.members == nil else {

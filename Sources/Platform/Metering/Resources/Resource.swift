@@ -125,7 +125,8 @@ struct Resource: Record, Equatable {
     /// Adds metrics by name. Each is the id of an existing metric or the fields of a new one.
     @discardableResult
     func attach(_ metrics: JSONValue, by rights: Rights, in rows: SQLConnection) throws -> [Metric] {
-        try metrics.entries().map { entry in
+        guard metrics.members?.count ?? 0 <= 100 else { throw Fault.input("a request attaches at most 100 metrics") }
+        return try metrics.entries().map { entry in
             guard let metricID = entry.value.string else {
                 try entry.value.allow(["name", "archive_policy_name", "unit"])
                 return try Metric.create(entry.name, entry.value, on: id, by: rights, in: rows)
