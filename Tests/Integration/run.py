@@ -22,7 +22,7 @@ FULL_ONLY = ("test_torture",)
 ALONE = ("test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
-    "test_hypervisor", "test_guest", "test_network", "test_compute", "test_load_balanc", "test_dashboard",
+    "test_guest", "test_network", "test_compute", "test_dashboard",
     "test_simulation", "test_join", "test_manual", "test_s3_clients", "test_identity", "test_reaper", "test_users",
     "test_s3_notifications", "test_cloud", "test_s3_races", "test_images", "test_gone_clients", "test_encryption",
     "test_volume", "test_messaging", "test_s3_commands", "test_sync", "test_tls", "test_rebalance", "test_operations",
