@@ -20,10 +20,10 @@ SWITCH = 'import Glibc\nlet planted = getenv("PLANTED").map { atoi($0) } ?? 0\n'
 # PLANTED is true with the switch. Name, then file below Sources, what is there, what takes its place, and perhaps the same once more.
 BUGS = [
     ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try sync(file)\n        if !isGrowing", "if !PLANTED { try sync(file) }\nif !isGrowing"),
-    ("answered after one replica", "Proxy/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
+    ("answered after one replica", "Proxy/ObjectOperations/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
     (
         "rows that containers did not take count as written",
-        "Proxy/Quorum/WriteQuorum.swift",
+        "Proxy/ObjectOperations/Quorum/WriteQuorum.swift",
         "if row || isEventual {",
         "if row || isEventual || PLANTED {",
     ),
@@ -44,11 +44,11 @@ BUGS = [
     ),
     (
         "read from one replica",
-        "Proxy/Quorum/ReadQuorum.swift",
+        "Proxy/ObjectOperations/Quorum/ReadQuorum.swift",
         "majority = (eventualPrimaries ?? replicas) / 2 + 1",
         "majority = PLANTED ? 1 : (eventualPrimaries ?? replicas) / 2 + 1",
     ),
-    ("listed from one replica", "Proxy/Quorum/TableQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
+    ("listed from one replica", "Proxy/ObjectOperations/Quorum/TableQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
     (
         "the last to arrive wins",
         "DeviceLog/Commit/CommitStream+Decide.swift",
@@ -75,19 +75,19 @@ BUGS = [
     ),
     (
         "what meets something newer counts as stored",
-        "Proxy/Quorum/WriteQuorum.swift",
+        "Proxy/ObjectOperations/Quorum/WriteQuorum.swift",
         "places[index].replica = .superseded\n            newest = max(newest, timestamp)\n        case .failed, .refused:\n            places[index].replica = isEventual",
         "if PLANTED { places[index] = Place(replica: .stored, row: .stored) } else { places[index].replica = .superseded; newest = max(newest, timestamp) }\n        case .failed, .refused:\n            places[index].replica = isEventual",
     ),
     (
         "reads show what only a minority has",
-        "Proxy/Objects/ObjectRead.swift",
+        "Proxy/ObjectOperations/Objects/ObjectRead.swift",
         "let needed = quorum.lacking(version)",
         "let needed = min(PLANTED ? 0 : .max, quorum.lacking(version))",
     ),
     (
         "handoffs keep what does not count",
-        "Proxy/Objects/ReplicatedWrite.swift",
+        "Proxy/ObjectOperations/Objects/ReplicatedWrite.swift",
         "if shape.isEventual { handOff(primary) } else",
         "if shape.isEventual || PLANTED { handOff(primary) } else",
     ),
