@@ -18,13 +18,13 @@ final class ProxyAssembly: Sendable {
     let users: UserDirectory
     let buffers: BufferBudget
     let frontend: Frontend
-    let application: SwiftApplication
+    let application: ProxyRouter
     let registry: MetricsRegistry
     private let inUse: RingsInUse
     let loops: [(eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)]
     private let settings: Mutex<SettingsInForce>
     private let policies: Mutex<[StoragePolicy]>
-    private let api: SwiftAPI
+    private let api: Gateway
     private let logger: Logger
 
     init(
@@ -55,7 +55,7 @@ final class ProxyAssembly: Sendable {
         users = try UserDirectory(
             store: directory.users(identity), clusterKey: identity.accessKey, now: UInt64(clock.seconds))
         let timestamps = TimestampSource(tieBreak: tieBreak) { clock.ticks }
-        let api = SwiftAPI(
+        let api = Gateway(
             users: users, constraints: Constraints(),
             metrics: try ProxyMetrics(registry: registry, recorder: frontend.recorder),
             logger: logger, timestamps: timestamps, version: Ringfort.version,
@@ -84,8 +84,8 @@ final class ProxyAssembly: Sendable {
                 api.deliverLogs(proxy.value, all: false)
             }
         }
-        let application = SwiftApplication(
-            api: api, loops: loops,
+        let application = ProxyRouter(
+            gateway: api, loops: loops,
             internalHandler: joins.map { joins in { @Sendable head, exchange in joins.accept(head, exchange) } },
             reports: { [reports = NodeReports(directory: directory, storage: storage)] in reports.json($0)?.encoded },
             mayReadMetrics: { frontend.mayReadMetrics($0) }

@@ -26,16 +26,18 @@ enum BucketIndex {
     }
 
     static func find(
-        _ name: [UInt8], for request: SwiftRequest, then: @escaping (Result<Entry?, SwiftError>) -> Void
+        _ name: [UInt8], for request: GatewayRequest, then: @escaping (Result<Entry?, OperationError>) -> Void
     ) {
         request.findOwn(container) { result in
             guard case .success(let facts) = result else { return then(result.map { _ in nil }) }
-            guard let target = target(name, facts, request.loop) else { return then(.failure(SwiftError(503))) }
+            guard let target = target(name, facts, request.loop) else {
+                return then(.failure(OperationError(.unavailable)))
+            }
             ObjectRemoval.find(request.loop, target) { found in
                 switch found {
                 case .unavailable(let failure):
                     request.log(failure)
-                    then(.failure(SwiftError(503)))
+                    then(.failure(OperationError(.unavailable)))
                 case .missing: then(.success(nil))
                 case .found(let reply, let object):
                     let account = object.headers.first { $0.name == owner }?.value
@@ -51,12 +53,14 @@ enum BucketIndex {
     ///   - entry: what stood there, which is replaced; anything else stays.
     ///   - then: whether the account has the name now.
     static func claim(
-        _ name: [UInt8], by account: [UInt8], insteadOf entry: Entry?, for request: SwiftRequest,
-        then: @escaping (Result<Bool, SwiftError>) -> Void
+        _ name: [UInt8], by account: [UInt8], insteadOf entry: Entry?, for request: GatewayRequest,
+        then: @escaping (Result<Bool, OperationError>) -> Void
     ) {
         request.findOwn(container) { result in
             guard case .success(let facts) = result else { return then(result.map { _ in false }) }
-            guard let target = target(name, facts, request.loop) else { return then(.failure(SwiftError(503))) }
+            guard let target = target(name, facts, request.loop) else {
+                return then(.failure(OperationError(.unavailable)))
+            }
             var upload: ObjectUpload?
             upload = ObjectUpload(
                 request.loop, target: target,
@@ -77,21 +81,21 @@ enum BucketIndex {
                     case .conditionFailed, .refused: then(.success(false))
                     case .unavailable(let failure):
                         request.log(failure)
-                        then(.failure(SwiftError(503)))
+                        then(.failure(OperationError(.unavailable)))
                     }
                 })
             upload?.finish()
         }
     }
 
-    static func free(_ name: [UInt8], for request: SwiftRequest, then: @escaping (SwiftError?) -> Void) {
+    static func free(_ name: [UInt8], for request: GatewayRequest, then: @escaping (OperationError?) -> Void) {
         request.findOwn(container) { result in
-            guard case .success(let facts) = result else { return then(SwiftError(503)) }
-            guard let target = target(name, facts, request.loop) else { return then(SwiftError(503)) }
+            guard case .success(let facts) = result else { return then(OperationError(.unavailable)) }
+            guard let target = target(name, facts, request.loop) else { return then(OperationError(.unavailable)) }
             ObjectRemoval.run(request.loop, target) { outcome in
                 guard case .unavailable(let failure) = outcome else { return then(nil) }
                 request.log(failure)
-                then(SwiftError(503))
+                then(OperationError(.unavailable))
             }
         }
     }

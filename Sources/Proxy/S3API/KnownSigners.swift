@@ -25,8 +25,8 @@ final class KnownSigners {
     private var entries = [Entry?](repeating: nil, count: 256)
 
     /// Finds out who has signed a request. False where that takes more.
-    func identify(_ call: S3Call, _ head: RequestHead, _ api: SwiftAPI) -> Bool {
-        let now = api.now()
+    func identify(_ call: S3Call, _ head: RequestHead, _ gateway: Gateway) -> Bool {
+        let now = gateway.now()
         // All pointers are into these bytes.
         let found = head.bytes.withUnsafeReadableBytes { _ in
             head.withFirst(.authorization) { value -> (Entry, PayloadPromise)? in
@@ -34,7 +34,7 @@ final class KnownSigners {
                 let end = value.count - SignedLine.signatureLength
                 let line = UnsafeRawBufferPointer(rebasing: value[..<end])
                 guard let entry = entries[place(of: line)], Self.isSame(entry.line.text, line),
-                    entry.revision == api.users.revision(now: now)
+                    entry.revision == gateway.users.revision(now: now)
                 else { return nil }
                 return head.withMethod { method in
                     head.withPathAndQuery { path in
@@ -56,12 +56,12 @@ final class KnownSigners {
     /// To be told of each signer that was found out in another way.
     ///
     /// - Parameter revision: of the users before they were asked.
-    func remember(_ call: S3Call, _ head: RequestHead, _ api: SwiftAPI, revision: UInt64) {
+    func remember(_ call: S3Call, _ head: RequestHead, _ gateway: Gateway, revision: UInt64) {
         guard let signed = call.signed?.whole, let signer = call.signer, signer.session == nil,
             // Another node has to be asked again and again whether he is still one.
-            !signer.isOfIdentityService || api.users.distantIdentity == nil,
+            !signer.isOfIdentityService || gateway.users.distantIdentity == nil,
             let authorization = head.first(.authorization).map({ Array($0) }),
-            let line = SignedLine(authorization, signed.signature, secret: signed.secret, keys: api.signingKeys)
+            let line = SignedLine(authorization, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
         else { return }
         let index = line.text.withUnsafeBytes { place(of: $0) }
         entries[index] = Entry(line, revision, signer, call.policies)

@@ -6,7 +6,7 @@ import StorageWire
 
 /// Access control lists of the S3 API. Those of a bucket count for the bucket: to list it, and to write into it. Whether an object may be read is said by its own,
 /// or by the container's lists of the Swift API, which open all of its objects. The owner of the account may do everything.
-extension SwiftRequest {
+extension GatewayRequest {
     /// The grants that a request makes: `x-amz-acl`, or `x-amz-grant-…`; `nil` without any.
     func givenGrants(owner: [UInt8], bucketOwner: [UInt8]) throws(S3Error) -> AccessControlList? {
         guard head.contains(prefix: "x-amz-grant-") || head.contains(prefix: "x-amz-acl") else { return nil }
@@ -50,8 +50,8 @@ extension SwiftRequest {
         for case .user(let id) in grants.map(\.grantee) {
             // Lists of objects name accounts only.
             let isOfBucket = s3?.address.key == nil && !(self is S3FormPost)
-            let isUser = isOfBucket && api.users.users(now: api.now()) { $0.principal(id: id)?.kind == .user }
-            guard isUser || api.users.knows(storageAccount: id, now: api.now()) else {
+            let isUser = isOfBucket && gateway.users.users(now: gateway.now()) { $0.principal(id: id)?.kind == .user }
+            guard isUser || gateway.users.knows(storageAccount: id, now: gateway.now()) else {
                 throw S3Error(
                     .invalidArgument, "Invalid id",
                     details: [
@@ -81,12 +81,12 @@ extension SwiftRequest {
     }
 
     /// The places of an object that the caller may read: what the bucket keeps closed the object's own list may open, unless the policy forbids that.
-    func reachReadable(_ place: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+    func reachReadable(_ place: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         reach(place, .read) { [self] result in
             var version: VersionID?
             if case .version(let id)? = s3?.sourceVersion { version = id }
             switch result {
-            case .failure(let error) where error.status == 401 || error.status == 403: break
+            case .failure(let error) where error.kind == .unauthenticated || error.kind == .forbidden: break
             // The container's lists of the Swift API open no versions.
             case .success where version != nil && !owns(place.account): break
             case .success, .failure: return then(result)
@@ -154,7 +154,7 @@ extension ObjectHead {
     var owner: [UInt8] { item(S3Item.owner) ?? account }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Whose an object is that the request makes in a bucket of this account.
     ///
     /// Source: Amazon S3 User Guide, "Controlling ownership of objects and disabling ACLs for your bucket".
@@ -176,11 +176,11 @@ extension SwiftRequest {
 }
 
 /// GetBucketAcl.
-final class S3BucketACL: SwiftRequest {
+final class S3BucketACL: GatewayRequest {
     override func run() {
         readBucket { [self] bucket in
             let stored = bucket.item(S3Item.accessControlList)
-            guard isOwner || isGranted(.readACL, by: stored, in: bucket) else { return fail(SwiftError(403)) }
+            guard isOwner || isGranted(.readACL, by: stored, in: bucket) else { return fail(S3Error(.accessDenied)) }
             answer(stored, owner: bucket.account)
         }
     }
@@ -193,7 +193,7 @@ final class S3BucketACLPut: S3DocumentRequest {
         let list = try accessControlList(document, owner: account, bucketOwner: account)
         readBucket { [self] bucket in
             guard isOwner || isGranted(.writeACL, by: bucket.item(S3Item.accessControlList), in: bucket) else {
-                return fail(SwiftError(403))
+                return fail(S3Error(.accessDenied))
             }
             change(S3Item.accessControlList, list.stored) { [self] in respond(.ok, headers()) }
         }
@@ -206,7 +206,7 @@ final class S3ObjectACL: ObjectRequest {
         readObject { [self] object in
             let stored = object.item(S3Item.accessControlList)
             let isOwn = isOwner || s3?.canonicalIDs?.contains(object.owner) ?? false
-            guard isOwn || isGranted(.readACL, by: stored, in: facts?.head) else { return fail(SwiftError(403)) }
+            guard isOwn || isGranted(.readACL, by: stored, in: facts?.head) else { return fail(S3Error(.accessDenied)) }
             answer(stored, owner: object.owner)
         }
     }
@@ -218,7 +218,7 @@ final class S3ObjectACLPut: S3DocumentRequest {
         readObject { [self] object in
             let isOwn = isOwner || s3?.canonicalIDs?.contains(object.owner) ?? false
             guard isOwn || isGranted(.writeACL, by: object.item(S3Item.accessControlList), in: facts?.head) else {
-                return fail(SwiftError(403))
+                return fail(S3Error(.accessDenied))
             }
             do throws(S3Error) {
                 let list = try accessControlList(document, owner: object.owner, bucketOwner: object.account)

@@ -5,12 +5,12 @@ import S3Protocol
 import StorageWire
 
 /// ListBuckets: those in the account of whoever asks.
-final class S3BucketList: SwiftRequest {
+final class S3BucketList: GatewayRequest {
     private static let mostBuckets = 10_000
     private static let bucketsAtOnce = 16
 
     override func run() {
-        guard let account, let parameters = s3?.parameters else { return fail(SwiftError(404)) }
+        guard let account, let parameters = s3?.parameters else { return fail(OperationError(.notFound)) }
         let target = TableTarget(cluster: loop.cluster, account: account)
         var limit = Self.mostBuckets
         if let given = parameters.value(of: "max-buckets") {
@@ -39,7 +39,7 @@ final class S3BucketList: SwiftRequest {
 
     private func take(_ entries: ByteBuffer, of account: [UInt8], _ prefix: [UInt8], _ limit: Int) {
         var rows: [TableRow] = []
-        let isReadable = ListingQuery.forEachEntry(of: entries) { if case .row(let row) = $0 { rows.append(row) } }
+        let isReadable = ListingEntry.forEach(in: entries) { if case .row(let row) = $0 { rows.append(row) } }
         guard isReadable else { return fail(StorageFailure(.corrupt, "a listing can't be read")) }
         let last = rows.count > limit ? rows[limit - 1].name : nil
         // Others can't be asked for by this API's clients.
@@ -125,13 +125,13 @@ enum S3Region {
 }
 
 /// HeadBucket.
-final class S3BucketHead: SwiftRequest {
+final class S3BucketHead: GatewayRequest {
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         find(account: account, container: container) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
-            case .success(nil): fail(SwiftError(404))
+            case .success(nil): fail(OperationError(.notFound))
             case .success(let facts?):
                 var headers = headers()
                 headers.append("x-amz-bucket-region", bytes: facts.head.region)
@@ -143,7 +143,7 @@ final class S3BucketHead: SwiftRequest {
 }
 
 /// GetBucketLocation: the first region is called by no name.
-final class S3BucketLocation: SwiftRequest {
+final class S3BucketLocation: GatewayRequest {
     override func run() {
         readBucket { [self] bucket in
             var xml = XMLWriter("LocationConstraint")
@@ -224,7 +224,7 @@ final class S3BucketPut: S3DocumentRequest {
         find(account: entry.account, container: container) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
-            case .success(nil) where BucketIndex.isAbandoned(entry, now: api.now()):
+            case .success(nil) where BucketIndex.isAbandoned(entry, now: gateway.now()):
                 claim(entry, account, container)
             case .success: fail(S3Error(.bucketAlreadyExists, details: [S3Error.Detail("BucketName", container)]))
             }
@@ -291,12 +291,12 @@ final class S3BucketPut: S3DocumentRequest {
 }
 
 /// DeleteBucket.
-final class S3BucketDelete: SwiftRequest {
+final class S3BucketDelete: GatewayRequest {
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         remove(TableTarget(cluster: loop.cluster, account: account, container: container)) { [self] result in
             switch result {
-            case .failure(let error) where error.status == 409: fail(S3Error(.bucketNotEmpty))
+            case .failure(let error) where error.kind == .conflict: fail(S3Error(.bucketNotEmpty))
             case .failure(let error): fail(error)
             case .success: free(container, account)
             }
@@ -320,13 +320,13 @@ final class S3BucketDelete: SwiftRequest {
 // MARK: Versioning
 
 /// GetBucketVersioning.
-final class S3VersioningGet: SwiftRequest {
+final class S3VersioningGet: GatewayRequest {
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         find(account: account, container: container) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
-            case .success(nil): fail(SwiftError(404))
+            case .success(nil): fail(OperationError(.notFound))
             case .success(let facts?):
                 var xml = XMLWriter("VersioningConfiguration")
                 if facts.hasVersions { xml.add("Status", facts.versioning == .kept ? "Enabled" : "Suspended") }
@@ -352,12 +352,12 @@ final class S3VersioningPut: S3DocumentRequest {
     }
 
     private func change(_ metadata: [ObjectHead.Header], _ keepsVersions: Bool) {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
         TableRead.run(loop, target) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
-            case .state(let state) where !state.isLive: fail(SwiftError(404))
+            case .state(let state) where !state.isLive: fail(OperationError(.notFound))
             case .state(let state):
                 guard state.head.map({ Versioning($0).isArchive }) != true else {
                     return fail(S3Error(.invalidBucketState, "The container keeps its versions in another one."))

@@ -3,14 +3,7 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    /// The bucket's rules for pages of other sites.
-    var corsRules: CORSRules? {
-        item(S3Item.cors).flatMap { try? XMLElement.parse($0) }.flatMap { try? CORSRules($0) }
-    }
-}
-
-extension SwiftRequest {
+extension GatewayRequest {
     /// Lets a browser show the answer to a page of another site, where the bucket's rules allow that.
     func addS3CORS(to headers: inout ResponseHeaders) {
         guard head.contains(.origin), head.method != .options, let origin = head.value(of: "origin"),
@@ -35,9 +28,9 @@ extension SwiftRequest {
 }
 
 /// GetBucketCors.
-final class S3CORSGet: SwiftRequest {
+final class S3CORSGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let stored = bucket.item(S3Item.cors) else { return fail(S3Error(.noSuchCORSConfiguration)) }
             respond(ByteBuffer(bytes: stored))
@@ -59,12 +52,12 @@ final class S3CORSPut: S3DocumentRequest {
 }
 
 /// DeleteBucketCors.
-final class S3CORSDelete: SwiftRequest {
+final class S3CORSDelete: GatewayRequest {
     override func run() { change(S3Item.cors, []) { [self] in respond(.noContent, headers()) } }
 }
 
 /// What a browser asks before a page of another site may do something.
-final class S3Preflight: SwiftRequest {
+final class S3Preflight: GatewayRequest {
     override func run() {
         guard let origin = head.value(of: "origin"), let method = head.value(of: "access-control-request-method") else {
             return fail(S3Error(.badRequest, "Insufficient information. Origin request header needed."))

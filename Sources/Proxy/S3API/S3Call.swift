@@ -76,24 +76,22 @@ final class S3Call {
     }
 
     /// An error of the operations that both APIs share.
-    func error(for error: SwiftError, of request: SwiftRequest) -> S3Error {
+    func error(for error: OperationError, of request: GatewayRequest) -> S3Error {
         let message = error.text.map { String(decoding: $0, as: UTF8.self) }
-        return switch error.status {
-        case 401, 403: S3Error(.accessDenied)
-        case 404: missing(knowsBucket: request.facts != nil)
-        case 405: S3Error(.methodNotAllowed)
-        case 408: S3Error(.requestTimeout)
-        case 409: S3Error(.operationAborted, message)
-        case 411: S3Error(.missingContentLength)
-        case 412: S3Error(.preconditionFailed)
-        case 413: S3Error(.entityTooLarge, message)
-        case 416: S3Error(.invalidRange)
-        case 422: S3Error(.badDigest)
-        case 429, 498: S3Error(.slowDown)
-        case 497: S3Error(.accessDenied, message)
-        case 500: S3Error(.internalError)
-        case 501...: S3Error(.serviceUnavailable)
-        default: S3Error(.invalidArgument, message)
+        return switch error.kind {
+        case .unauthenticated, .forbidden: S3Error(.accessDenied)
+        case .notFound: missing(knowsBucket: request.facts != nil)
+        case .methodNotAllowed: S3Error(.methodNotAllowed)
+        case .conflict: S3Error(.operationAborted, message)
+        case .lengthRequired: S3Error(.missingContentLength)
+        case .preconditionFailed: S3Error(.preconditionFailed)
+        case .tooLarge: S3Error(.entityTooLarge, message)
+        case .invalidRange: S3Error(.invalidRange)
+        case .checksumMismatch: S3Error(.badDigest)
+        case .rateLimited: S3Error(.slowDown)
+        case .accountBlocked: S3Error(.accessDenied, message)
+        case .notImplemented, .unavailable: S3Error(.serviceUnavailable)
+        case .invalid, .notAcceptable, .superseded: S3Error(.invalidArgument, message)
         }
     }
 
@@ -132,7 +130,7 @@ extension CallSignature {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// - Parameter headers: what is told beside the usual.
     func fail(_ error: S3Error, _ headers: ResponseHeaders? = nil) {
         guard !isAnswered else { return }
@@ -151,12 +149,5 @@ extension SwiftRequest {
         var headers = headers()
         headers.append("Content-Type", "application/xml")
         respond(.ok, headers, body: xml)
-    }
-}
-
-extension SwiftTimestamp {
-    /// `2009-10-12T17:50:30.000Z`, as S3's documents have it: the second that `Last-Modified` shows.
-    static func s3(_ ticks: UInt64) -> [UInt8] {
-        Array(iso(UInt64(clamping: ceilingSeconds(ticks)) * ticksPerSecond).dropLast(3)) + [UInt8(ascii: "Z")]
     }
 }

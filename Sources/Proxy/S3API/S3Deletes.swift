@@ -13,7 +13,7 @@ struct S3Deletion {
         var isMark = false
     }
 
-    let request: SwiftRequest
+    let request: GatewayRequest
     let target: ObjectTarget
     let condition: DeleteCondition
     /// Whether it may be a version that governance locks.
@@ -235,13 +235,14 @@ final class S3ObjectsDelete: S3DocumentRequest {
     private var mayWrite = false
 
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         let question = Authorization.Question(
             action: .write, target: .object, account: account, referrer: head.value(of: "referer"))
         reach(question, container: container) { [self] result in
             switch result {
             case .failure(let error)
-            where (error.status != 401 && error.status != 403) || (facts?.policy == nil && s3?.policies == nil):
+            where (error.kind != .unauthenticated && error.kind != .forbidden)
+                || (facts?.policy == nil && s3?.policies == nil):
                 fail(error)
             case .failure: readBody()
             case .success:
@@ -293,7 +294,7 @@ final class S3ObjectsDelete: S3DocumentRequest {
 
     private func delete(_ item: Item, then: @escaping (Result<S3Deletion.Done, S3Error>) -> Void) {
         guard !isGone else { return then(.failure(S3Error(.internalError))) }
-        guard item.key.count <= api.constraints.maxObjectNameLength else {
+        guard item.key.count <= gateway.constraints.maxObjectNameLength else {
             return then(.failure(S3Error(.keyTooLongError)))
         }
         guard !item.key.contains(0), let facts else { return then(.failure(S3Error(.invalidArgument))) }

@@ -6,10 +6,6 @@ import StorageWire
 
 /// The headers that speak of encryption.
 extension Encryption {
-    private static let longestName = 2048
-    /// Of the key for clients that name none.
-    static let ownKeyName = Array("aws/s3".utf8)
-
     /// How a new object is to be encrypted; `nil` when the client says nothing.
     ///
     /// - Throws: `InvalidArgument`
@@ -37,22 +33,6 @@ extension Encryption {
             return nil
         }
         try self.init(method: method, name: name)
-    }
-
-    /// - Parameter name: of a key; the store's own without it.
-    init(method: [UInt8], name: [UInt8]?) throws(S3Error) {
-        if method.equals("AES256"), name == nil {
-            self = .store
-        } else if method.equals("aws:kms"), name?.count ?? 0 <= Self.longestName {
-            self = .named(name ?? Self.ownKeyName)
-        } else {
-            throw S3Error(
-                .invalidArgument, "The encryption method specified is not supported",
-                details: [
-                    S3Error.Detail("ArgumentName", "x-amz-server-side-encryption".utf8),
-                    S3Error.Detail("ArgumentValue", method),
-                ])
-        }
     }
 }
 
@@ -123,22 +103,7 @@ extension ResponseHeaders {
     }
 }
 
-extension TableHead {
-    /// How new objects are encrypted if nobody says so.
-    var encryption: Encryption? {
-        guard let words = item(S3Item.encryption)?.split(separator: 32).map({ Array($0) }), let method = words.first
-        else { return nil }
-        return try? Encryption(method: method, name: words.count > 1 ? ByteText.bytes(hex: words[1]) : nil)
-    }
-
-    /// Whether the bucket takes no new object that is encrypted so.
-    func blocks(_ encryption: Encryption?) -> Bool {
-        guard case .customer? = encryption else { return false }
-        return item(S3Item.blockedEncryption)?.equals("SSE-C") ?? false
-    }
-}
-
-extension SwiftRequest {
+extension GatewayRequest {
     /// How the client wants what he writes to be encrypted; `nil` when he says nothing.
     ///
     /// - Throws: `InvalidArgument`; `AccessDenied` where the bucket does not take that.
@@ -152,9 +117,9 @@ extension SwiftRequest {
 }
 
 /// GetBucketEncryption.
-final class S3EncryptionGet: SwiftRequest {
+final class S3EncryptionGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             let blocked = bucket.item(S3Item.blockedEncryption)
             guard bucket.encryption != nil || blocked != nil else {
@@ -212,7 +177,7 @@ final class S3EncryptionPut: S3DocumentRequest {
 }
 
 /// DeleteBucketEncryption.
-final class S3EncryptionDelete: SwiftRequest {
+final class S3EncryptionDelete: GatewayRequest {
     override func run() {
         let blocked = ObjectHead.Header(name: S3Item.blockedEncryption, value: [])
         change(S3Item.encryption, [], beside: [blocked]) { [self] in respond(.noContent, headers()) }

@@ -6,7 +6,7 @@ import StorageWire
 
 /// Takes requests of the S3 API to their handlers: what is named, who has signed it, which account the bucket is in, what the sender may do.
 struct S3Entry {
-    let api: SwiftAPI
+    let gateway: Gateway
 
     /// Whether a request is one of the S3 API by its signature. Those without one are only known by their path, which is none of the Swift API.
     static func isMeant(by head: RequestHead) -> Bool {
@@ -42,11 +42,12 @@ struct S3Entry {
     /// - Parameter bucket: that the host names; the path is the key then.
     func accept(
         _ received: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, bucket: [UInt8]? = nil
-    ) -> SwiftRequest {
-        let transactionID = api.transactionID(extra: nil)
-        func make(_ handler: SwiftRequest.Type, _ head: RequestHead, _ call: S3Call) -> SwiftRequest {
+    ) -> GatewayRequest {
+        let transactionID = gateway.transactionID(extra: nil)
+        func make(_ handler: GatewayRequest.Type, _ head: RequestHead, _ call: S3Call) -> GatewayRequest {
             let request = handler.init(
-                api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
+                gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
+                endpoint: .info)
             request.s3 = call
             return request
         }
@@ -79,7 +80,7 @@ struct S3Entry {
             request.enter(operation)
             return request
         } catch {
-            let request = make(SwiftRequest.self, received, named ?? S3Call())
+            let request = make(GatewayRequest.self, received, named ?? S3Call())
             request.failWithCORS(error)
             return request
         }
@@ -93,11 +94,11 @@ struct S3Entry {
         let end = UInt8(ascii: "?")
         if let bucket {
             let path = [UInt8(ascii: "/")] + bucket + head.pathAndQuery.prefix { $0 != end }
-            return S3Call(address: try S3Address(path: path, constraints: api.constraints), parameters: parameters)
+            return S3Call(address: try S3Address(path: path, constraints: gateway.constraints), parameters: parameters)
         }
         let address = head.withPathAndQuery { target in
             let path = UnsafeRawBufferPointer(rebasing: target[..<(target.firstIndex(of: end) ?? target.count)])
-            return Result { () throws(S3Error) in try S3Address(path: path, constraints: api.constraints) }
+            return Result { () throws(S3Error) in try S3Address(path: path, constraints: gateway.constraints) }
         }
         return S3Call(address: try address.get(), parameters: parameters)
     }
@@ -105,14 +106,15 @@ struct S3Entry {
     /// - Parameter bucket: whose website it is.
     func acceptSite(
         _ head: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, bucket: [UInt8]
-    ) -> SwiftRequest {
+    ) -> GatewayRequest {
         let request = S3SiteGet(
-            api: api, loop: loop, head: head, exchange: exchange, transactionID: api.transactionID(extra: nil),
+            gateway: gateway, loop: loop, head: head, exchange: exchange,
+            transactionID: gateway.transactionID(extra: nil),
             endpoint: .info)
         request.s3 = S3Call()
         do throws(S3Error) {
             let path = [UInt8(ascii: "/")] + bucket + head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }
-            request.s3?.address = try S3Address(path: path, constraints: api.constraints)
+            request.s3?.address = try S3Address(path: path, constraints: gateway.constraints)
             request.enterSite(bucket)
         } catch {
             request.fail(error)
@@ -123,15 +125,15 @@ struct S3Entry {
     private func identify(
         _ call: S3Call, _ head: RequestHead, _ bucket: [UInt8]?, _ loop: ProxyLoop
     ) throws(S3Error) {
-        guard !loop.signers.identify(call, head, api) else { return }
+        guard !loop.signers.identify(call, head, gateway) else { return }
         let request = SignableRequest(head)
-        guard let signature = try S3Signature(request, bucketOfHost: bucket, now: api.now()) else { return }
+        guard let signature = try S3Signature(request, bucketOfHost: bucket, now: gateway.now()) else { return }
         let token =
             head.value(of: "x-amz-security-token")
             ?? call.parameters.all(from: "x-amz-security-token").first?.value
-        let revision = api.users.revision(now: api.now())
-        try call.identify(by: signature, token: token, api)
-        loop.signers.remember(call, head, api, revision: revision)
+        let revision = gateway.users.revision(now: gateway.now())
+        try call.identify(by: signature, token: token, gateway)
+        loop.signers.remember(call, head, gateway, revision: revision)
     }
 }
 
@@ -144,7 +146,7 @@ extension SignableRequest {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Finds the account of the bucket, and runs the request if its sender may do what it wants.
     fileprivate func enter(_ operation: S3Operation) {
         guard let s3 else { return }
@@ -183,7 +185,7 @@ extension SwiftRequest {
 
     private func admit(_ bucket: ContainerFacts, _ name: StaticString?, _ entry: S3Operation.Entry) {
         let (account, container) = (bucket.head.account, bucket.head.container)
-        let place: SwiftEndpoint =
+        let place: GatewayEndpoint =
             s3?.address.key.map { .object(account: account, container: container, object: $0) }
             ?? .container(account: account, container: container)
         admit(to: place) {
@@ -219,7 +221,7 @@ extension SwiftRequest {
     }
 
     /// Goes on with what is known now to be meant, if operators let it.
-    private func admit(to place: SwiftEndpoint, then: () -> Void) {
+    private func admit(to place: GatewayEndpoint, then: () -> Void) {
         endpoint = place
         if let refusal = loop.settings?.refusal(of: self) { fail(refusal) } else { then() }
     }
@@ -247,14 +249,14 @@ extension SwiftRequest {
         findBucket(bucket) { [self] result in
             switch result {
             case .success(let facts?): then(facts)
-            case .success(nil): fail(SwiftError(404))
+            case .success(nil): fail(OperationError(.notFound))
             case .failure(let error): fail(error)
             }
         }
     }
 
     /// The bucket of a name: the sender's own container first, whoever has the name otherwise.
-    func findBucket(_ name: [UInt8], then: @escaping (Result<ContainerFacts?, SwiftError>) -> Void) {
+    func findBucket(_ name: [UInt8], then: @escaping (Result<ContainerFacts?, OperationError>) -> Void) {
         func look(in account: [UInt8], otherwise: @escaping () -> Void) {
             find(account: account, container: name) { [self] result in
                 switch result {
@@ -262,7 +264,7 @@ extension SwiftRequest {
                 case .success(nil): otherwise()
                 case .failure(let failure):
                     log(failure)
-                    then(.failure(SwiftError(503)))
+                    then(.failure(OperationError(.unavailable)))
                 }
             }
         }

@@ -134,7 +134,7 @@ final class S3FormPost: ObjectRequest {
         guard let key = form.value(of: "key"), !key.isEmpty else {
             throw S3Error(.invalidArgument, "Bucket POST must contain a field named 'key'.")
         }
-        guard key.count <= api.constraints.maxObjectNameLength, key.isUTF8, !key.contains(0) else {
+        guard key.count <= gateway.constraints.maxObjectNameLength, key.isUTF8, !key.contains(0) else {
             throw S3Error(.keyTooLongError)
         }
         self.key = key
@@ -148,9 +148,9 @@ final class S3FormPost: ObjectRequest {
     /// The policy counts if it is signed, and without one whoever may write into the bucket.
     private func identify() throws(S3Error) {
         guard let signature = try form.signature() else { return }
-        try s3?.identify(by: signature, token: form.value(of: "x-amz-security-token"), api)
+        try s3?.identify(by: signature, token: form.value(of: "x-amz-security-token"), gateway)
         let policy = try form.policy()
-        try policy.check(form, bucket: s3?.address.bucket ?? [], now: api.now())
+        try policy.check(form, bucket: s3?.address.bucket ?? [], now: gateway.now())
         lengths = policy.lengths
         identity = s3?.identity
     }
@@ -197,13 +197,13 @@ final class S3FormPost: ObjectRequest {
     }
 
     /// The fields were judged by what was known of the bucket before they came.
-    private func reachAfterFields(_ name: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+    private func reachAfterFields(_ name: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         confirmFacts { [self] in reach(name, .write, length: 0, then: then) }
     }
 
     /// - Parameter then: is given the locks and the access list that the object is to have.
     private func consultPolicyOnRest(_ fields: [MetadataItem], then: @escaping ([MetadataItem]) -> Void) {
-        guard let facts else { return fail(SwiftError(404)) }
+        guard let facts else { return fail(OperationError(.notFound)) }
         consultPolicy("s3:PutObject", facts, key: key) { [self] verdict in
             if verdict == .allowed { s3?.isLetIn = true }
             consultPolicyOnRest(of: facts, key: key) { [self] in
@@ -223,7 +223,7 @@ final class S3FormPost: ObjectRequest {
         let upload = ObjectUpload.make(
             loop, target, metadata, expectedLength: -1,
             accepts: { [self] etag, size in
-                api.metrics.bytesIn.add(UInt64(clamping: size))
+                gateway.metrics.bytesIn.add(UInt64(clamping: size))
                 return description?.md5.map { $0 == etag } ?? true
             },
             amend: { [self] metadata in
@@ -251,7 +251,7 @@ final class S3FormPost: ObjectRequest {
         let bucket = s3?.address.bucket ?? []
         let location = url(ofBucket: bucket, key: key)
         var headers = headers()
-        headers.append("ETag", bytes: ManifestStore.quoted(etag))
+        headers.append("ETag", bytes: Preconditions.quoted(etag))
         headers.append("Location", bytes: location)
         checksum?.add(to: &headers)
         if let redirect = redirect(bucket, etag) {
@@ -266,7 +266,7 @@ final class S3FormPost: ObjectRequest {
             xml.add("Location", location)
             xml.add("Bucket", bucket)
             xml.add("Key", key)
-            xml.add("ETag", ManifestStore.quoted(etag))
+            xml.add("ETag", Preconditions.quoted(etag))
             headers.append("Content-Type", "application/xml")
             respond(.created, headers, body: xml.finish())
         default: respond(.noContent, headers)
@@ -279,7 +279,7 @@ final class S3FormPost: ObjectRequest {
             address.hasPrefixIgnoringCase("http://") || address.hasPrefixIgnoringCase("https://"),
             address.allSatisfy({ $0 > 32 && $0 != 127 })
         else { return nil }
-        let quoted = PercentEncoding.encoded(ManifestStore.quoted(etag))
+        let quoted = PercentEncoding.encoded(Preconditions.quoted(etag))
         let mark = address.contains(UInt8(ascii: "?")) ? "&" : "?"
         return address + Array("\(mark)bucket=".utf8) + PercentEncoding.encoded(bucket) + Array("&key=".utf8)
             + PercentEncoding.encoded(key) + Array("&etag=".utf8) + quoted

@@ -3,21 +3,14 @@ import HTTPServer
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    /// The lists of its objects that the owner of the bucket wants.
-    var inventories: [InventoryConfiguration] {
-        item(S3Item.inventory).map { InventoryConfiguration.all(stored: $0) } ?? []
-    }
-}
-
 extension S3Call {
     fileprivate var inventoryID: [UInt8]? { parameters.value(of: "id").map { Array($0) } }
 }
 
 /// GetBucketInventoryConfiguration, and without an id ListBucketInventoryConfigurations.
-final class S3InventoryGet: SwiftRequest {
+final class S3InventoryGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let id = s3?.inventoryID else {
                 var xml = XMLWriter("ListInventoryConfigurationsResult")
@@ -43,7 +36,8 @@ final class S3InventoryPut: S3DocumentRequest {
             throw S3Error(.invalidArgument, "The id of the request is not that of the configuration")
         }
         let place = InventoryTable(bucket: container, configuration: inventory).place
-        guard place.count + InventoryTable.longestName <= api.constraints.maxObjectNameLength, !place.contains(0) else {
+        guard place.count + InventoryTable.longestName <= gateway.constraints.maxObjectNameLength, !place.contains(0)
+        else {
             throw S3Error(.invalidArgument, "The prefix of the destination is too long")
         }
         findBucket(inventory.bucket) { [self] result in
@@ -80,9 +74,9 @@ final class S3InventoryPut: S3DocumentRequest {
 }
 
 /// DeleteBucketInventoryConfiguration.
-final class S3InventoryDelete: SwiftRequest {
+final class S3InventoryDelete: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             let id = s3?.inventoryID
             let rest = bucket.inventories.filter { $0.id != id }

@@ -12,14 +12,14 @@ final class S3KeepAlive {
     /// Intervals for which the headers are held back while the ID of a new version is not known.
     private static let maximumDelays = 1
 
-    private weak var request: SwiftRequest?
+    private weak var request: GatewayRequest?
     private let headers: () -> (headers: ResponseHeaders, isComplete: Bool)?
     private var timer: Scheduled<Void>?
     private var delays = 0
     private var hasBegun = false
 
     /// - Parameter headers: those of the response as far as they are known. Must not hold the request strongly.
-    init(_ request: SwiftRequest, headers: @escaping () -> (headers: ResponseHeaders, isComplete: Bool)?) {
+    init(_ request: GatewayRequest, headers: @escaping () -> (headers: ResponseHeaders, isComplete: Bool)?) {
         self.request = request
         self.headers = headers
         schedule()
@@ -64,7 +64,7 @@ final class S3KeepAlive {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// The headers for an early response to a request that creates an object.
     ///
     /// - Parameter pending: the version that is being written, if that is known yet.

@@ -3,15 +3,6 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    /// When objects of the bucket go by themselves.
-    var lifecycle: LifecycleRules? {
-        var rules = item(S3Item.lifecycle).flatMap { try? XMLElement.parse($0) }.map { LifecycleRules(stored: $0) }
-        if item(S3Item.smallObjectsStay) != nil { rules?.smallestMoved = 128 << 10 }
-        return rules
-    }
-}
-
 extension LifecycleRules {
     /// Tells when an object goes (`x-amz-expiration`), if it does.
     func announce(_ item: Item, tags: TagSet, in headers: inout ResponseHeaders) {
@@ -38,9 +29,9 @@ private enum SmallObjects {
 }
 
 /// GetBucketLifecycleConfiguration.
-final class S3LifecycleGet: SwiftRequest {
+final class S3LifecycleGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let stored = bucket.item(S3Item.lifecycle) else {
                 return fail(S3Error(.noSuchLifecycleConfiguration))
@@ -82,6 +73,6 @@ final class S3LifecyclePut: S3DocumentRequest {
 }
 
 /// DeleteBucketLifecycle.
-final class S3LifecycleDelete: SwiftRequest {
+final class S3LifecycleDelete: GatewayRequest {
     override func run() { change(S3Item.lifecycle, []) { [self] in respond(.noContent, headers()) } }
 }

@@ -29,7 +29,7 @@ struct S3NameEncoding {
 
 /// What a listing of a bucket is asked for.
 struct S3ListQuery {
-    static let mostKeys = 1000
+    static let mostKeys = Constraints.maxS3Listing
 
     let prefix: [UInt8]
     let delimiter: [UInt8]
@@ -77,7 +77,7 @@ struct S3ListQuery {
 }
 
 /// ListObjects, in both versions.
-final class S3ObjectList: SwiftRequest {
+final class S3ObjectList: GatewayRequest {
     override var mayGoOnUncertain: Bool { true }
 
     private struct Page {
@@ -89,7 +89,9 @@ final class S3ObjectList: SwiftRequest {
     }
 
     override func run() {
-        guard let account, let container, let parameters = s3?.parameters else { return fail(SwiftError(404)) }
+        guard let account, let container, let parameters = s3?.parameters else {
+            return fail(OperationError(.notFound))
+        }
         do throws(S3Error) {
             let query = try S3ListQuery(parameters)
             let isSecond = parameters.value(of: "list-type")?.equals("2") ?? false
@@ -119,7 +121,7 @@ final class S3ObjectList: SwiftRequest {
     private func answer(_ state: TableState, _ entries: ByteBuffer, _ page: Page) {
         guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
         guard state.isLive, let table = state.head, let parameters = s3?.parameters else {
-            return fail(SwiftError(404))
+            return fail(OperationError(.notFound))
         }
         let limit = page.query.limit
         let encoding = page.query.encoding
@@ -132,7 +134,7 @@ final class S3ObjectList: SwiftRequest {
         xml.add("MaxKeys", limit)
         if !page.query.delimiter.isEmpty { xml.add("Delimiter", encoding(page.query.delimiter)) }
         encoding.add(to: &xml)
-        let isReadable = ListingQuery.forEachEntry(of: entries) { entry in
+        let isReadable = ListingEntry.forEach(in: entries) { entry in
             guard rows + prefixes.count < limit else {
                 rows += 1
                 return
@@ -173,29 +175,20 @@ extension XMLWriter {
     mutating func add(_ row: TableRow, in cluster: Cluster) {
         let type = StoredType((try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
         add("LastModified", SwiftTimestamp.s3((type.modified ?? row.timestamp).ticks))
-        add("ETag", ManifestStore.quoted(row.visibleETag))
+        add("ETag", Preconditions.quoted(row.visibleETag))
         if let kind = type.checksum { add(kind) }
         add("Size", type.link?.size ?? type.size(of: row.bytes))
         add("StorageClass", cluster.storageClass(of: type))
     }
 }
 
-extension TableRow {
-    /// What readers of the object get as its ETag, without quotes.
-    var visibleETag: [UInt8] {
-        let value = try? ObjectRowValue(decoding: value)
-        let type = StoredType(value?.contentType ?? [])
-        let link = type.link?.largeETag ?? type.link?.etag
-        return type.whole?.etag ?? type.version?.largeETag ?? type.version?.etag ?? link
-            ?? ByteText.hex(value?.etag ?? [])
-    }
-}
-
 /// ListObjectVersions.
-final class S3VersionList: SwiftRequest {
+final class S3VersionList: GatewayRequest {
     override func run() {
-        guard let account, let container, let parameters = s3?.parameters else { return fail(SwiftError(404)) }
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard let account, let container, let parameters = s3?.parameters else {
+            return fail(OperationError(.notFound))
+        }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         do throws(S3Error) {
             let query = try S3ListQuery(parameters)
             let marker = try marker(parameters, query)
@@ -216,11 +209,11 @@ final class S3VersionList: SwiftRequest {
     private func findNull(
         of key: [UInt8], _ account: [UInt8], _ container: [UInt8], then: @escaping (VersionChoice?) -> Void
     ) {
-        guard key.count <= api.constraints.maxObjectNameLength, !key.contains(0) else { return then(nil) }
+        guard key.count <= gateway.constraints.maxObjectNameLength, !key.contains(0) else { return then(nil) }
         find(account: account, container: container) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
-            case .success(nil): fail(SwiftError(404))
+            case .success(nil): fail(OperationError(.notFound))
             case .success(let facts?): resolve(.unversioned, of: key, in: facts, then: then)
             }
         }
@@ -268,7 +261,7 @@ final class S3VersionList: SwiftRequest {
     }
 
     private func answer(_ state: TableState, _ items: [VersionListing.Item], _ query: S3ListQuery) {
-        guard let table = state.head, let parameters = s3?.parameters else { return fail(SwiftError(404)) }
+        guard let table = state.head, let parameters = s3?.parameters else { return fail(OperationError(.notFound)) }
         let encoding = query.encoding
         let isPartial = items.count > query.limit && query.limit > 0
         var xml = XMLWriter("ListVersionsResult", capacity: 1024 + items.count * 400)

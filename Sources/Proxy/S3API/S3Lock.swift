@@ -6,16 +6,6 @@ import StorageWire
 
 /// Object lock: versions that may not be deleted, by either API, until a time or for as long as somebody says so.
 extension ObjectHead {
-    var retention: Retention? { item(S3Item.retention).flatMap { Retention(stored: $0) } }
-    var isHeld: Bool { item(S3Item.legalHold)?.equals("ON") ?? false }
-
-    /// - Parameters:
-    ///   - bypassing: whether whoever deletes it may end what governance wants.
-    ///   - now: seconds since 1970.
-    func isLocked(bypassing: Bool, now: Int64) -> Bool {
-        isHeld || retention.map { !$0.allows(nil, bypassesGovernance: bypassing, now: now) } ?? false
-    }
-
     /// The same object without an end: what is locked does not expire.
     fileprivate var lasting: ObjectHead {
         var object = self
@@ -40,18 +30,9 @@ extension Retention {
     }
 }
 
-extension SwiftTimestamp {
-    static func s3(seconds: Int64) -> [UInt8] { s3(UInt64(clamping: seconds) * ticksPerSecond) }
-}
-
-extension TableHead {
-    /// `nil`: nothing is locked in the bucket.
-    var lock: LockConfiguration? { item(S3Item.lock).map { LockConfiguration(stored: $0) } }
-}
-
-extension SwiftRequest {
+extension GatewayRequest {
     /// Seconds since 1970.
-    var seconds: Int64 { Int64(clamping: api.now()) }
+    var seconds: Int64 { Int64(clamping: gateway.now()) }
 
     /// The locks that a new object is to have, by the headers of the request or the fields of a form.
     func locks(_ fields: some HeaderFields) throws(S3Error) -> [MetadataItem] {
@@ -79,9 +60,9 @@ extension SwiftRequest {
 }
 
 /// GetObjectLockConfiguration.
-final class S3LockGet: SwiftRequest {
+final class S3LockGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard var xml = bucket.lock?.document else { return fail(S3Error(.objectLockConfigurationNotFoundError)) }
             respond(xml.finish())
@@ -169,7 +150,7 @@ final class S3LegalHoldPut: S3DocumentRequest {
         s3?.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
         consultPolicyAsOwner("PutObjectLegalHold") { [self] in
             changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
-                if isFound { respond(.ok, headers()) } else { fail(SwiftError(404)) }
+                if isFound { respond(.ok, headers()) } else { fail(OperationError(.notFound)) }
             }
         }
     }

@@ -2,14 +2,10 @@ import HTTPServer
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    var logging: LoggingConfiguration? { item(S3Item.logging).flatMap { LoggingConfiguration(stored: $0) } }
-}
-
 /// GetBucketLogging.
-final class S3LoggingGet: SwiftRequest {
+final class S3LoggingGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             var xml = XMLWriter("BucketLoggingStatus")
             if let logging = bucket.logging { xml.add(logging) }

@@ -107,7 +107,7 @@ extension ObjectMetadata {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// The metadata of a new object, which may name any storage class of this cluster that is not deprecated.
     func givenMetadata(_ fields: some HeaderFields) throws(S3Error) -> ObjectMetadata {
         try ObjectMetadata(s3: fields) { name in

@@ -3,17 +3,10 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    /// Who hears of what happens to objects of the bucket.
-    var notifications: NotificationRules? {
-        item(S3Item.notifications).flatMap { try? XMLElement.parse($0) }.flatMap { try? NotificationRules($0) }
-    }
-}
-
 /// GetBucketNotificationConfiguration.
-final class S3NotificationsGet: SwiftRequest {
+final class S3NotificationsGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             var none = XMLWriter("NotificationConfiguration")
             respond(bucket.notifications?.document.written() ?? none.finish())

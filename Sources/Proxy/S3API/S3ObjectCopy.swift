@@ -50,7 +50,7 @@ class S3ObjectCopy: ObjectCopy {
     final func start() {
         guard let s3 else { return }
         do throws(S3Error) {
-            let source = try CopySource(head, constraints: api.constraints)
+            let source = try CopySource(head, constraints: gateway.constraints)
             if !isPart, let range = head.value(of: "range") {
                 throw S3Error(
                     .invalidArgument, "RANGE is not supported in Copy!",
@@ -135,7 +135,7 @@ class S3ObjectCopy: ObjectCopy {
         }
     }
 
-    override func reachSource(_ source: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+    override func reachSource(_ source: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         reachReadable(source, then: then)
     }
 
@@ -146,7 +146,7 @@ class S3ObjectCopy: ObjectCopy {
         return ObjectName(account: account, container: container, object: object)
     }
 
-    override func metadata(of object: ObjectHead, keepsManifest: Bool) throws(SwiftError) -> ObjectMetadata {
+    override func metadata(of object: ObjectHead, keepsManifest: Bool) throws(OperationError) -> ObjectMetadata {
         let kept = object.headers.filter { MetadataItem(name: $0.name, value: $0.value).s3 != nil }
         var metadata =
             given
@@ -209,7 +209,7 @@ class S3ObjectCopy: ObjectCopy {
         return Preconditions(conditions).evaluateInOrder(etag: etag, timestamp: timestamp.ticks) == .proceed
     }
 
-    override func range(of view: ObjectView) throws(SwiftError) -> Range<UInt64>? { nil }
+    override func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? { nil }
 
     /// Whether the copy is a part of an upload, and no object.
     var isPart: Bool { false }
@@ -217,7 +217,7 @@ class S3ObjectCopy: ObjectCopy {
     override func created(_ timestamp: Timestamp, _ etag: [UInt8]) {
         var xml = XMLWriter(isPart ? "CopyPartResult" : "CopyObjectResult")
         xml.add("LastModified", SwiftTimestamp.s3(timestamp.ticks))
-        xml.add("ETag", ManifestStore.quoted(etag))
+        xml.add("ETag", Preconditions.quoted(etag))
         if let checksum {
             xml.add(checksum)
             if !isPart { xml.add("ChecksumType", "FULL_OBJECT") }

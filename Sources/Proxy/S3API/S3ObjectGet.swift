@@ -69,7 +69,7 @@ class S3ObjectGet: ObjectGet {
     override func missing() {
         // Whoever may not list the bucket learns nothing of what is in it.
         guard mayList else {
-            fail(SwiftError(403))
+            fail(S3Error(.accessDenied))
             return finish()
         }
         var headers = headers()
@@ -99,7 +99,9 @@ class S3ObjectGet: ObjectGet {
 
     /// Tells an object that was deleted from one that never was, in a bucket that keeps versions.
     private func findMark() {
-        guard case .object(let account, let container, let key) = endpoint else { return self.fail(SwiftError(404)) }
+        guard case .object(let account, let container, let key) = endpoint else {
+            return self.fail(OperationError(.notFound))
+        }
         func fail(isMark: Bool) {
             var headers = headers()
             headers.append("x-amz-delete-marker", isMark ? "true" : "false")
@@ -130,7 +132,7 @@ class S3ObjectGet: ObjectGet {
 
     override func answer(_ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply) {
         guard !isGrantNeeded || mayRead(object, in: facts?.head) else {
-            fail(SwiftError(403))
+            fail(S3Error(.accessDenied))
             return finish()
         }
         guard !isSentAway(object) else { return }
@@ -168,7 +170,7 @@ class S3ObjectGet: ObjectGet {
     /// Only what RFC 9110 15.4.5 wants: of a checksum clients would look for the body.
     override func unchanged(_ headers: ResponseHeaders, _ view: ObjectView, _ timestamp: Timestamp) {
         var short = self.headers()
-        short.append("ETag", bytes: ManifestStore.quoted(view.etag))
+        short.append("ETag", bytes: Preconditions.quoted(view.etag))
         for line in headers.bytes.readableBytesView.split(separator: UInt8(ascii: "\n")) {
             let name = line.prefix { $0 != UInt8(ascii: ":") }
             guard name.equals("Cache-Control") || name.equals("Expires") else { continue }
@@ -207,7 +209,7 @@ class S3ObjectGet: ObjectGet {
         if parameters.isEmpty || !parameters.contains("response-content-type") {
             view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         }
-        if !view.etag.isEmpty { headers.append("ETag", bytes: ManifestStore.quoted(view.etag)) }
+        if !view.etag.isEmpty { headers.append("ETag", bytes: Preconditions.quoted(view.etag)) }
         headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         headers.append("Accept-Ranges", "bytes")
         add(object, view, parameters, to: &headers)

@@ -114,7 +114,7 @@ class S3ObjectPut: ObjectPut {
     override func stored(_ timestamp: Timestamp, _ etag: [UInt8], _ size: Int64) {
         objectSize = UInt64(clamping: size)
         var headers = headers()
-        headers.append("ETag", bytes: ManifestStore.quoted(ByteText.hex(etag)))
+        headers.append("ETag", bytes: Preconditions.quoted(ByteText.hex(etag)))
         if let encryption { headers.add(encryption, askedBy: head) }
         shown?.add(to: &headers)
         if let rules = facts?.lifecycle, let key = s3?.address.key,
@@ -142,18 +142,12 @@ extension ObjectRequest {
     }
 }
 
-extension ObjectHead {
-    /// What readers get as the ETag, without quotes.
-    var visibleETag: [UInt8] {
-        let type = StoredType(contentType)
-        return type.whole?.etag ?? type.version?.largeETag ?? type.version?.etag ?? ByteText.hex(etag)
-    }
-}
-
 /// A request whose body is a document, or one that has none.
 class S3DocumentRequest: WholeBodyRequest {
     override var longestBody: Int { 1 << 20 }
-    override var tooLong: SwiftError { SwiftError(413, "The request body is longer than \(longestBody) bytes.") }
+    override var tooLong: OperationError {
+        OperationError(.tooLarge, "The request body is longer than \(longestBody) bytes.")
+    }
 
     /// Whether the body has to be protected by a checksum, as with everything that replaces or deletes much.
     var needsChecksum: Bool { false }

@@ -20,12 +20,12 @@ struct S3Operation {
         case open
     }
 
-    var handler: SwiftRequest.Type
+    var handler: GatewayRequest.Type
     var entry: Entry
     /// What policies of buckets call it (`s3:GetObject`); `nil`: they are not asked, or the request asks them itself.
     var action: StaticString?
 
-    init(_ handler: SwiftRequest.Type, _ entry: Entry, _ action: StaticString? = nil) {
+    init(_ handler: GatewayRequest.Type, _ entry: Entry, _ action: StaticString? = nil) {
         self.handler = handler
         self.entry = entry
         self.action = action

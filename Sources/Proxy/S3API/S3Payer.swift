@@ -5,7 +5,7 @@ import StorageWire
 /// Buckets whose requests others pay for. Nobody is charged here: whoever is not the owner has to say that he would pay, as Amazon wants it, so that tools that are made for such buckets find one.
 ///
 /// Source: Amazon S3 User Guide, "Using Requester Pays buckets".
-extension SwiftRequest {
+extension GatewayRequest {
     private static let requester = Array("Requester".utf8)
     static let unpaid = S3Error(.accessDenied, "The bucket is Requester Pays: send x-amz-request-payer")
 
@@ -32,9 +32,9 @@ extension SwiftRequest {
 }
 
 /// GetBucketRequestPayment.
-final class S3PayerGet: SwiftRequest {
+final class S3PayerGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in answerPayer(of: bucket) }
     }
 }
@@ -43,7 +43,7 @@ final class S3PayerGet: SwiftRequest {
 final class S3PayerPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         let payer = try payer(document)
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         change(S3Item.payer, payer) { [self] in respond(.ok, headers()) }
     }
 }

@@ -13,7 +13,7 @@ final class S3Payload {
     /// - Parameters:
     ///   - defaultAlgorithm: of the checksum, where the client names none.
     ///   - describesBody: whether checksums in the headers are the body's, and not those of an object that the request makes of others.
-    init(_ request: SwiftRequest, defaultAlgorithm: ChecksumAlgorithm? = nil, describesBody: Bool = true)
+    init(_ request: GatewayRequest, defaultAlgorithm: ChecksumAlgorithm? = nil, describesBody: Bool = true)
         throws(S3Error)
     {
         let signed = request.s3?.signed
@@ -25,7 +25,7 @@ final class S3Payload {
             contentLength: request.head.contentLength ?? 0)
         if description.payload.isChunked, let whole = signed?.whole {
             chunks = try ChunkedPayload(
-                description, of: whole.signature, secret: whole.secret, keys: request.api.signingKeys)
+                description, of: whole.signature, secret: whole.secret, keys: request.gateway.signingKeys)
         }
         check = BodyCheck(description, defaultAlgorithm: defaultAlgorithm)
     }

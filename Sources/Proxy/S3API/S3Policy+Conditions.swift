@@ -7,7 +7,7 @@ import StorageWire
 /// The condition keys that describe the connection, the signature and the kind of write.
 ///
 /// Source: Service Authorization Reference, "Condition keys for Amazon S3"; AWS global condition context keys.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Returns the value of a key, which is in lower case; `nil` if the request does not have it.
     func requestConditionValue(_ key: String, _ caller: PolicyCaller?) -> [UInt8]? {
         switch key {
@@ -19,7 +19,7 @@ extension SwiftRequest {
             return exchange.pipeline.flatMap { WebServerTLS.version(of: $0) }.map { Array($0.utf8) }
         case "s3:signatureage":
             guard let signed = s3?.signed, signed.isPresigned || self is S3FormPost else { return nil }
-            return signed.whole.map { Array("\($0.signature.age(now: Int64(clamping: api.now())))".utf8) }
+            return signed.whole.map { Array("\($0.signature.age(now: Int64(clamping: gateway.now())))".utf8) }
         // A form upload ignores these headers, and any other value of If-None-Match lets a write replace an object.
         case "s3:if-match" where self is S3FormPost, "s3:if-none-match" where self is S3FormPost: return nil
         case "s3:if-match": return head.value(of: "if-match").flatMap { $0.isEmpty ? nil : $0 }
@@ -36,7 +36,7 @@ extension SwiftRequest {
 
     /// Returns `s3:object-lock-remaining-retention-days` for a retain-until date. A day that has begun counts.
     func remainingRetentionDays(until date: [UInt8]) -> [UInt8]? {
-        Moment.seconds(date).map { Array("\((max($0 - Int64(clamping: api.now()), 0) + 86_399) / 86_400)".utf8) }
+        Moment.seconds(date).map { Array("\((max($0 - Int64(clamping: gateway.now()), 0) + 86_399) / 86_400)".utf8) }
     }
 
     /// The `UserId` of GetCallerIdentity.

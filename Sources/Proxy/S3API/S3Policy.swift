@@ -5,7 +5,7 @@ import S3Protocol
 import StorageWire
 
 /// Policies of buckets and of users, which are asked before everything else that gives rights. They count in the S3 API.
-extension SwiftRequest {
+extension GatewayRequest {
     /// What policies say of the request. Goes on unless they forbid it; what is allowed needs no other right.
     func consultPolicy(_ action: StaticString?, then: @escaping () -> Void) {
         guard let facts, let action, let s3, facts.policy != nil || s3.policies != nil else { return then() }
@@ -152,7 +152,7 @@ extension SwiftRequest {
     /// What policies say of reading or writing an object in any bucket; `nil` when they say nothing.
     func askPolicy(
         of place: ObjectName, _ action: Authorization.Action,
-        then: @escaping (Result<ContainerFacts, SwiftError>?) -> Void
+        then: @escaping (Result<ContainerFacts, OperationError>?) -> Void
     ) {
         guard let s3 else { return then(nil) }
         find(account: place.account, container: place.container) { [self] result in
@@ -161,7 +161,7 @@ extension SwiftRequest {
             consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : s3.sourceVersion) {
                 verdict in
                 switch verdict {
-                case .denied: then(.failure(SwiftError(403)))
+                case .denied: then(.failure(OperationError(.forbidden)))
                 case .allowed:
                     s3.alsoAllowed.insert(name)
                     then(.success(facts))
@@ -230,10 +230,10 @@ extension SwiftRequest {
 
     /// Who is not there can't be named: whoever got that name later would have the rights, and a denial with a slip in it would deny nothing.
     func check(principals: [NamedPrincipal]) throws(S3Error) {
-        let users = api.users.users(now: api.now()) { $0 }
+        let users = gateway.users.users(now: gateway.now()) { $0 }
         for (account, name) in principals {
             let short = Array(account.dropFirst(StorageAccount.resellerPrefix.count))
-            guard api.users.knows(storageAccount: account, now: api.now()),
+            guard gateway.users.knows(storageAccount: account, now: gateway.now()),
                 name.map({ (try? users.user(short, $0)) != nil }) ?? true
             else {
                 let shown = SavedText.quoted(account + (name.map { [UInt8(ascii: ":")] + $0 } ?? []))
@@ -254,7 +254,7 @@ extension SwiftRequest {
         case "aws:useragent": return head.value(of: "user-agent").map { [$0] }
         case "aws:securetransport": return one((isEncrypted ? "true" : "false").utf8)
         case "aws:currenttime": return [SwiftTimestamp.s3(timestampNow.ticks)]
-        case "aws:epochtime": return one("\(api.now())".utf8)
+        case "aws:epochtime": return one("\(gateway.now())".utf8)
         // With its path and without, as among principals.
         case "aws:principalarn": return caller.map { [s3?.signer?.user?.arn ?? $0.arn, $0.arn] }
         case "aws:principalaccount": return caller.map { [s3?.home ?? $0.home] }
@@ -347,7 +347,7 @@ final class S3PolicyPut: S3DocumentRequest {
         try check(principals: policy.named)
         let stored = BucketPolicy.storedText(text)
         readBucket { [self] bucket in
-            guard isOwner else { return fail(SwiftError(403)) }
+            guard isOwner else { return fail(S3Error(.accessDenied)) }
             guard !policy.isPublic || bucket.publicAccess?.blocksPolicy != true else {
                 return fail(S3Error(.accessDenied, "Public policies are blocked by the BlockPublicPolicy setting"))
             }
@@ -359,9 +359,9 @@ final class S3PolicyPut: S3DocumentRequest {
 }
 
 /// GetBucketPolicy.
-final class S3PolicyGet: SwiftRequest {
+final class S3PolicyGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let stored = bucket.item(S3Item.policy) else { return fail(S3Error(.noSuchBucketPolicy)) }
             var headers = headers()
@@ -372,9 +372,9 @@ final class S3PolicyGet: SwiftRequest {
 }
 
 /// GetBucketPolicyStatus: whether the policy of a bucket or its access control list opens it to everybody.
-final class S3PolicyStatus: SwiftRequest {
+final class S3PolicyStatus: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             let list = bucket.item(S3Item.accessControlList).map { bucket.counting(AccessControlList(stored: $0)) }
             var xml = XMLWriter("PolicyStatus")
@@ -382,13 +382,4 @@ final class S3PolicyStatus: SwiftRequest {
             respond(xml.finish())
         }
     }
-}
-
-extension TableHead {
-    /// What the owner of the bucket lets others do; `policy` is how the objects are stored.
-    var bucketPolicy: BucketPolicy? {
-        item(S3Item.policy).flatMap { try? BucketPolicy(stored: $0, bucket: container) }
-    }
-
-    var publicAccess: PublicAccessBlock? { item(S3Item.publicAccess).map { PublicAccessBlock(stored: $0) } }
 }

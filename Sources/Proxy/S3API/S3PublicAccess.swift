@@ -3,24 +3,7 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-/// Whether access lists count in a bucket (`OwnershipControls`). Objects belong to the owner of the bucket, whoever wrote them.
-enum ObjectOwnership: String {
-    case bucketOwnerEnforced = "BucketOwnerEnforced"
-    case bucketOwnerPreferred = "BucketOwnerPreferred"
-    case objectWriter = "ObjectWriter"
-
-    init?(_ text: [UInt8]) { self.init(rawValue: String(decoding: text, as: UTF8.self)) }
-}
-
 extension TableHead {
-    var ownership: ObjectOwnership? { item(S3Item.ownership).flatMap { ObjectOwnership($0) } }
-
-    /// The list of a bucket or an object, as far as the bucket lets it count.
-    func counting(_ list: AccessControlList) -> AccessControlList {
-        if ownership == .bucketOwnerEnforced { return .owned(by: account) }
-        return publicAccess?.ignoresACLs ?? false ? list.withoutPublicGrants : list
-    }
-
     /// Whether somebody may set a list in the bucket.
     ///
     /// - Throws: `AccessControlListNotSupported`, or `AccessDenied` for one that opens something to everybody where that is blocked.
@@ -35,9 +18,9 @@ extension TableHead {
 }
 
 /// GetPublicAccessBlock.
-final class S3PublicAccessGet: SwiftRequest {
+final class S3PublicAccessGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard var xml = bucket.publicAccess?.document else {
                 return fail(S3Error(.noSuchPublicAccessBlockConfiguration))
@@ -56,14 +39,14 @@ final class S3PublicAccessPut: S3DocumentRequest {
 }
 
 /// DeletePublicAccessBlock.
-final class S3PublicAccessDelete: SwiftRequest {
+final class S3PublicAccessDelete: GatewayRequest {
     override func run() { change(S3Item.publicAccess, []) { [self] in respond(.noContent, headers()) } }
 }
 
 /// GetBucketOwnershipControls.
-final class S3OwnershipGet: SwiftRequest {
+final class S3OwnershipGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let ownership = bucket.ownership else { return fail(S3Error(.ownershipControlsNotFoundError)) }
             var xml = XMLWriter("OwnershipControls")
@@ -90,11 +73,11 @@ final class S3OwnershipPut: S3DocumentRequest {
 }
 
 /// DeleteBucketOwnershipControls.
-final class S3OwnershipDelete: SwiftRequest {
+final class S3OwnershipDelete: GatewayRequest {
     override func run() { change(S3Item.ownership, []) { [self] in respond(.noContent, headers()) } }
 }
 
 /// DeleteBucketPolicy.
-final class S3PolicyDelete: SwiftRequest {
+final class S3PolicyDelete: GatewayRequest {
     override func run() { change(S3Item.policy, []) { [self] in respond(.noContent, headers()) } }
 }

@@ -3,17 +3,10 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    /// To which other buckets new objects are copied.
-    var replication: ReplicationRules? {
-        item(S3Item.replication).flatMap { try? XMLElement.parse($0) }.map { ReplicationRules(stored: $0) }
-    }
-}
-
 /// GetBucketReplication.
-final class S3ReplicationGet: SwiftRequest {
+final class S3ReplicationGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let rules = bucket.replication else { return fail(S3Error(.replicationConfigurationNotFoundError)) }
             respond(rules.document.written())
@@ -65,9 +58,9 @@ final class S3ReplicationPut: S3DocumentRequest {
 }
 
 /// DeleteBucketReplication.
-final class S3ReplicationDelete: SwiftRequest {
+final class S3ReplicationDelete: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         change(S3Item.replication, []) { [self] in respond(.noContent, headers()) }
     }
 }

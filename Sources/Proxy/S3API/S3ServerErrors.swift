@@ -19,7 +19,7 @@ extension S3Entry {
     func errorResponse(_ refusal: HTTPRequestError, head: RequestHead) -> ErrorResponse? {
         guard Self.isMeant(by: head) || Self.isFormUpload(head) || isUnsignedRequest(head) else { return nil }
         let error = S3Error(refusal: refusal.status, reason: refusal.reason.description)
-        let requestID = api.transactionID(extra: nil)
+        let requestID = gateway.transactionID(extra: nil)
         var headers = ResponseHeaders()
         headers.append("X-Trans-Id", bytes: requestID)
         headers.append("x-amz-request-id", bytes: requestID)

@@ -12,9 +12,9 @@ extension XMLWriter {
 }
 
 /// GetBucketTagging.
-final class S3BucketTags: SwiftRequest {
+final class S3BucketTags: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let stored = bucket.item(S3Item.tags) else { return fail(S3Error(.noSuchTagSet)) }
             respond(XMLWriter.tagging(stored))
@@ -31,7 +31,7 @@ final class S3BucketTagsPut: S3DocumentRequest {
 }
 
 /// DeleteBucketTagging.
-final class S3BucketTagsDelete: SwiftRequest {
+final class S3BucketTagsDelete: GatewayRequest {
     override func run() { change(S3Item.tags, []) { [self] in respond(.noContent, headers()) } }
 }
 

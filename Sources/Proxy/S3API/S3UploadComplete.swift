@@ -305,7 +305,7 @@ final class S3UploadComplete: S3DocumentRequest {
         xml.add("Location", url(ofBucket: target.container, key: target.object))
         xml.add("Bucket", target.container)
         xml.add("Key", target.object)
-        xml.add("ETag", ManifestStore.quoted(etag))
+        xml.add("ETag", Preconditions.quoted(etag))
         if let checksum {
             xml.add(checksum)
             xml.add("ChecksumType", checksum.kind.type)
@@ -319,11 +319,11 @@ final class S3UploadComplete: S3DocumentRequest {
 }
 
 /// ListMultipartUploads.
-final class S3UploadList: SwiftRequest {
+final class S3UploadList: GatewayRequest {
     override func run() {
-        guard let account, let container, let s3 else { return fail(SwiftError(404)) }
+        guard let account, let container, let s3 else { return fail(OperationError(.notFound)) }
         let list = facts?.head.item(S3Item.accessControlList)
-        guard isOwner || isGranted(.read, by: list, in: facts?.head) else { return fail(SwiftError(403)) }
+        guard isOwner || isGranted(.read, by: list, in: facts?.head) else { return fail(S3Error(.accessDenied)) }
         do throws(S3Error) {
             let query = try S3ListQuery(s3.parameters, limitName: "max-uploads")
             let key = Array(s3.parameters.value(of: "key-marker") ?? [])

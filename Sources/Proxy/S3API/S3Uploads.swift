@@ -265,9 +265,9 @@ final class S3PartCopy: S3ObjectCopy {
         return place
     }
 
-    override func range(of view: ObjectView) throws(SwiftError) -> Range<UInt64>? {
+    override func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? {
         guard let wanted else { return nil }
-        guard let size = view.size, wanted.last < size else { throw SwiftError(416) }
+        guard let size = view.size, wanted.last < size else { throw OperationError(.invalidRange) }
         return wanted.first..<wanted.last + 1
     }
 
@@ -327,7 +327,7 @@ final class S3PartList: ObjectRequest {
             xml.add("Part") { xml in
                 xml.add("PartNumber", number)
                 xml.add("LastModified", SwiftTimestamp.s3(row.timestamp.ticks))
-                xml.add("ETag", ManifestStore.quoted(row.etag))
+                xml.add("ETag", Preconditions.quoted(row.etag))
                 xml.add("Size", row.bytes)
                 if let checksum = row.checksum { xml.add(checksum) }
             }
@@ -339,16 +339,6 @@ final class S3PartList: ObjectRequest {
     }
 }
 
-extension TableRow {
-    /// Of a part.
-    var checksum: ObjectChecksum? {
-        (try? ObjectRowValue(decoding: value)).flatMap { ObjectChecksum(stored: $0.contentType) }
-    }
-
-    /// Of the object's own bytes, as text.
-    var etag: [UInt8] { ByteText.hex((try? ObjectRowValue(decoding: value))?.etag ?? []) }
-}
-
 /// AbortMultipartUpload.
 final class S3UploadAbort: ObjectRequest {
     override func run() {
@@ -357,7 +347,7 @@ final class S3UploadAbort: ObjectRequest {
                 return fail(
                     S3Error(.notImplemented, details: [S3Error.Detail("Header", "x-amz-if-match-initiated-time".utf8)]))
             }
-            UploadAbort.run(loop, target, id, now: api.now()) { [self] outcome in
+            UploadAbort.run(loop, target, id, now: gateway.now()) { [self] outcome in
                 switch outcome {
                 case .done: respond(.noContent, headers())
                 case .missing: failWithoutUpload(id)

@@ -4,13 +4,6 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-extension TableHead {
-    /// `nil` for a bucket that is no website.
-    var website: WebsiteConfiguration? {
-        item(S3Item.website).flatMap { try? XMLElement.parse($0) }.flatMap { try? WebsiteConfiguration($0) }
-    }
-}
-
 /// GET and HEAD at the address of a bucket's website (`s3.website-domains`): nobody signs, folders have an index, and errors have a page.
 final class S3SiteGet: S3ObjectGet {
     private var site: WebsiteConfiguration?
@@ -89,7 +82,7 @@ final class S3SiteGet: S3ObjectGet {
         }
     }
 
-    override func reachShown(_ name: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+    override func reachShown(_ name: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         reachReadable(name, then: then)
     }
 
@@ -119,9 +112,9 @@ final class S3SiteGet: S3ObjectGet {
 }
 
 /// GetBucketWebsite.
-final class S3WebsiteGet: SwiftRequest {
+final class S3WebsiteGet: GatewayRequest {
     override func run() {
-        guard isOwner else { return fail(SwiftError(403)) }
+        guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
             guard let stored = bucket.item(S3Item.website) else { return fail(S3Error(.noSuchWebsiteConfiguration)) }
             respond(ByteBuffer(bytes: stored))
@@ -141,6 +134,6 @@ final class S3WebsitePut: S3DocumentRequest {
 }
 
 /// DeleteBucketWebsite.
-final class S3WebsiteDelete: SwiftRequest {
+final class S3WebsiteDelete: GatewayRequest {
     override func run() { change(S3Item.website, []) { [self] in respond(.noContent, headers()) } }
 }

@@ -32,12 +32,12 @@ enum AcceptHeader {
     }
 
     /// The best of the listing formats; plain text without a header. 400 when malformed, 406 when none will do.
-    static func bestFormat(_ header: [UInt8]) throws(SwiftError) -> ListingFormat {
+    static func bestFormat(_ header: [UInt8]) throws(OperationError) -> ListingFormat {
         guard !header.trimmed.isEmpty else { return .text }
         var ranges = [MediaRange]()
         for item in header.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false) {
             guard ranges.count < maximumRanges, let range = mediaRange(item) else {
-                throw SwiftError(400, "Invalid Accept header")
+                throw OperationError(.invalid, "Invalid Accept header")
             }
             ranges.append(range)
         }
@@ -49,7 +49,7 @@ enum AcceptHeader {
         for range in wanted {
             for (format, option) in options where range.element.matches(option) { return format }
         }
-        throw SwiftError(406)
+        throw OperationError(.notAcceptable)
     }
 
     private static func mediaRange(_ item: ArraySlice<UInt8>) -> MediaRange? {

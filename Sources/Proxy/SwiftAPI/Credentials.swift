@@ -5,11 +5,11 @@ package struct Credentials: Sendable, Equatable {
     package var key: [UInt8]
 
     /// From `X-Auth-User` and `X-Auth-Key`, or `X-Storage-User` and `X-Storage-Pass`. 401 without them.
-    package init(_ headers: some HeaderFields) throws(SwiftError) {
+    package init(_ headers: some HeaderFields) throws(OperationError) {
         guard let user = headers.value(of: "x-auth-user") ?? headers.value(of: "x-storage-user"),
             let key = headers.value(of: "x-auth-key") ?? headers.value(of: "x-storage-pass"),
             user.contains(UInt8(ascii: ":")), !key.isEmpty
-        else { throw SwiftError(401) }
+        else { throw OperationError(.unauthenticated) }
         qualifiedName = user
         self.key = key
     }

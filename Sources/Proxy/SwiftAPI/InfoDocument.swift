@@ -69,7 +69,7 @@ package struct InfoDocument: Sendable {
                 + "\"deprecated_digests\":[\"sha1\"]}")
         sections.append("\"formpost\":{\"allowed_digests\":[\(digests)],\"deprecated_digests\":[\"sha1\"]}")
         sections.append(
-            "\"s3api\":{\"max_bucket_listing\":\(S3ListQuery.mostKeys),\"max_parts_listing\":\(S3ListQuery.mostKeys),"
+            "\"s3api\":{\"max_bucket_listing\":\(Constraints.maxS3Listing),\"max_parts_listing\":\(Constraints.maxS3Listing),"
                 + "\"max_upload_part_num\":10000,"
                 + "\"max_multi_delete_objects\":1000,\"allow_multipart_uploads\":true,"
                 + "\"min_segment_size\":5242880,\"s3_acl\":true}")
@@ -94,7 +94,7 @@ package struct InfoDocument: Sendable {
             ("extra_header_count", constraints.extraHeaderCount),
         ]
         return [
-            "\"version\":\(Self.quoted(version))", "\"strict_cors_mode\":true",
+            "\"version\":\(ByteCursor.quoted(version))", "\"strict_cors_mode\":true",
             "\"policies\":[\(policies.map(json).joined(separator: ","))]",
             "\"allow_account_management\":true", "\"account_autocreate\":\(autocreatesAccounts)",
             "\"allow_open_expired\":\(settings?.opensExpired ?? false)",
@@ -105,20 +105,21 @@ package struct InfoDocument: Sendable {
         // Same as OpenStack Swift: the name itself is the first alias.
         let aliases = ([policy.name] + policy.aliases.filter { $0 != policy.name }).joined(separator: ", ")
         let mark = policy.isDefault ? ",\"default\":true" : ""
-        return "{\"name\":\(Self.quoted(policy.name)),\"aliases\":\(Self.quoted(aliases))\(mark)}"
+        return "{\"name\":\(ByteCursor.quoted(policy.name)),\"aliases\":\(ByteCursor.quoted(aliases))\(mark)}"
     }
+}
 
-    static func quoted(_ text: String) -> String {
-        var buffer = ByteBuffer()
-        let bytes = Array(text.utf8)
-        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.count * ByteCursor.longestEscape + 2) { memory in
-            guard let start = memory.baseAddress else { return 0 }
-            var cursor = ByteCursor(start)
-            cursor.put(UInt8(ascii: "\""))
-            bytes.withUnsafeBytes { cursor.put(json: $0) }
-            cursor.put(UInt8(ascii: "\""))
-            return cursor.position - start
-        }
-        return String(buffer: buffer)
+extension Gateway {
+    /// The body of `/info`.
+    func infoDocument(_ cluster: Cluster, _ settings: ProxySettings?) -> [UInt8] {
+        // Closed ones are nothing that a client could ask for.
+        let policies = cluster.policies.filter { !$0.isDeprecated }
+        return InfoDocument(
+            version: version,
+            policies: policies.map {
+                InfoDocument.Policy(name: $0.name, aliases: $0.aliases, isDefault: $0.isDefault)
+            },
+            constraints: constraints, autocreatesAccounts: true, hasUsers: true, settings: settings
+        ).json()
     }
 }

@@ -58,7 +58,7 @@ package struct ListingQuery: Sendable, Equatable {
     /// is acceptable.
     package init(
         _ parameters: QueryParameters, accept: [UInt8]?, kind: Kind, constraints: Constraints
-    ) throws(SwiftError) {
+    ) throws(OperationError) {
         (format, variesWithAccept) = try Self.negotiate(parameters, accept: accept)
         let maximum = kind == .account ? constraints.accountListingLimit : constraints.containerListingLimit
         limit = try Self.limit(parameters, maximum: maximum)
@@ -71,15 +71,15 @@ package struct ListingQuery: Sendable, Equatable {
     }
 
     /// Same as OpenStack Swift: what is not a plain number means the default.
-    private static func limit(_ parameters: QueryParameters, maximum: Int) throws(SwiftError) -> Int {
+    private static func limit(_ parameters: QueryParameters, maximum: Int) throws(OperationError) -> Int {
         guard let given = parameters.value(of: "limit")?.decimal else { return maximum }
-        guard given <= UInt64(maximum) else { throw SwiftError(412, "Maximum limit is \(maximum)") }
+        guard given <= UInt64(maximum) else { throw OperationError(.preconditionFailed, "Maximum limit is \(maximum)") }
         return Int(given)
     }
 
     private static func negotiate(
         _ parameters: QueryParameters, accept: [UInt8]?
-    ) throws(SwiftError) -> (ListingFormat, Bool) {
+    ) throws(OperationError) -> (ListingFormat, Bool) {
         if let format = try parameters.text(of: "format"), !format.isEmpty {
             if format.equalsIgnoringCase("json") { return (.json, false) }
             return (format.equalsIgnoringCase("xml") ? .xml : .text, false)

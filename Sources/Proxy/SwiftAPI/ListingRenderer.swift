@@ -294,12 +294,3 @@ private struct ISOClock {
         cursor.put(UInt8(ascii: "0"))
     }
 }
-
-extension Collection<UInt8> {
-    /// The bytes as raw memory, copied only when they are not contiguous.
-    @inline(__always)
-    func withRawBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
-        if let result = withContiguousStorageIfAvailable({ body(UnsafeRawBufferPointer($0)) }) { return result }
-        return Array(self).withUnsafeBytes(body)
-    }
-}

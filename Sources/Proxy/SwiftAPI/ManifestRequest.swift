@@ -41,10 +41,10 @@ struct ManifestRequest: Equatable {
     ///   - own: the name that the manifest is to have.
     ///   - maximumSegments: parts that are objects. With inline data there may be twice as many: one behind each.
     /// - Throws: 400 with a line for each part that is wrong, in OpenStack Swift's words; 413 for too many.
-    init(parsing body: [UInt8], own: ObjectName, maximumSegments: Int) throws(SwiftError) {
+    init(parsing body: [UInt8], own: ObjectName, maximumSegments: Int) throws(OperationError) {
         guard var elements = JSONElements(of: body) else {
             let isJSON = (try? JSONValue(parsing: body)) != nil
-            throw SwiftError(400, isJSON ? "Manifest must be a list.\n" : "Manifest must be valid JSON.\n")
+            throw OperationError(.invalid, isJSON ? "Manifest must be a list.\n" : "Manifest must be valid JSON.\n")
         }
         var errors: [String] = []
         var objects = 0
@@ -57,16 +57,16 @@ struct ManifestRequest: Equatable {
                     parts.append(part)
                 }
                 guard objects <= maximumSegments else {
-                    throw SwiftError(413, "Number of object-backed segments must be <= \(maximumSegments)")
+                    throw OperationError(.tooLarge, "Number of object-backed segments must be <= \(maximumSegments)")
                 }
                 guard parts.count <= 2 * maximumSegments else {
-                    throw SwiftError(413, "Number of segments must be <= \(2 * maximumSegments)")
+                    throw OperationError(.tooLarge, "Number of segments must be <= \(2 * maximumSegments)")
                 }
             }
-        } catch let error as SwiftError {
+        } catch let error as OperationError {
             throw error
         } catch {
-            throw SwiftError(400, "Manifest must be valid JSON.\n")
+            throw OperationError(.invalid, "Manifest must be valid JSON.\n")
         }
         // Only the last one may be empty.
         for (index, part) in parts.dropLast().enumerated() {
@@ -77,7 +77,7 @@ struct ManifestRequest: Equatable {
         if objects == 0, errors.isEmpty {
             errors.append("Inline data segments require at least one object-backed segment.")
         }
-        guard errors.isEmpty else { throw SwiftError(400, errors.map { $0 + "\n" }.joined()) }
+        guard errors.isEmpty else { throw OperationError(.invalid, errors.map { $0 + "\n" }.joined()) }
     }
 
     /// The parts of a manifest that is there, to be looked for in another account.

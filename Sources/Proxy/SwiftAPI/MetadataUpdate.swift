@@ -35,13 +35,13 @@ package struct MetadataUpdate: Sendable, Equatable {
     /// - Throws: 400 with OpenStack Swift's sentence, 403 for a quota that the caller may not set.
     package init(
         account headers: some HeaderFields, rights: Rights, constraints: Constraints
-    ) throws(SwiftError) {
+    ) throws(OperationError) {
         try self.init(.account, headers, rights, constraints)
         let quotas = changes.filter { $0.name.hasPrefixIgnoringCase(Quotas.prefix) || $0.name.equals(Quotas.legacy) }
-        if !rights.isResellerAdmin, !quotas.isEmpty { throw SwiftError(403) }
+        if !rights.isResellerAdmin, !quotas.isEmpty { throw OperationError(.forbidden) }
         for quota in quotas where quota.value.map({ $0.decimal == nil }) ?? false {
             let isCount = quota.name.hasPrefixIgnoringCase("X-Account-Quota-Count")
-            throw SwiftError(400, isCount ? "Invalid count quota." : "Invalid bytes quota.")
+            throw OperationError(.invalid, isCount ? "Invalid count quota." : "Invalid bytes quota.")
         }
     }
 
@@ -49,7 +49,7 @@ package struct MetadataUpdate: Sendable, Equatable {
     /// - Throws: 400 with OpenStack Swift's sentence.
     package init(
         container headers: some HeaderFields, rights: Rights, constraints: Constraints
-    ) throws(SwiftError) {
+    ) throws(OperationError) {
         try self.init(.container, headers, rights, constraints)
         try checkNumber("X-Container-Meta-Quota-Bytes", "Invalid bytes quota.")
         try checkNumber("X-Container-Meta-Quota-Count", "Invalid count quota.")
@@ -57,11 +57,11 @@ package struct MetadataUpdate: Sendable, Equatable {
     }
 
     /// A container keeps versions in one way at most: whoever sets one of the older ways, or removes one, removes the other.
-    private mutating func chooseVersions() throws(SwiftError) {
+    private mutating func chooseVersions() throws(OperationError) {
         let names: [StaticString] = ["X-Versions-Location", "X-History-Location"]
         let given = names.filter { change(of: $0)?.value != nil }
         guard given.count < 2 else {
-            throw SwiftError(400, "Only one of x-versions-location or x-history-location may be specified")
+            throw OperationError(.invalid, "Only one of x-versions-location or x-history-location may be specified")
         }
         guard names.contains(where: { change(of: $0) != nil }) else { return }
         for name in names where change(of: name) == nil {
@@ -70,9 +70,11 @@ package struct MetadataUpdate: Sendable, Equatable {
         guard let name = given.first, let value = change(of: name)?.value else { return }
         let container = PercentEncoding.decoded(value)
         guard !container.contains(UInt8(ascii: "/")) else {
-            throw SwiftError(412, "Container name cannot contain slashes")
+            throw OperationError(.preconditionFailed, "Container name cannot contain slashes")
         }
-        guard container.isUTF8, !container.contains(0) else { throw SwiftError(412, "Invalid UTF8 or contains NULL") }
+        guard container.isUTF8, !container.contains(0) else {
+            throw OperationError(.preconditionFailed, "Invalid UTF8 or contains NULL")
+        }
     }
 
     /// Whether something else becomes of objects that are replaced.
@@ -93,7 +95,7 @@ package struct MetadataUpdate: Sendable, Equatable {
     var syncDestination: [UInt8]? { change(of: "X-Container-Sync-To")?.value }
 
     /// 400 where a container would keep versions and be synced: the other one could not tell which versions there were.
-    func problemOfSync(with stored: [MetadataItem]) -> SwiftError? {
+    func problemOfSync(with stored: [MetadataItem]) -> OperationError? {
         func value(_ name: StaticString) -> [UInt8]? {
             change(of: name).map(\.value) ?? stored.first { $0.name.equals(name) }?.value
         }
@@ -101,10 +103,10 @@ package struct MetadataUpdate: Sendable, Equatable {
             return nil
         }
         return syncDestination == nil
-            ? SwiftError(
-                400, "Cannot enable object versioning on a container configured as source of container syncing.")
-            : SwiftError(
-                400, "Cannot configure container sync on a container with object versioning configured.")
+            ? OperationError(
+                .invalid, "Cannot enable object versioning on a container configured as source of container syncing.")
+            : OperationError(
+                .invalid, "Cannot configure container sync on a container with object versioning configured.")
     }
 
     /// Whether nothing changes.
@@ -114,7 +116,7 @@ package struct MetadataUpdate: Sendable, Equatable {
 
     /// The metadata after the update.
     /// - Throws: 400 when the whole exceeds the limits.
-    package func applied(to stored: [MetadataItem], constraints: Constraints) throws(SwiftError) -> [MetadataItem] {
+    package func applied(to stored: [MetadataItem], constraints: Constraints) throws(OperationError) -> [MetadataItem] {
         var result = stored
         for change in changes {
             if let value = change.value {
@@ -150,7 +152,7 @@ package struct MetadataUpdate: Sendable, Equatable {
 
     private init(
         _ target: MetadataTarget, _ headers: some HeaderFields, _ rights: Rights, _ constraints: Constraints
-    ) throws(SwiftError) {
+    ) throws(OperationError) {
         var reader = Reader(target: target, constraints: constraints)
         headers.forEachField { reader.read($0, $1) }
         if let failure = reader.failure { throw failure }
@@ -173,7 +175,7 @@ package struct MetadataUpdate: Sendable, Equatable {
     }
 
     /// ACLs and flags in canonical form.
-    private static func cleaned(_ item: MetadataItem) throws(SwiftError) -> [UInt8] {
+    private static func cleaned(_ item: MetadataItem) throws(OperationError) -> [UInt8] {
         func flag() -> [UInt8] { Array((item.value.isTrueValue ? "True" : "False").utf8) }
         if item.name.equals("X-Versions-Enabled") { return flag() }
         if item.name.equals("X-Container-Rfc-Compliant-Etags") || item.name.equals("X-Account-Rfc-Compliant-Etags") {
@@ -183,12 +185,12 @@ package struct MetadataUpdate: Sendable, Equatable {
             if item.name.equals("X-Container-Read") { return try ContainerACL(parsing: item.value, for: .read).text }
             if item.name.equals("X-Container-Write") { return try ContainerACL(parsing: item.value, for: .write).text }
         } catch {
-            throw SwiftError(400, text: error.text)
+            throw OperationError(.invalid, text: error.text)
         }
         do {
             if item.name.equals("X-Account-Access-Control") { return try AccountACL(parsing: item.value).text }
         } catch {
-            throw SwiftError(400, text: error.text)
+            throw OperationError(.invalid, text: error.text)
         }
         return item.value
     }
@@ -197,8 +199,8 @@ package struct MetadataUpdate: Sendable, Equatable {
         changes.first { $0.name.equals(name) }
     }
 
-    private func checkNumber(_ name: StaticString, _ sentence: String) throws(SwiftError) {
-        if let value = change(of: name)?.value, value.decimal == nil { throw SwiftError(400, sentence) }
+    private func checkNumber(_ name: StaticString, _ sentence: String) throws(OperationError) {
+        if let value = change(of: name)?.value, value.decimal == nil { throw OperationError(.invalid, sentence) }
     }
 
     /// Gathers fields; the closure that feeds it cannot throw, so the first failure is kept.
@@ -208,7 +210,7 @@ package struct MetadataUpdate: Sendable, Equatable {
         var given: [MetadataItem] = []
         var removed: [[UInt8]] = []
         var storagePolicy: [UInt8]?
-        var failure: SwiftError?
+        var failure: OperationError?
         private var count = 0
 
         init(target: MetadataTarget, constraints: Constraints) {
@@ -218,9 +220,9 @@ package struct MetadataUpdate: Sendable, Equatable {
 
         mutating func read(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
             guard failure == nil else { return }
-            do throws(SwiftError) {
+            do throws(OperationError) {
                 count += 1
-                guard count <= constraints.maxHeaderCount else { throw SwiftError(400, "Too many headers") }
+                guard count <= constraints.maxHeaderCount else { throw OperationError(.invalid, "Too many headers") }
                 try MetadataLimits(target, constraints).check(header: name, value: value)
             } catch {
                 failure = error

@@ -1,18 +1,3 @@
-/// What a request target names in the Swift API.
-///
-/// Names are decoded exactly once and never normalised: `a/b`, `a//b`, `a/b/` and `./b` are four objects.
-package enum SwiftEndpoint: Equatable, Sendable {
-    /// `/info`
-    case info
-    /// `/healthcheck`
-    case healthcheck
-    /// `/auth/v1.0` and its spellings: v1 authentication.
-    case auth
-    case account([UInt8])
-    case container(account: [UInt8], container: [UInt8])
-    case object(account: [UInt8], container: [UInt8], object: [UInt8])
-}
-
 /// Takes a raw request target apart.
 package enum SwiftPath {
     /// The endpoint that `target` names. A query after `?` is ignored here (`QueryParameters`).
@@ -21,7 +6,7 @@ package enum SwiftPath {
     /// API version and for names that are too long.
     package static func parse(
         _ target: some Collection<UInt8>, constraints: Constraints
-    ) throws(SwiftError) -> SwiftEndpoint {
+    ) throws(OperationError) -> GatewayEndpoint {
         try target.withRawBytes { endpoint(target: $0, constraints) }.get()
     }
 
@@ -38,7 +23,7 @@ package enum SwiftPath {
 
     private static func endpoint(
         target: UnsafeRawBufferPointer, _ constraints: Constraints
-    ) -> Result<SwiftEndpoint, SwiftError> {
+    ) -> Result<GatewayEndpoint, OperationError> {
         let path = path(of: target)
         // Most paths need no decoding, so they are split where they lie.
         guard path.contains(UInt8(ascii: "%")) else { return endpoint(path: path, constraints) }
@@ -60,21 +45,23 @@ package enum SwiftPath {
 
     private static func endpoint(
         path: UnsafeRawBufferPointer, _ constraints: Constraints
-    ) -> Result<SwiftEndpoint, SwiftError> {
+    ) -> Result<GatewayEndpoint, OperationError> {
         guard !path.contains(0), path.isUTF8 else {
             // Who replaces a large object goes on to delete what its manifest named. Parts of an upload are no objects.
             let isPart = path.firstRange(of: [UInt8(ascii: "/")] + UploadName.parts) != nil
-            return .failure(isPart ? SwiftError(404) : SwiftError(412, "Invalid UTF8 or contains NULL"))
+            return .failure(
+                isPart
+                    ? OperationError(.notFound) : OperationError(.preconditionFailed, "Invalid UTF8 or contains NULL"))
         }
         if let root = rootEndpoint(path) { return .success(root) }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             return .success(try storageEndpoint(path, constraints))
         } catch {
             return .failure(error)
         }
     }
 
-    private static func rootEndpoint(_ path: UnsafeRawBufferPointer) -> SwiftEndpoint? {
+    private static func rootEndpoint(_ path: UnsafeRawBufferPointer) -> GatewayEndpoint? {
         guard path.count <= 12 else { return nil }
         if path.equals("/info") { return .info }
         if path.equals("/healthcheck") { return .healthcheck }
@@ -85,21 +72,22 @@ package enum SwiftPath {
     /// `/v1/account[/container[/object]]`, where one trailing slash after account or container means nothing.
     private static func storageEndpoint(
         _ path: UnsafeRawBufferPointer, _ constraints: Constraints
-    ) throws(SwiftError) -> SwiftEndpoint {
+    ) throws(OperationError) -> GatewayEndpoint {
         var rest = path[...]
-        guard rest.popFirst() == UInt8(ascii: "/") else { throw SwiftError(404) }
+        guard rest.popFirst() == UInt8(ascii: "/") else { throw OperationError(.notFound) }
         let version = nextPart(&rest)
         let account = nextPart(&rest)
         let container = nextPart(&rest)
         let object = rest
-        guard !version.isEmpty else { throw SwiftError(404) }
+        guard !version.isEmpty else { throw OperationError(.notFound) }
         guard !account.isEmpty else {
-            throw container.isEmpty && object.isEmpty ? SwiftError(412, "Bad URL") : SwiftError(404)
+            throw container.isEmpty && object.isEmpty
+                ? OperationError(.preconditionFailed, "Bad URL") : OperationError(.notFound)
         }
-        guard version.equals("v1") || version.equals("v1.0") else { throw SwiftError(400) }
+        guard version.equals("v1") || version.equals("v1.0") else { throw OperationError(.invalid) }
         try check(account, "Account", limit: constraints.maxAccountNameLength)
         guard !container.isEmpty else {
-            guard object.isEmpty else { throw SwiftError(404) }
+            guard object.isEmpty else { throw OperationError(.notFound) }
             return .account(Array(account))
         }
         try check(container, "Container", limit: constraints.maxContainerNameLength)
@@ -117,9 +105,9 @@ package enum SwiftPath {
 
     private static func check(
         _ name: Slice<UnsafeRawBufferPointer>, _ kind: String, limit: Int
-    ) throws(SwiftError) {
+    ) throws(OperationError) {
         guard name.count <= limit else {
-            throw SwiftError.page(400, "\(kind) name length of \(name.count) longer than \(limit)")
+            throw OperationError.page(.invalid, "\(kind) name length of \(name.count) longer than \(limit)")
         }
     }
 }

@@ -14,7 +14,7 @@ struct TemporaryURL: Equatable {
     private var filename: [UInt8]?
     private var isInline: Bool
 
-    static let invalid = SwiftError(401, "401 Unauthorized: Temp URL invalid\n")
+    static let invalid = OperationError(.unauthenticated, "401 Unauthorized: Temp URL invalid\n")
     static let methods: [StaticString] = ["GET", "HEAD", "PUT", "POST", "DELETE"]
     /// They would point to what the URL gives no access to.
     static let forbiddenHeaders: [StaticString] = ["x-object-manifest", "x-symlink-target", "x-copy-from"]
@@ -26,7 +26,7 @@ struct TemporaryURL: Equatable {
 
     /// - Parameter now: seconds since the epoch.
     /// - Throws: 401 for what is no signature, is over, or does not hold for this client.
-    init(_ parameters: QueryParameters, now: UInt64, client: String?) throws(SwiftError) {
+    init(_ parameters: QueryParameters, now: UInt64, client: String?) throws(OperationError) {
         guard let text = parameters.value(of: "temp_url_sig"), let signature = KeyedSignature(text),
             let expires = parameters.value(of: "temp_url_expires").flatMap(Self.moment), expires >= now
         else { throw Self.invalid }

@@ -55,10 +55,10 @@ import Testing
     }
 
     @Test func missingObjects() {
-        #expect(Preconditions([MetadataItem("If-Match", "*")]).missingStatus == 412)
-        #expect(Preconditions([MetadataItem("If-Match", "abc")]).missingStatus == 404)
-        #expect(Preconditions([MetadataItem("If-None-Match", "*")]).missingStatus == 404)
-        #expect(Preconditions([]).missingStatus == 404)
+        #expect(Preconditions([MetadataItem("If-Match", "*")]).missingError.status == 412)
+        #expect(Preconditions([MetadataItem("If-Match", "abc")]).missingError.status == 404)
+        #expect(Preconditions([MetadataItem("If-None-Match", "*")]).missingError.status == 404)
+        #expect(Preconditions([]).missingError.status == 404)
     }
 
     @Test func puts() throws {

@@ -3,16 +3,16 @@ import Testing
 @testable import Proxy
 
 @Suite struct SwiftPathTests {
-    private func parse(_ target: String) throws(SwiftError) -> SwiftEndpoint {
+    private func parse(_ target: String) throws(SwiftError) -> GatewayEndpoint {
         try SwiftPath.parse(Array(target.utf8), constraints: Constraints())
     }
 
-    private static func object(_ name: String) -> SwiftEndpoint {
+    private static func object(_ name: String) -> GatewayEndpoint {
         .object(account: Array("a".utf8), container: Array("c".utf8), object: Array(name.utf8))
     }
 
     @Test(arguments: [
-        ("/info", SwiftEndpoint.info),
+        ("/info", GatewayEndpoint.info),
         ("/info?swiftinfo_sig=x", .info),
         ("/healthcheck", .healthcheck),
         ("/auth/v1.0", .auth),
@@ -42,7 +42,7 @@ import Testing
         ("/v1/a/c/o%3Fq", object("o?q")),
         ("/v1/a/c/o#x", object("o#x")),
     ])
-    func endpoints(_ target: String, _ endpoint: SwiftEndpoint) throws {
+    func endpoints(_ target: String, _ endpoint: GatewayEndpoint) throws {
         #expect(try parse(target) == endpoint)
     }
 

@@ -6,14 +6,6 @@ import S3Protocol
 package import StorageWire
 
 extension TableHead {
-    /// Whether this bucket takes lists of another: that is its owner's too, or its policy says so.
-    ///
-    /// Source: Amazon S3 User Guide, "Granting permissions for Amazon S3 Inventory".
-    func takes(_ inventory: InventoryConfiguration, ofBucket bucket: [UInt8], account: [UInt8]) -> Bool {
-        let place = InventoryTable(bucket: bucket, configuration: inventory).place
-        return self.account == account || lets("s3.amazonaws.com", put: place, for: bucket, of: account)
-    }
-
     /// The days, since 1970, on which lists were written last, by `InventoryConfiguration.fingerprint`.
     fileprivate var inventoryDays: [[UInt8]: Int64] {
         let words = item(S3Item.inventoryDays)?.split(separator: 32) ?? []

@@ -111,7 +111,7 @@ final class InventoryWrite {
             case .unavailable(let failure): end("\(failure.reason) \(failure.detail)")
             case .page(_, _, let bytes):
                 var entries: [ListingEntry] = []
-                guard ListingQuery.forEachEntry(of: bytes, { entries.append($0) }) else {
+                guard ListingEntry.forEach(in: bytes, { entries.append($0) }) else {
                     return end("a listing can't be read")
                 }
                 then(entries)

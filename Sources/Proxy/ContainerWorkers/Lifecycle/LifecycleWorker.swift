@@ -441,18 +441,10 @@ package final class LifecycleWorker: @unchecked Sendable {
     }
 }
 
-extension ObjectHead {
-    /// `nil` when they can't be read.
-    var tagSet: TagSet? { try? TagSet(query: item(S3Item.tags) ?? []) }
-}
-
 extension TableRow {
     fileprivate var type: StoredType? {
         (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) }
     }
-
-    /// The time of the last change of an object, to the S3 API.
-    var modified: Timestamp { type?.modified ?? timestamp }
 
     /// The storage policy that the bytes of an object have gone to.
     fileprivate var movedTo: UInt8? { type?.policy }

@@ -65,7 +65,7 @@ package final class ContainerSync: @unchecked Sendable {
             let key = head.value(of: "X-Container-Sync-Key")
         else { return done }
         let destination: SyncDestination
-        do throws(SwiftError) { destination = try SyncDestination(value, settings) } catch {
+        do throws(OperationError) { destination = try SyncDestination(value, settings) } catch {
             note(String(decoding: error.body, as: UTF8.self), container)
             return done
         }

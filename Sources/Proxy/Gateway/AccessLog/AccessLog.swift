@@ -64,7 +64,7 @@ final class AccessLog: Sendable {
     }
 }
 
-extension SwiftAPI {
+extension Gateway {
     /// Writes down what has been collected for long enough.
     ///
     /// - Parameters:
@@ -126,41 +126,5 @@ extension SwiftAPI {
             place += day.prefix(10).replacing("-", with: "/") + "/"
         }
         return batch.key.logging.prefix + Array("\(place)\(time)-\(unique)".utf8)
-    }
-}
-
-extension TableHead {
-    /// Whether this bucket takes the log of another: by its policy, or by its access control list.
-    ///
-    /// Source: Amazon S3 User Guide, "Permissions for log delivery".
-    func takesLog(_ logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8]) -> Bool {
-        let list = item(S3Item.accessControlList).map { counting(AccessControlList(stored: $0)) }
-        let isGranted = list?.grants.contains { grant in
-            grant.grantee == .logDelivery && (grant.permission == .write || grant.permission == .fullControl)
-        }
-        if isGranted ?? false { return true }
-        return lets("logging.s3.amazonaws.com", put: logging.prefix, for: bucket, of: source)
-    }
-
-    /// Whether the policy of this bucket lets a part of the store put objects there for another bucket.
-    ///
-    /// - Parameter name: of the object, or what it begins with.
-    func lets(_ service: String, put name: [UInt8], for bucket: [UInt8], of account: [UInt8]) -> Bool {
-        let question = PolicyQuestion(
-            action: "s3:PutObject", resource: container + [UInt8(ascii: "/")] + name,
-            caller: PolicyCaller(service: service)
-        ) { key in
-            switch key {
-            case "aws:sourcearn": [Array("arn:aws:s3:::".utf8) + bucket]
-            case "aws:sourceaccount": [account]
-            case "aws:resourceaccount", "s3:resourceaccount": [self.account]
-            case "aws:principalisawsservice": [Array("true".utf8)]
-            case "aws:principalservicename": [Array(service.utf8)]
-            // Amazon's examples ask for it, and whoever owns a bucket owns what the store puts there.
-            case "s3:x-amz-acl": [Array("bucket-owner-full-control".utf8)]
-            default: nil
-            }
-        }
-        return bucketPolicy?.judge(question) == .allowed
     }
 }

@@ -7,17 +7,17 @@ import StorageWire
 /// A line of an access log.
 ///
 /// Source: Amazon S3 User Guide, "Amazon S3 server access log format".
-extension SwiftRequest {
+extension GatewayRequest {
     /// Notes the request where the owner of its bucket wants that. To be called before the answer is over: then the connection may be gone.
     ///
     /// - Parameter bytes: of the answer's body.
     func noteAccess(status: UInt16, bytes: Int64) {
         guard let facts, let logging = facts.logging else { return }
-        let now = Int64(clamping: api.now())
+        let now = Int64(clamping: gateway.now())
         let key = AccessLog.Key(
             account: facts.head.account, bucket: facts.head.container, logging: logging,
             day: logging.format == .eventTime ? now / 86_400 : nil)
-        api.accessLog.add(accessRecord(facts, status, bytes, now), to: key, now: loop.eventLoop.now)
+        gateway.accessLog.add(accessRecord(facts, status, bytes, now), to: key, now: loop.eventLoop.now)
     }
 
     private func accessRecord(_ facts: ContainerFacts, _ status: UInt16, _ bytes: Int64, _ now: Int64) -> [UInt8] {

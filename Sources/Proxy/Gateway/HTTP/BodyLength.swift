@@ -5,19 +5,22 @@ package enum BodyLength: Equatable, Sendable {
     case chunked
 
     /// - Throws: 411 without either, 413 beyond the largest object, 400 for a bad number, 501 for another coding.
-    package init(_ headers: some HeaderFields, constraints: Constraints) throws(SwiftError) {
+    package init(_ headers: some HeaderFields, constraints: Constraints) throws(OperationError) {
         if let coding = headers.value(of: "transfer-encoding"), !coding.isEmpty {
             guard coding.trimmed.equalsIgnoringCase("chunked") else {
-                throw SwiftError(501, "Unsupported Transfer-Coding header value specified in Transfer-Encoding header")
+                throw OperationError(
+                    .notImplemented, "Unsupported Transfer-Coding header value specified in Transfer-Encoding header")
             }
             self = .chunked
             return
         }
         guard let text = headers.value(of: "content-length"), !text.isEmpty else {
-            throw SwiftError(411, "Missing Content-Length header.")
+            throw OperationError(.lengthRequired, "Missing Content-Length header.")
         }
-        guard let length = text.trimmed.decimal else { throw SwiftError(400, "Invalid Content-Length header value") }
-        guard length <= constraints.maxFileSize else { throw SwiftError(413, "Your request is too large.") }
+        guard let length = text.trimmed.decimal else {
+            throw OperationError(.invalid, "Invalid Content-Length header value")
+        }
+        guard length <= constraints.maxFileSize else { throw OperationError(.tooLarge, "Your request is too large.") }
         self = .known(length)
     }
 }

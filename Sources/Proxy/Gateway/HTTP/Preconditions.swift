@@ -104,17 +104,19 @@ package struct Preconditions: Sendable {
         return Self.unquoted(ifRange) == Self.unquoted(etag)
     }
 
-    /// For GET and HEAD of an object that does not exist: `If-Match: *` makes it 412, all else stays 404.
-    package var missingStatus: Int {
-        ifMatch?.includesAny == true ? 412 : 404
+    /// For GET and HEAD of an object that does not exist: `If-Match: *` makes it a failed precondition.
+    package var missingError: OperationError {
+        OperationError(ifMatch?.includesAny == true ? .preconditionFailed : .notFound)
     }
 
     /// For PUT: whether the object must not exist (`If-None-Match: *`). Any other value is 400.
-    package func requiresAbsence() throws(SwiftError) -> Bool {
+    package func requiresAbsence() throws(OperationError) -> Bool {
         guard let ifNoneMatch else { return false }
-        guard ifNoneMatch.includesAny else { throw SwiftError(400, "If-None-Match only supports *") }
+        guard ifNoneMatch.includesAny else { throw OperationError(.invalid, "If-None-Match only supports *") }
         return true
     }
+
+    static func quoted(_ etag: [UInt8]) -> [UInt8] { [UInt8(ascii: "\"")] + etag + [UInt8(ascii: "\"")] }
 
     /// The tag without its quotes, as ETags are compared.
     package static func unquoted(_ etag: [UInt8]) -> [UInt8] {

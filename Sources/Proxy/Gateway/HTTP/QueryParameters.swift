@@ -17,16 +17,17 @@ package struct QueryParameters: Sendable {
     package init() {}
 
     /// - Parameter query: the encoded bytes after `?`.
-    package init(parsing query: some Collection<UInt8>) throws(SwiftError) {
+    package init(parsing query: some Collection<UInt8>) throws(OperationError) {
         guard !query.isEmpty else { return }
         bytes.reserveCapacity(query.count)
-        guard query.withRawBytes({ read($0) }) else { throw SwiftError(400, "Too many query parameters") }
+        guard query.withRawBytes({ read($0) }) else { throw OperationError(.invalid, "Too many query parameters") }
     }
 
     /// Those of a request; most have none, which costs next to nothing.
-    init(_ head: RequestHead) throws(SwiftError) {
+    init(_ head: RequestHead) throws(OperationError) {
         let hasQuery = head.withPathAndQuery { $0.contains(UInt8(ascii: "?")) }
-        try self.init(parsing: hasQuery ? SwiftPath.query(of: head.pathAndQuery) : ByteBufferView())
+        try self.init(
+            parsing: hasQuery ? head.pathAndQuery.drop { $0 != UInt8(ascii: "?") }.dropFirst() : ByteBufferView())
     }
 
     package var isEmpty: Bool { parameters.isEmpty }
@@ -47,9 +48,9 @@ package struct QueryParameters: Sendable {
     var names: [ArraySlice<UInt8>] { parameters.filter { $0.value.isEmpty }.map { bytes[$0.name] } }
 
     /// The value of a parameter that must be UTF-8.
-    package func text(of name: StaticString) throws(SwiftError) -> ArraySlice<UInt8>? {
+    package func text(of name: StaticString) throws(OperationError) -> ArraySlice<UInt8>? {
         guard let value = value(of: name) else { return nil }
-        guard value.isUTF8 else { throw SwiftError(400, "\"\(name)\" parameter not valid UTF-8") }
+        guard value.isUTF8 else { throw OperationError(.invalid, "\"\(name)\" parameter not valid UTF-8") }
         return value
     }
 

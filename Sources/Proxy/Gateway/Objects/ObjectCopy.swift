@@ -22,14 +22,16 @@ class ObjectCopy: ObjectRequest {
 
     /// The source comes first: who may not read it, or finds nothing there, learns nothing of the destination.
     override func run() {
-        guard case .object(let account, let container, let object) = endpoint else { return fail(SwiftError(404)) }
-        do throws(SwiftError) {
+        guard case .object(let account, let container, let object) = endpoint else {
+            return fail(OperationError(.notFound))
+        }
+        do throws(OperationError) {
             let here = ObjectName(account: account, container: container, object: object)
             if head.method == .copy {
-                open(here, to: try ObjectName.destination(head, account: account, constraints: api.constraints))
+                open(here, to: try ObjectName.destination(head, account: account, constraints: gateway.constraints))
             } else {
-                guard let from = try ObjectName.source(head, account: account, constraints: api.constraints) else {
-                    return fail(SwiftError(400))
+                guard let from = try ObjectName.source(head, account: account, constraints: gateway.constraints) else {
+                    return fail(OperationError(.invalid))
                 }
                 open(from, to: here)
             }
@@ -58,13 +60,13 @@ class ObjectCopy: ObjectRequest {
         read = nil
     }
 
-    func stop(_ error: SwiftError) {
+    func stop(_ error: OperationError) {
         fail(error)
         finish()
     }
 
     /// The places of the source, if the caller may read it.
-    func reachSource(_ source: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+    func reachSource(_ source: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         reach(source, .read, then: then)
     }
 
@@ -79,7 +81,7 @@ class ObjectCopy: ObjectRequest {
                     case .unavailable(let failure):
                         fail(failure)
                         finish()
-                    case .notFound: stop(SwiftError(Preconditions(head).missingStatus))
+                    case .notFound: stop(Preconditions(head).missingError)
                     case .found(let reply): found(reply, source, destination)
                     }
                 }
@@ -92,7 +94,7 @@ class ObjectCopy: ObjectRequest {
     private func found(_ reply: ObjectReply, _ name: ObjectName, _ destination: ObjectName) {
         guard let object = live(reply), object.contentType != DeletionMark.contentType,
             object.currentVersion == nil || !wantsUnversioned
-        else { return stop(SwiftError(404)) }
+        else { return stop(OperationError(.notFound)) }
         guard let read, object.currentVersion == nil, object.link == nil || wantsLink else {
             return follow(object, to: destination)
         }
@@ -136,7 +138,7 @@ class ObjectCopy: ObjectRequest {
 
     private func copy(_ link: StoredType.Link, of object: ObjectHead, to destination: ObjectName) {
         reach(destination, .write, length: 0) { [self] result in
-            do throws(SwiftError) {
+            do throws(OperationError) {
                 let target = try result.get()
                 let metadata = try metadata(of: object, keepsManifest: false)
                 let account = head.value(of: "x-symlink-target-account").map { PercentEncoding.decoded($0) }
@@ -159,7 +161,8 @@ class ObjectCopy: ObjectRequest {
         let wantsManifest = (try? parameters())?.value(of: "multipart-manifest")?.equals("get") ?? false
         guard !wantsManifest || StoredType(object.contentType).whole?.upload == nil else {
             return stop(
-                SwiftError(409, "This object's segments are deleted with it: copy it without multipart-manifest=get"))
+                OperationError(
+                    .conflict, "This object's segments are deleted with it: copy it without multipart-manifest=get"))
         }
         if wantsManifest, object.isStaticManifest {
             return admit(object.size, to: target) { [self] in copyManifest(object, reply, read, target) }
@@ -185,9 +188,9 @@ class ObjectCopy: ObjectRequest {
     }
 
     /// The metadata of the copy.
-    func metadata(of object: ObjectHead, keepsManifest: Bool) throws(SwiftError) -> ObjectMetadata {
+    func metadata(of object: ObjectHead, keepsManifest: Bool) throws(OperationError) -> ObjectMetadata {
         let metadata = try object.metadata.copied(
-            head, keepsManifest: keepsManifest, now: loop.timestamps.wallTicks(), constraints: api.constraints)
+            head, keepsManifest: keepsManifest, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
         storedMetadata = metadata
         return metadata
     }
@@ -199,7 +202,7 @@ class ObjectCopy: ObjectRequest {
     func amended(_ metadata: ObjectMetadata) -> ObjectMetadata { metadata }
 
     /// `condition` does not hold.
-    func contradicted() { fail(SwiftError(412)) }
+    func contradicted() { fail(OperationError(.preconditionFailed)) }
 
     /// Where the copy goes, if not to the object that the request names.
     func place(_ target: ObjectTarget) -> ObjectTarget { target }
@@ -213,27 +216,29 @@ class ObjectCopy: ObjectRequest {
     }
 
     /// What is asked for of the source: `part-number` or `Range`.
-    func range(of view: ObjectView) throws(SwiftError) -> Range<UInt64>? {
+    func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? {
         if let part = view.part {
-            guard let range = part.range else { throw SwiftError(416) }
+            guard let range = part.range else { throw OperationError(.invalidRange) }
             return range
         }
         guard let size = view.size else { return nil }
         switch RangeHeader.resolve(head.value(of: "range"), size: size) {
         case .whole: return nil
         case .single(let range): return range
-        case .multiple, .unsatisfiable: throw SwiftError(416)
+        case .multiple, .unsatisfiable: throw OperationError(.invalidRange)
         }
     }
 
     private func copy(
         _ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply, _ target: ObjectTarget, keepsManifest: Bool
     ) {
-        guard allows(view.etag, modified(object, reply)) else { return stop(SwiftError(412)) }
-        do throws(SwiftError) {
+        guard allows(view.etag, modified(object, reply)) else { return stop(OperationError(.preconditionFailed)) }
+        do throws(OperationError) {
             let range = try range(of: view)
             let size = range.map { UInt64($0.count) } ?? view.size
-            guard size ?? 0 <= api.constraints.maxFileSize else { throw SwiftError(413, "Your request is too large.") }
+            guard size ?? 0 <= gateway.constraints.maxFileSize else {
+                throw OperationError(.tooLarge, "Your request is too large.")
+            }
             var metadata = try metadata(of: object, keepsManifest: keepsManifest)
             if range != nil { metadata.removeChecksum() }
             admit(Int64(clamping: size ?? 0), to: target) { [self] in
@@ -277,15 +282,17 @@ class ObjectCopy: ObjectRequest {
             view, reply, read, range,
             onChunk: { [self] chunk in
                 sent += Int64(chunk.readableBytes)
-                guard sent <= Int64(api.constraints.maxFileSize) else {
-                    return stop(SwiftError(413, "Your request is too large."))
+                guard sent <= Int64(gateway.constraints.maxFileSize) else {
+                    return stop(OperationError(.tooLarge, "Your request is too large."))
                 }
                 note(chunk)
                 upload.write(chunk)
             },
             onEnd: { [self] whole in
                 stream = nil
-                guard whole, view.size == nil || sent == Int64(range.count) else { return stop(SwiftError(409)) }
+                guard whole, view.size == nil || sent == Int64(range.count) else {
+                    return stop(OperationError(.conflict))
+                }
                 upload.finish()
             })
         stream = source
@@ -293,7 +300,7 @@ class ObjectCopy: ObjectRequest {
             if paused { stream?.pause() } else { stream?.resume() }
         }
         source.open { [self] isThere in
-            guard isThere else { return stop(SwiftError(409)) }
+            guard isThere else { return stop(OperationError(.conflict)) }
             stream?.resume()
         }
     }
@@ -304,19 +311,19 @@ class ObjectCopy: ObjectRequest {
         read.gather(reply) { [self] bytes in
             guard self.read != nil else { return }
             guard let bytes, let manifest = ManifestRequest(stored: Array(bytes.readableBytesView)) else {
-                return stop(SwiftError(503))
+                return stop(OperationError(.unavailable))
             }
-            do throws(SwiftError) {
+            do throws(OperationError) {
                 let metadata = try metadata(of: object, keepsManifest: false)
                 var target = target
                 target.creation = .copy
                 let store = ManifestStore(self, target, metadata, expectedETag: nil, condition: nil) { [self] outcome in
                     switch outcome {
-                    case .stored(let timestamp, let etag): created(timestamp, ManifestStore.quoted(etag))
+                    case .stored(let timestamp, let etag): created(timestamp, Preconditions.quoted(etag))
                     case .failed(let error): fail(error)
                     case .problems:
                         let report = outcome.report.render(.text)
-                        fail(SwiftError(400, text: Array(report.readableBytesView)))
+                        fail(OperationError(.invalid, text: Array(report.readableBytesView)))
                     }
                     finish()
                 }

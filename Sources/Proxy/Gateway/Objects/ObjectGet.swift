@@ -51,12 +51,12 @@ class ObjectGet: ObjectRequest {
 
     /// The answer when there is no such object.
     func missing() {
-        fail(SwiftError(Preconditions(head).missingStatus))
+        fail(Preconditions(head).missingError)
         finish()
     }
 
     /// Answers with another object than that of the path, unless there is a reason not to.
-    func open(_ name: ObjectName, otherwise: @escaping (SwiftError) -> Void) {
+    func open(_ name: ObjectName, otherwise: @escaping (OperationError) -> Void) {
         finish()
         // Nobody would end what begins now.
         guard !isGone else { return }
@@ -75,7 +75,7 @@ class ObjectGet: ObjectRequest {
     }
 
     /// The places of an object that is sent in place of that of the path, if the caller may read it.
-    func reachShown(_ name: ObjectName, then: @escaping (Result<ObjectTarget, SwiftError>) -> Void) {
+    func reachShown(_ name: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         reach(name, .read, then: then)
     }
 
@@ -95,7 +95,7 @@ class ObjectGet: ObjectRequest {
                 read = found.read
                 show(found.object, found.reply, found.read)
             case .failure(let error):
-                fail(error.status == 404 ? SwiftError(Preconditions(head).missingStatus) : error)
+                fail(error.kind == .notFound ? Preconditions(head).missingError : error)
                 finish()
             }
         }
@@ -226,7 +226,7 @@ class ObjectGet: ObjectRequest {
         _ range: Range<UInt64>
     ) {
         if head.method != .head, let body = inline(view, reply) {
-            api.metrics.bytesOut.add(UInt64(range.count))
+            gateway.metrics.bytesOut.add(UInt64(range.count))
             respond(
                 status, headers, body: body.getSlice(at: body.readerIndex + Int(range.lowerBound), length: range.count))
             return finish()
@@ -256,7 +256,7 @@ class ObjectGet: ObjectRequest {
         _ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply, _ ranges: [Range<UInt64>], _ size: UInt64
     ) {
         let parts = MultipartByteRanges(
-            ranges: ranges, size: size, objectType: Array(view.contentType), boundary: api.randomBoundary())
+            ranges: ranges, size: size, objectType: Array(view.contentType), boundary: gateway.randomBoundary())
         var described = view
         described.contentType = parts.contentType[...]
         let headers = headers(of: object, described, timestamp: modified(object, reply))
@@ -285,7 +285,7 @@ class ObjectGet: ObjectRequest {
     ) {
         guard let read else { return }
         guard exchange.reserveStream(BodySender.length(of: pieces)) else {
-            fail(SwiftError(503))
+            fail(OperationError(.unavailable))
             return finish()
         }
         let sender = BodySender(
@@ -295,12 +295,14 @@ class ObjectGet: ObjectRequest {
             },
             onEnd: { [unowned self] in sent($0, status) })
         self.sender = sender
-        for case .object(let range) in pieces where view.size != nil { api.metrics.bytesOut.add(UInt64(range.count)) }
+        for case .object(let range) in pieces where view.size != nil {
+            gateway.metrics.bytesOut.add(UInt64(range.count))
+        }
         sender.prepare { [self] isThere in
             // By then the client may have gone away.
             guard self.sender === sender else { return }
             guard isThere else {
-                fail(SwiftError(409))
+                fail(OperationError(.conflict))
                 return finish()
             }
             prepared()

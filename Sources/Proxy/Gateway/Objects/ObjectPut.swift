@@ -16,10 +16,10 @@ class ObjectPut: ObjectRequest {
 
     override func run() {
         guard let target = target() else { return }
-        do throws(SwiftError) {
-            let length = try BodyLength(head, constraints: api.constraints)
+        do throws(OperationError) {
+            let length = try BodyLength(head, constraints: gateway.constraints)
             let metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: api.constraints)
+                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
             if let etag = head.value(of: "etag"), !etag.isEmpty {
                 givenETag = Preconditions.unquoted(etag).map(ASCII.lower)
             }
@@ -35,8 +35,8 @@ class ObjectPut: ObjectRequest {
 
     override func body(_ chunk: ByteBuffer) {
         received += UInt64(chunk.readableBytes)
-        guard received <= api.constraints.maxFileSize else {
-            return giveUp { fail(SwiftError(413, "Your request is too large.")) }
+        guard received <= gateway.constraints.maxFileSize else {
+            return giveUp { fail(OperationError(.tooLarge, "Your request is too large.")) }
         }
         if let upload { return upload.write(chunk) }
         guard !isAnswered else { return }
@@ -100,7 +100,7 @@ class ObjectPut: ObjectRequest {
             loop, target, metadata, condition: condition, expectedLength: expected,
             accepts: { [self] etag, size in
                 guard self.accepts(etag) else { return false }
-                api.metrics.bytesIn.add(UInt64(clamping: size))
+                gateway.metrics.bytesIn.add(UInt64(clamping: size))
                 return true
             },
             amend: { [self] in amended($0) },
@@ -129,7 +129,7 @@ class ObjectPut: ObjectRequest {
     }
 
     /// `accepts` said no.
-    func refused() { fail(SwiftError(422)) }
+    func refused() { fail(OperationError(.checksumMismatch)) }
 
     func stored(_ timestamp: Timestamp, _ etag: [UInt8], _ size: Int64) {
         var headers = headers()

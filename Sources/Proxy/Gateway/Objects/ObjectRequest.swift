@@ -5,14 +5,14 @@ import S3Protocol
 import StorageWire
 
 /// What requests for an object have in common.
-class ObjectRequest: SwiftRequest {
+class ObjectRequest: GatewayRequest {
     /// Of a storage policy that came while this node was away.
     static let unknownPolicy = StorageFailure(.busy, "the container's storage policy is not known here yet")
 
     /// Name and places of the object in the path; answers 404 when its container is not there.
     func target() -> ObjectTarget? {
         guard case .object(_, _, let object) = endpoint, let facts else {
-            fail(SwiftError(404))
+            fail(OperationError(.notFound))
             return nil
         }
         let target = target(object, in: facts)
@@ -29,7 +29,11 @@ class ObjectRequest: SwiftRequest {
         do throws(EncryptionProblem) {
             return try read.unlock(reply, of: object, with: customerKey, loop.objectKeys)
         } catch {
-            if s3 != nil { fail(S3Error(error)) } else { fail(SwiftError(error == .unavailable ? 503 : 403)) }
+            if s3 != nil {
+                fail(S3Error(error))
+            } else {
+                fail(OperationError(error == .unavailable ? .unavailable : .forbidden))
+            }
             return nil
         }
     }
@@ -39,7 +43,7 @@ class ObjectRequest: SwiftRequest {
         var headers = headers(capacity: 640)
         view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         if view.isLarge {
-            headers.append("Etag", bytes: ManifestStore.quoted(view.etag))
+            headers.append("Etag", bytes: Preconditions.quoted(view.etag))
             if object.isStaticManifest { headers.append("X-Manifest-Etag", bytes: ByteText.hex(object.etag)) }
         } else if !view.etag.isEmpty {
             headers.append("Etag", bytes: view.etag)
@@ -76,36 +80,9 @@ class ObjectRequest: SwiftRequest {
 
     /// The object that a replica's answer describes, unless it has expired and the caller may not see that.
     func live(_ reply: ObjectReply) -> ObjectHead? {
-        guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(at: api.now()) || opensExpired
+        guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(at: gateway.now()) || opensExpired
         else { return nil }
         return object
-    }
-}
-
-extension ObjectHead {
-    func isExpired(at now: UInt64) -> Bool { deleteAt > 0 && deleteAt <= Int64(clamping: now) }
-
-    /// The metadata as the rules of the API take it.
-    var metadata: ObjectMetadata {
-        ObjectMetadata(
-            contentType: contentType, items: headers.map { MetadataItem(name: $0.name, value: $0.value) },
-            deleteAt: deleteAt > 0 ? UInt64(deleteAt) : nil)
-    }
-
-    /// The same object with other metadata.
-    func with(_ metadata: ObjectMetadata) -> ObjectHead {
-        var head = self
-        head.contentType = metadata.contentType
-        head.deleteAt = Int64(clamping: metadata.deleteAt ?? 0)
-        head.headers = metadata.items.map { Header(name: $0.name, value: $0.value) }
-        return head
-    }
-
-    init(_ target: ObjectTarget, etag: [UInt8], size: Int64, metadata: ObjectMetadata) {
-        self = ObjectHead(
-            account: target.account, container: target.container, object: target.object, size: size, etag: etag,
-            contentType: []
-        ).with(metadata)
     }
 }
 
@@ -114,10 +91,10 @@ final class ObjectPost: ObjectRequest {
     override func run() {
         guard let target = target() else { return }
         guard head.value(of: "x-symlink-target") == nil else {
-            return fail(SwiftError(400, "A PUT request is required to set a symlink target"))
+            return fail(OperationError(.invalid, "A PUT request is required to set a symlink target"))
         }
-        do throws(SwiftError) {
-            update(target, try ObjectHeaders(head, now: loop.timestamps.wallTicks(), constraints: api.constraints))
+        do throws(OperationError) {
+            update(target, try ObjectHeaders(head, now: loop.timestamps.wallTicks(), constraints: gateway.constraints))
         } catch {
             fail(error)
         }
@@ -142,7 +119,7 @@ final class ObjectPost: ObjectRequest {
             },
             completion: { [self] outcome in
                 switch outcome {
-                case .missing: fail(isLocked ? ObjectRemoval.locked : SwiftError(404))
+                case .missing: fail(isLocked ? ObjectRemoval.locked : OperationError(.notFound))
                 case .unavailable(let failure): fail(failure)
                 case .stored:
                     if let version {
@@ -177,7 +154,9 @@ final class ObjectDelete: ObjectRequest {
         guard let target = target() else { return }
         let deleteAt = head.value(of: "x-if-delete-at")
         let moment = deleteAt.flatMap(\.signedDecimal)
-        guard deleteAt == nil || moment != nil else { return fail(SwiftError(400, "Bad X-If-Delete-At header value")) }
+        guard deleteAt == nil || moment != nil else {
+            return fail(OperationError(.invalid, "Bad X-If-Delete-At header value"))
+        }
         if let signedTime { return removeSynced(target, at: signedTime) }
         ObjectRemoval.run(loop, target, ifDeleteAt: moment) { [self] outcome in
             answer(outcome)
@@ -191,8 +170,8 @@ extension ObjectRequest {
         switch outcome {
         case .missing(let version):
             versionID = version?.text ?? versionID
-            fail(SwiftError(404))
-        case .conditionFailed: fail(SwiftError(412))
+            fail(OperationError(.notFound))
+        case .conditionFailed: fail(OperationError(.preconditionFailed))
         case .refused(let error): fail(error)
         case .unavailable(let failure): fail(failure)
         case .removed(let timestamp, let version):

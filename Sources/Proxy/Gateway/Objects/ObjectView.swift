@@ -49,36 +49,16 @@ struct ObjectView {
     }
 }
 
-extension ObjectHead {
-    var isStaticManifest: Bool { header(ObjectMetadata.staticLargeObject) != nil }
-
-    /// Value of `X-Object-Manifest`.
-    var dynamicManifest: [UInt8]? { header(ObjectMetadata.manifest) }
-
-    /// Whether there is more to show than its own bytes.
-    var isPlain: Bool {
-        !headers.contains {
-            $0.name == ObjectMetadata.staticLargeObject || $0.name == ObjectMetadata.manifest
-                || $0.name == ObjectMetadata.linkTarget || $0.name == ObjectMetadata.versionID
-        }
-    }
-
-    /// Where it leads when it is a symbolic link.
-    var link: StoredType.Link? { header(ObjectMetadata.linkTarget) == nil ? nil : StoredType(contentType).link }
-
-    private func header(_ name: [UInt8]) -> [UInt8]? { headers.first { $0.name == name }?.value }
-}
-
 /// What large objects stand for.
 extension ObjectRequest {
     /// Finds out what a reader is to see of an object that was found.
     func view(
         _ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead,
-        then: @escaping (Result<ObjectView, SwiftError>) -> Void
+        then: @escaping (Result<ObjectView, OperationError>) -> Void
     ) {
         let isStatic = object.isStaticManifest
         guard isStatic || object.dynamicManifest != nil else { return then(.success(ObjectView(object))) }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let parameters = try parameters()
             if parameters.value(of: "multipart-manifest")?.equals("get") ?? false {
                 guard isStatic else { return then(.success(ObjectView(object))) }
@@ -94,13 +74,13 @@ extension ObjectRequest {
         }
     }
 
-    private func partNumber(_ parameters: QueryParameters) throws(SwiftError) -> Int? {
+    private func partNumber(_ parameters: QueryParameters) throws(OperationError) -> Int? {
         guard let text = parameters.value(of: "part-number") else { return nil }
         guard let number = text.signedDecimal, number > 0 else {
-            throw SwiftError(400, "Part number must be an integer greater than 0")
+            throw OperationError(.invalid, "Part number must be an integer greater than 0")
         }
         guard !head.contains(.range) else {
-            throw SwiftError(400, "Range requests are not supported with part number queries")
+            throw OperationError(.invalid, "Range requests are not supported with part number queries")
         }
         return Int(number)
     }
@@ -118,7 +98,7 @@ extension ObjectRequest {
 
     private func manifestView(
         _ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, isRaw: Bool,
-        then: @escaping (Result<ObjectView, SwiftError>) -> Void
+        then: @escaping (Result<ObjectView, OperationError>) -> Void
     ) {
         var view = ObjectView(object)
         guard isRaw else {
@@ -128,7 +108,7 @@ extension ObjectRequest {
         read.gather(reply) { [self] bytes in
             guard let bytes, let text = StaticManifest.clientForm(of: Array(bytes.readableBytesView)) else {
                 log(Self.damagedManifest)
-                return then(.failure(SwiftError(503)))
+                return then(.failure(OperationError(.unavailable)))
             }
             view.etag = ByteText.hex(BodyDigest.md5(text))
             view.size = UInt64(text.count)
@@ -139,12 +119,12 @@ extension ObjectRequest {
 
     private func staticView(
         _ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, part: Int?,
-        then: @escaping (Result<ObjectView, SwiftError>) -> Void
+        then: @escaping (Result<ObjectView, OperationError>) -> Void
     ) {
         let type = StoredType(object.contentType)
         guard let whole = type.whole else {
             log(Self.damagedManifest)
-            return then(.failure(SwiftError(503)))
+            return then(.failure(OperationError(.unavailable)))
         }
         var view = ObjectView(object)
         view.etag = whole.etag
@@ -155,7 +135,7 @@ extension ObjectRequest {
         read.gather(reply) { [self] bytes in
             guard let bytes else {
                 log(Self.damagedManifest)
-                return then(.failure(SwiftError(503)))
+                return then(.failure(OperationError(.unavailable)))
             }
             let manifest = Array(bytes.readableBytesView)
             view.body = .segments { StaticSegments(manifest) }
@@ -182,11 +162,11 @@ extension ObjectRequest {
     }
 
     /// - Parameter object: has `X-Object-Manifest: container/prefix`.
-    private func dynamicView(_ object: ObjectHead, then: @escaping (Result<ObjectView, SwiftError>) -> Void) {
+    private func dynamicView(_ object: ObjectHead, then: @escaping (Result<ObjectView, OperationError>) -> Void) {
         let account = object.account
         let names = PercentEncoding.decoded(object.dynamicManifest ?? []).split(
             separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
-        guard names.count == 2 else { return then(.failure(SwiftError(409))) }
+        guard names.count == 2 else { return then(.failure(OperationError(.conflict))) }
         let (container, prefix) = (Array(names[0]), Array(names[1]))
         let question = Authorization.Question(
             action: .read, target: .container, account: account, referrer: head.value(of: "referer"))
@@ -196,7 +176,7 @@ extension ObjectRequest {
             ListedSegments.list(loop, table, prefix: prefix) { [self] result in
                 guard case .success(let page) = result, let sum = ListedSegments.sum(page) else {
                     if case .failure(let failure) = result { log(failure) }
-                    return then(.failure(SwiftError(503)))
+                    return then(.failure(OperationError(.unavailable)))
                 }
                 var view = ObjectView(object)
                 view.takesRanges = false

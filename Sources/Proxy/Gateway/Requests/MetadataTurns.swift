@@ -57,7 +57,7 @@ final class MetadataTurns: Sendable {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Whose turn comes later than that may try again.
     private static let longestWait = TimeAmount.seconds(10)
 
@@ -66,13 +66,13 @@ extension SwiftRequest {
         let latest = loop.eventLoop.now + Self.longestWait
         let begin = { [self] (turn: MetadataTurns.Turn) in
             guard !isGone else { return }
-            if loop.eventLoop.now < latest { then(turn) } else { fail(SwiftError(503)) }
+            if loop.eventLoop.now < latest { then(turn) } else { fail(OperationError(.unavailable)) }
         }
         let bound = NIOLoopBound(begin, eventLoop: loop.eventLoop)
-        switch api.metadataTurns.take(hash, later: { turn in bound.eventLoop.execute { bound.value(turn) } }) {
+        switch gateway.metadataTurns.take(hash, later: { turn in bound.eventLoop.execute { bound.value(turn) } }) {
         case .first(let turn): then(turn)
         case .behindOthers: break
-        case .none: fail(SwiftError(503))
+        case .none: fail(OperationError(.unavailable))
         }
     }
 }

@@ -2,14 +2,14 @@ import NIOCore
 import StorageWire
 
 /// What uploads in parts have left in a container: those that never ended, and parts of objects that are gone. They keep nobody from deleting the container.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Under way at once.
     private static let width = 32
 
     /// Deletes what uploads have left, if there is nothing else in the container.
     ///
     /// - Parameter then: whether the container is empty now.
-    func removeUploads(of table: TableTarget, then: @escaping (Result<Bool, SwiftError>) -> Void) {
+    func removeUploads(of table: TableTarget, then: @escaping (Result<Bool, OperationError>) -> Void) {
         list(table, after: UploadName.end, limit: 1) { [self] result in
             switch result {
             case .failure(let error): then(.failure(error))
@@ -19,7 +19,7 @@ extension SwiftRequest {
         }
     }
 
-    private func removePages(of table: TableTarget, then: @escaping (Result<Bool, SwiftError>) -> Void) {
+    private func removePages(of table: TableTarget, then: @escaping (Result<Bool, OperationError>) -> Void) {
         list(table, after: [], limit: ListTable.maximumLimit) { [self] result in
             guard !isGone else { return }
             switch result {
@@ -27,11 +27,11 @@ extension SwiftRequest {
             case .success(let rows) where rows.isEmpty: then(.success(true))
             case .success(let rows):
                 find(account: table.account, container: table.container) { [self] found in
-                    guard case .success(let facts?) = found else { return then(.failure(SwiftError(503))) }
+                    guard case .success(let facts?) = found else { return then(.failure(OperationError(.unavailable))) }
                     remove(rows, facts) { [self] failure in
                         guard let failure else { return removePages(of: table, then: then) }
                         log(failure)
-                        then(.failure(SwiftError(503)))
+                        then(.failure(OperationError(.unavailable)))
                     }
                 }
             }
@@ -39,20 +39,21 @@ extension SwiftRequest {
     }
 
     private func list(
-        _ table: TableTarget, after marker: [UInt8], limit: Int, then: @escaping (Result<[[UInt8]], SwiftError>) -> Void
+        _ table: TableTarget, after marker: [UInt8], limit: Int,
+        then: @escaping (Result<[[UInt8]], OperationError>) -> Void
     ) {
         let query = ListTable(table: table.address(0), limit: limit, marker: marker)
         TableListing.run(loop, table, query) { [self] outcome in
             switch outcome {
             case .unavailable(let failure):
                 log(failure)
-                then(.failure(SwiftError(503)))
+                then(.failure(OperationError(.unavailable)))
             case .page(_, _, let entries):
                 var names: [[UInt8]] = []
-                let isReadable = ListingQuery.forEachEntry(of: entries) {
+                let isReadable = ListingEntry.forEach(in: entries) {
                     if case .row(let row) = $0 { names.append(row.name) }
                 }
-                then(isReadable ? .success(names) : .failure(SwiftError(503)))
+                then(isReadable ? .success(names) : .failure(OperationError(.unavailable)))
             }
         }
     }

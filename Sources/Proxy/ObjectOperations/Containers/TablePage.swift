@@ -29,7 +29,7 @@ struct TablePage: Sendable {
             case .page(let state, let count, let entries):
                 var rows: [TableRow] = []
                 rows.reserveCapacity(count)
-                let isReadable = ListingQuery.forEachEntry(of: entries) { entry in
+                let isReadable = ListingEntry.forEach(in: entries) { entry in
                     if case .row(let row) = entry { rows.append(row) }
                 }
                 guard isReadable else {
@@ -52,5 +52,17 @@ extension TableTarget {
         return EventLoopFuture.whenAllSucceed(replies, on: loop.eventLoop).map { replies in
             replies.contains { if case .table = $0 { true } else { false } }
         }
+    }
+}
+
+extension ListingEntry {
+    /// False when the entries can't be read.
+    static func forEach(in entries: ByteBuffer, _ body: (ListingEntry) -> Void) -> Bool {
+        var reader = WireReader(entries)
+        while reader.remaining > 0 {
+            guard let entry = try? ListingEntry(from: &reader) else { return false }
+            body(entry)
+        }
+        return true
     }
 }

@@ -1,4 +1,3 @@
-import HTTPServer
 import NIOCore
 import StorageWire
 
@@ -76,7 +75,7 @@ final class TableRecount {
 
     private func add(_ entries: ByteBuffer, rows: Int) {
         var last: [UInt8] = []
-        let isReadable = ListingQuery.forEachEntry(of: entries) { entry in
+        let isReadable = ListingEntry.forEach(in: entries) { entry in
             guard case .row(let row) = entry else { return }
             last = row.name
             guard !row.deleted else { return }
@@ -94,17 +93,5 @@ final class TableRecount {
             return loop.afterOthers { [self, last] in count(after: last) }
         }
         completion(.state(state))
-    }
-}
-
-extension SwiftRequest {
-    /// Goes on with the counts that a response may show; responds with 503 when they cannot be had.
-    func recount(_ target: TableTarget, _ state: TableState, then: @escaping (TableState) -> Void) {
-        TableRecount.run(loop, target, state, waits: head.method == .head) { [self] outcome in
-            switch outcome {
-            case .unavailable(let failure): fail(failure)
-            case .state(let state): then(state)
-            }
-        }
     }
 }

@@ -1,3 +1,4 @@
+import S3Protocol
 import Access
 import NIOCore
 import StorageWire
@@ -161,5 +162,27 @@ extension ObjectRead {
         var reply = reply
         reply.body = reply.body.map { cipher.applied(to: $0, at: 0) }
         return reply
+    }
+}
+
+extension Encryption {
+    private static let longestName = 2048
+    /// Of the key for clients that name none.
+    static let ownKeyName = Array("aws/s3".utf8)
+
+    /// - Parameter name: of a key; the store's own without it.
+    init(method: [UInt8], name: [UInt8]?) throws(S3Error) {
+        if method.equals("AES256"), name == nil {
+            self = .store
+        } else if method.equals("aws:kms"), name?.count ?? 0 <= Self.longestName {
+            self = .named(name ?? Self.ownKeyName)
+        } else {
+            throw S3Error(
+                .invalidArgument, "The encryption method specified is not supported",
+                details: [
+                    S3Error.Detail("ArgumentName", "x-amz-server-side-encryption".utf8),
+                    S3Error.Detail("ArgumentValue", method),
+                ])
+        }
     }
 }

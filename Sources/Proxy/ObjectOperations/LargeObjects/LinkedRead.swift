@@ -57,14 +57,14 @@ struct LinkWalk {
     /// The next name to look at; nil when this object is the one.
     ///
     /// - Throws: 409 for too many links, and for a target that is not the one that a link was made to.
-    mutating func next(after object: ObjectHead) throws(SwiftError) -> ObjectName? {
+    mutating func next(after object: ObjectHead) throws(OperationError) -> ObjectName? {
         let etag = ByteText.hex(object.etag)
         if !stopsAtLinks, let link = StoredType(object.contentType).link, link.etag != nil || !stopsAtNames {
             if let expected, expected != link.etag ?? etag {
-                throw SwiftError(409, "X-Symlink-Target-Etag headers do not match")
+                throw OperationError(.conflict, "X-Symlink-Target-Etag headers do not match")
             }
             guard hops < Self.longest else {
-                throw SwiftError(409, "Too many levels of symbolic links, maximum allowed is \(Self.longest)")
+                throw OperationError(.conflict, "Too many levels of symbolic links, maximum allowed is \(Self.longest)")
             }
             hops += 1
             expected = link.etag
@@ -74,8 +74,8 @@ struct LinkWalk {
         }
         if let expected, expected != etag {
             func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
-            throw SwiftError(
-                409,
+            throw OperationError(
+                .conflict,
                 "Object Etag '\(text(etag))' does not match X-Symlink-Target-Etag header '\(text(expected))'")
         }
         return nil
@@ -85,7 +85,7 @@ struct LinkWalk {
 /// Reads an object by its name, through symbolic links. Bound to its event loop.
 final class LinkedRead {
     /// Finds the places of an object, if whoever reads may see it.
-    typealias Finder = (ObjectName, @escaping (Result<ObjectTarget, SwiftError>) -> Void) -> Void
+    typealias Finder = (ObjectName, @escaping (Result<ObjectTarget, OperationError>) -> Void) -> Void
 
     /// Who may read an object may read the parts of its upload. Other segments are objects with rights of their own.
     static func finder(partsOf upload: [UInt8]?, at object: ObjectTarget, otherwise: @escaping Finder) -> Finder {
@@ -95,7 +95,7 @@ final class LinkedRead {
             else { return otherwise(name, then) }
             let part = object.beside(name.object)
             // It may have moved to a storage policy that is not known here yet.
-            then(part.primaries.isEmpty ? .failure(SwiftError(503)) : .success(part))
+            then(part.primaries.isEmpty ? .failure(OperationError(.unavailable)) : .success(part))
         }
     }
 
@@ -116,7 +116,7 @@ final class LinkedRead {
     private var target: ObjectTarget?
     /// When the name ceases to lead to the version that was found.
     private var deleteAt: Int64 = 0
-    private var completion: ((Result<Found, SwiftError>) -> Void)?
+    private var completion: ((Result<Found, OperationError>) -> Void)?
 
     init(
         _ loop: ProxyLoop, wanted: ReadObject.Wanted, newest: Bool = false, walk: LinkWalk = LinkWalk(),
@@ -132,14 +132,15 @@ final class LinkedRead {
     /// Answers that are still to come would find nobody.
     deinit { read?.end() }
 
-    func start(_ name: ObjectName, completion: @escaping (Result<Found, SwiftError>) -> Void) {
+    func start(_ name: ObjectName, completion: @escaping (Result<Found, OperationError>) -> Void) {
         self.completion = completion
         open(name)
     }
 
     /// Goes on behind a link, or a name that leads to a version, that was read already.
-    func follow(_ link: ObjectHead, at target: ObjectTarget, completion: @escaping (Result<Found, SwiftError>) -> Void)
-    {
+    func follow(
+        _ link: ObjectHead, at target: ObjectTarget, completion: @escaping (Result<Found, OperationError>) -> Void
+    ) {
         self.completion = completion
         self.target = target
         goOn(from: link)
@@ -174,14 +175,14 @@ final class LinkedRead {
     private func answered(_ outcome: ObjectRead.Outcome) {
         guard let read else { return }
         switch outcome {
-        case .notFound: finish(.failure(SwiftError(404)))
-        case .unavailable: finish(.failure(SwiftError(503)))
+        case .notFound: finish(.failure(OperationError(.notFound)))
+        case .unavailable: finish(.failure(OperationError(.unavailable)))
         case .found(let reply):
             let now = loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond
             guard let object = try? ObjectHead(decoding: reply.head),
                 !object.isExpired(at: now) || read.target.opensExpired
             else {
-                return finish(.failure(SwiftError(404)))
+                return finish(.failure(OperationError(.notFound)))
             }
             goOn(from: object, Found(object: object, reply: reply, read: read))
         }
@@ -195,7 +196,7 @@ final class LinkedRead {
             read?.end()
             return open(target.version(version))
         }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             if let next = try walk.next(after: object) {
                 deleteAt = 0
                 read?.end()
@@ -209,7 +210,7 @@ final class LinkedRead {
         }
     }
 
-    private func finish(_ result: Result<Found, SwiftError>) {
+    private func finish(_ result: Result<Found, OperationError>) {
         let completion = completion
         self.completion = nil
         completion?(result)

@@ -86,7 +86,7 @@ final class ListedSegments: SegmentSource {
     static func sum(_ page: Page) -> Sum? {
         var sizes: [Int64] = []
         var tags: [UInt8] = []
-        let isReadable = ListingQuery.forEachEntry(of: page.entries) { entry in
+        let isReadable = ListingEntry.forEach(in: page.entries) { entry in
             guard case .row(let row) = entry, let value = try? ObjectRowValue(decoding: row.value) else { return }
             let type = StoredType(value.contentType)
             sizes.append(type.size(of: row.bytes))

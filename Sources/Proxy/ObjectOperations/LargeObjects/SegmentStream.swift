@@ -97,7 +97,7 @@ package final class SegmentStream: BodyStream {
     ) {
         self.init(
             loop, StaticSegments(manifest), range: 0..<Int64.max, of: account,
-            find: { name, then in then(places(name).map { .success($0) } ?? .failure(SwiftError(503))) },
+            find: { name, then in then(places(name).map { .success($0) } ?? .failure(OperationError(.unavailable))) },
             onChunk: onChunk, onEnd: onEnd)
     }
 

@@ -51,34 +51,35 @@ struct MetadataLimits {
     }
 
     /// Every header, metadata or not.
-    func check(header name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) throws(SwiftError) {
+    func check(header name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) throws(OperationError) {
         guard value.count <= constraints.maxHeaderSize else {
             let shown = MetadataName.canonical(name.prefix(constraints.maxMetaNameLength))
-            throw SwiftError(400, text: Array("Header value too long: ".utf8) + shown)
+            throw OperationError(.invalid, text: Array("Header value too long: ".utf8) + shown)
         }
     }
 
     /// One metadata item.
     /// - Parameter name: canonical, without the prefix.
-    mutating func add(name: some Collection<UInt8>, value: some Collection<UInt8>) throws(SwiftError) {
-        guard !name.isEmpty else { throw SwiftError(400, "Metadata name cannot be empty") }
+    mutating func add(name: some Collection<UInt8>, value: some Collection<UInt8>) throws(OperationError) {
+        guard !name.isEmpty else { throw OperationError(.invalid, "Metadata name cannot be empty") }
         if target != .object, !name.isUTF8 || !value.isUTF8 || value.contains(0) {
-            throw SwiftError(400, "Metadata must be valid UTF-8")
+            throw OperationError(.invalid, "Metadata must be valid UTF-8")
         }
         count += 1
         size += name.count + value.count
         guard name.count <= constraints.maxMetaNameLength else {
-            throw SwiftError(400, text: Array("Metadata name too long: \(target.prefix)".utf8) + name)
+            throw OperationError(.invalid, text: Array("Metadata name too long: \(target.prefix)".utf8) + name)
         }
         guard value.count <= constraints.maxMetaValueLength else {
             let limit = constraints.maxMetaValueLength
-            throw SwiftError(400, text: Array("Metadata value longer than \(limit): \(target.prefix)".utf8) + name)
+            throw OperationError(
+                .invalid, text: Array("Metadata value longer than \(limit): \(target.prefix)".utf8) + name)
         }
         guard count <= constraints.maxMetaCount else {
-            throw SwiftError(400, "Too many metadata items; max \(constraints.maxMetaCount)")
+            throw OperationError(.invalid, "Too many metadata items; max \(constraints.maxMetaCount)")
         }
         guard size <= constraints.maxMetaOverallSize else {
-            throw SwiftError(400, "Total metadata too large; max \(constraints.maxMetaOverallSize)")
+            throw OperationError(.invalid, "Total metadata too large; max \(constraints.maxMetaOverallSize)")
         }
     }
 }

@@ -162,7 +162,7 @@ extension ObjectTarget {
 
 extension ContainerFacts {
     /// `nil` where nobody wants to hear of anything.
-    fileprivate func events(by origin: @autoclosure () -> EventSource.Origin) -> EventSource? {
+    func events(by origin: @autoclosure () -> EventSource.Origin) -> EventSource? {
         guard notifications != nil || replication != nil else { return nil }
         return EventSource(notifications, origin(), replication)
     }
@@ -172,29 +172,5 @@ extension ContainerFacts {
         var target = target(object, in: cluster)
         target?.events = events(by: .own(isLifecycle: isLifecycle))
         return target
-    }
-}
-
-extension SwiftRequest {
-    /// The places of an object in a container, and who hears of what this request does with it.
-    func target(_ object: [UInt8], in facts: ContainerFacts) -> ObjectTarget? {
-        var target = facts.target(object, in: loop.cluster)
-        target?.isSuspended = s3 != nil && facts.hasVersions && facts.versioning == .off
-        target?.events = facts.events(
-            by: EventSource.Origin(
-                principal: s3?.caller?.arn ?? identity?.user ?? Array("Anonymous".utf8),
-                address: exchange.remoteAddress?.ipAddress ?? "", requestID: transactionID))
-        return target
-    }
-}
-
-extension ObjectRequest {
-    /// Goes on once those who want to hear of a change to the object are sure to.
-    func tell(_ event: NotificationRules.Event, then: @escaping () -> Void) {
-        guard let target = target() else { return }
-        let version = versionID.flatMap { VersionID(parsing: $0) }
-        target.tell(event, about: EventSource.Subject(version: version), loop) { [self] failure in
-            if let failure { fail(failure) } else { then() }
-        }
     }
 }

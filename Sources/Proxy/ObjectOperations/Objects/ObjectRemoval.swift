@@ -10,7 +10,7 @@ enum ObjectRemoval {
         /// It is there, and not as it should be.
         case conditionFailed
         /// What was there can't be kept as its container wants it.
-        case refused(SwiftError)
+        case refused(OperationError)
         case unavailable(StorageFailure)
     }
 
@@ -60,7 +60,7 @@ enum ObjectRemoval {
         }
     }
 
-    static let locked = SwiftError(403, "The version is locked.")
+    static let locked = OperationError(.forbidden, "The version is locked.")
 
     static func isLocked(_ object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop) -> Bool {
         let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)

@@ -19,29 +19,31 @@ final class NameCheck: Sendable {
     }
 
     /// What is wrong with a path, decoded: `/v1/account/container/object`.
-    func refusal(of path: [UInt8]) -> SwiftError? {
+    func refusal(of path: [UInt8]) -> OperationError? {
         let start = "Object/Container/Account name "
         if !forbidden.isEmpty, String(decoding: path, as: UTF8.self).unicodeScalars.contains(where: forbidden.contains)
         {
-            return SwiftError(400, start + "contains forbidden chars from \(texts.forbidden)")
+            return OperationError(.invalid, start + "contains forbidden chars from \(texts.forbidden)")
         }
         if longest > 0, path.count > longest {
-            return SwiftError(400, start + "longer than the allowed maximum \(longest)")
+            return OperationError(.invalid, start + "longer than the allowed maximum \(longest)")
         }
         guard let pattern else { return nil }
         guard let isFound = pattern.matches(path) else {
-            return SwiftError(400, start + "takes too long to check against regular expression \(texts.pattern)")
+            return OperationError(
+                .invalid, start + "takes too long to check against regular expression \(texts.pattern)")
         }
         if isFound {
-            return SwiftError(400, start + "contains a forbidden substring from regular expression \(texts.pattern)")
+            return OperationError(
+                .invalid, start + "contains a forbidden substring from regular expression \(texts.pattern)")
         }
         return nil
     }
 
     /// The section of `/info`.
     var info: String {
-        "\"name_check\":{\"forbidden_chars\":\(InfoDocument.quoted(texts.forbidden)),\"maximum_length\":\(longest),"
-            + "\"forbidden_regexp\":\(InfoDocument.quoted(texts.pattern))}"
+        "\"name_check\":{\"forbidden_chars\":\(ByteCursor.quoted(texts.forbidden)),\"maximum_length\":\(longest),"
+            + "\"forbidden_regexp\":\(ByteCursor.quoted(texts.pattern))}"
     }
 }
 

@@ -88,7 +88,7 @@ package final class ProxySettings: Sendable {
     }
 
     /// Why a request is not even begun; `nil` for nearly all.
-    func refusal(of request: SwiftRequest) -> SwiftError? {
+    func refusal(of request: GatewayRequest) -> OperationError? {
         guard let account = request.writtenAccount else { return nil }
         if let rateLimits, rateLimits.denies(account) || rateLimits.denies(request.account ?? []) {
             return RateLimits.denial
@@ -122,7 +122,7 @@ package final class ProxySettings: Sendable {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// That of the path, or where a COPY goes.
     fileprivate var writtenAccount: [UInt8]? { copyDestination?.account ?? account }
 
@@ -139,6 +139,6 @@ extension SwiftRequest {
 
     private var copyDestination: ObjectName? {
         guard head.method == .copy, let account else { return nil }
-        return try? ObjectName.destination(head, account: account, constraints: api.constraints)
+        return try? ObjectName.destination(head, account: account, constraints: gateway.constraints)
     }
 }

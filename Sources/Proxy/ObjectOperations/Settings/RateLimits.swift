@@ -27,8 +27,8 @@ final class RateLimits: Sendable {
     private let turns = Mutex(TurnTable())
     private let sizes = Mutex<[PathHash: (count: UInt64, expires: NIODeadline)]>([:])
 
-    static let denial = SwiftError(497, "Your account has been blacklisted")
-    static let refusal = SwiftError(498, "Slow down")
+    static let denial = OperationError(.accountBlocked, "Your account has been blacklisted")
+    static let refusal = OperationError(.rateLimited, "Slow down")
     /// How long the number of objects of a container is taken for what it was.
     private static let sizeLifetime = TimeAmount.seconds(10)
     private static let maximumSizes = 10_000

@@ -8,7 +8,7 @@ struct ReadOnlyMode: Equatable, Sendable {
     private let exceptions: Set<[UInt8]>
     private let allowsDeletes: Bool
 
-    static let refusal = SwiftError(405, "Writes are disabled for this account.")
+    static let refusal = OperationError(.methodNotAllowed, "Writes are disabled for this account.")
 
     /// `nil` when it is for no account.
     init?(_ values: SettingValues) throws(SettingError) {

@@ -10,23 +10,23 @@ struct StoreURL: Hashable, Sendable {
     var path: [UInt8]
 
     /// - Throws: 400 with OpenStack Swift's sentence for `X-Container-Sync-To`.
-    init(_ text: some Collection<UInt8>) throws(SwiftError) {
+    init(_ text: some Collection<UInt8>) throws(OperationError) {
         let text = Array(text)
         let colon = text.firstIndex(of: UInt8(ascii: ":")) ?? 0
         let scheme = String(decoding: text[..<colon], as: UTF8.self).lowercased()
         guard scheme == "http" || scheme == "https", text[colon...].starts(with: "://".utf8) else {
-            throw SwiftError(
-                400, "Invalid scheme '\(scheme)' in X-Container-Sync-To, must be \"//\", \"http\", or \"https\".")
+            throw OperationError(
+                .invalid, "Invalid scheme '\(scheme)' in X-Container-Sync-To, must be \"//\", \"http\", or \"https\".")
         }
         isEncrypted = scheme == "https"
         let rest = text[(colon + 3)...]
         guard !rest.contains(where: { [UInt8(ascii: ";"), UInt8(ascii: "?"), UInt8(ascii: "#")].contains($0) }) else {
-            throw SwiftError(400, "Params, queries, and fragments not allowed in X-Container-Sync-To")
+            throw OperationError(.invalid, "Params, queries, and fragments not allowed in X-Container-Sync-To")
         }
         let slash = UInt8(ascii: "/")
         let place = rest.firstIndex(of: slash) ?? rest.endIndex
         let last = rest[place...].lastIndex { $0 != slash }
-        guard let last else { throw SwiftError(400, "Path required in X-Container-Sync-To") }
+        guard let last else { throw OperationError(.invalid, "Path required in X-Container-Sync-To") }
         path = PercentEncoding.encoded(PercentEncoding.decoded(rest[place...last]))
         guard let (host, port) = Self.authority(rest[..<place]) else {
             throw Self.invalid(host: String(decoding: rest[..<place], as: UTF8.self))
@@ -35,8 +35,8 @@ struct StoreURL: Hashable, Sendable {
         self.port = port ?? (isEncrypted ? 443 : 80)
     }
 
-    static func invalid(host: String) -> SwiftError {
-        SwiftError(400, "Invalid host '\(host)' in X-Container-Sync-To")
+    static func invalid(host: String) -> OperationError {
+        OperationError(.invalid, "Invalid host '\(host)' in X-Container-Sync-To")
     }
 
     /// `host:port` or `[address]:port`. A user before an `@` is not taken, so that nobody mistakes it for the host.

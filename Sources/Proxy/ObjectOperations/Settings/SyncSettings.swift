@@ -109,7 +109,7 @@ struct SyncDestination: Hashable, Sendable {
     /// From the value of `X-Container-Sync-To`.
     ///
     /// - Throws: 400 with OpenStack Swift's sentence.
-    init(_ value: [UInt8], _ settings: SyncSettings) throws(SwiftError) {
+    init(_ value: [UInt8], _ settings: SyncSettings) throws(OperationError) {
         let slash = UInt8(ascii: "/")
         let text = value[..<(value.lastIndex { $0 != slash }.map { $0 + 1 } ?? 0)]
         guard text.starts(with: [slash, slash]) else {
@@ -122,13 +122,13 @@ struct SyncDestination: Hashable, Sendable {
         let names = text.dropFirst(2).split(separator: slash, omittingEmptySubsequences: false)
         let place = names.dropFirst(2).map { PercentEncoding.decoded($0) }
         guard names.count == 4, place.allSatisfy(Self.isName) else {
-            throw SwiftError(400, "Invalid X-Container-Sync-To format \(shown(value))")
+            throw OperationError(.invalid, "Invalid X-Container-Sync-To format \(shown(value))")
         }
         guard let realm = settings.realm(named: names[0]) else {
-            throw SwiftError(400, "No realm key for \(shown(names[0]))")
+            throw OperationError(.invalid, "No realm key for \(shown(names[0]))")
         }
         guard let cluster = realm.clusters[String(decoding: names[1], as: UTF8.self).uppercased()] else {
-            throw SwiftError(400, "No cluster endpoint for \(shown(names[0])) \(shown(names[1]))")
+            throw OperationError(.invalid, "No cluster endpoint for \(shown(names[0])) \(shown(names[1]))")
         }
         self.realm = realm
         url = cluster.appending(place[0] + [slash] + place[1])

@@ -141,3 +141,12 @@ extension RangeReplaceableCollection<UInt8> {
         append(contentsOf: String(value).utf8)
     }
 }
+
+extension Collection<UInt8> {
+    /// The bytes as raw memory, copied only when they are not contiguous.
+    @inline(__always)
+    func withRawBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+        if let result = withContiguousStorageIfAvailable({ body(UnsafeRawBufferPointer($0)) }) { return result }
+        return Array(self).withUnsafeBytes(body)
+    }
+}

@@ -41,10 +41,10 @@ final class ArchivedVersions {
     /// - Parameters:
     ///   - upload: that is to replace it, and may have done so already.
     ///   - then: is given the reason when that can't be done: 412 without the other container.
-    func keep(before upload: [UInt8]? = nil, then: @escaping (SwiftError?) -> Void) {
+    func keep(before upload: [UInt8]? = nil, then: @escaping (OperationError?) -> Void) {
         ObjectRemoval.find(loop, target) { [self] found in
             switch found {
-            case .unavailable: then(SwiftError(503))
+            case .unavailable: then(OperationError(.unavailable))
             // Without an object the other container need not be there.
             case .missing: then(nil)
             case .found(_, let object) where upload != nil && object.upload == upload: then(nil)
@@ -53,12 +53,12 @@ final class ArchivedVersions {
         }
     }
 
-    private func keep(_ present: ObjectRemoval.Found, then: @escaping (SwiftError?) -> Void) {
+    private func keep(_ present: ObjectRemoval.Found, then: @escaping (OperationError?) -> Void) {
         open { [self] error in
             if let error { return then(error) }
             // Nobody could ask for it, or delete it.
             let length = Self.prefix(of: target.object).count + VersionID(loop.timestamps.next()).text.count
-            guard length <= Constraints().maxObjectNameLength else { return then(SwiftError(412)) }
+            guard length <= Constraints().maxObjectNameLength else { return then(OperationError(.preconditionFailed)) }
             guard case .found(let reply, let object) = present, object.upload != nil,
                 let place = place(VersionID(reply.timestamp))
             else { return copy(then: then) }
@@ -72,21 +72,21 @@ final class ArchivedVersions {
         }
     }
 
-    private func copy(then: @escaping (SwiftError?) -> Void) {
+    private func copy(then: @escaping (OperationError?) -> Void) {
         ObjectTransfer.runWithParts(loop, target, to: { [self] in place(VersionID($0)) }) { outcome in
             switch outcome {
             case .copied, .missing: then(nil)
-            case .unavailable: then(SwiftError(503))
+            case .unavailable: then(OperationError(.unavailable))
             }
         }
     }
 
-    private func open(then: @escaping (SwiftError?) -> Void) {
+    private func open(then: @escaping (OperationError?) -> Void) {
         TableRead.run(loop, container, acceptsMinority: loop.cluster.acceptsMinority) { [self] outcome in
             switch outcome {
-            case .unavailable: then(SwiftError(503))
+            case .unavailable: then(OperationError(.unavailable))
             case .state(let state):
-                guard state.isLive, let head = state.head else { return then(SwiftError(412)) }
+                guard state.isLive, let head = state.head else { return then(OperationError(.preconditionFailed)) }
                 policy = head.policy
                 then(nil)
             }
@@ -102,21 +102,21 @@ final class ArchivedVersions {
         guard !restores else {
             return open { [self] error in
                 // Without versions there are none to restore.
-                if let error, error.status != 412 { return completion(.refused(error)) }
+                if let error, error.kind != .preconditionFailed { return completion(.refused(error)) }
                 guard error == nil else { return ObjectRemoval.remove(loop, target, found, completion: completion) }
                 restoreNewest(found, completion: completion)
             }
         }
-        func prepare(then: @escaping (SwiftError?) -> Void) {
+        func prepare(then: @escaping (OperationError?) -> Void) {
             if found.isThere { keep(found, then: then) } else { open(then: then) }
         }
         prepare { [self] error in
             if let error {
-                guard error.status == 412, !found.isThere else { return completion(.refused(error)) }
+                guard error.kind == .preconditionFailed, !found.isThere else { return completion(.refused(error)) }
                 return ObjectRemoval.remove(loop, target, found, completion: completion)
             }
             guard let mark = place(VersionID(loop.timestamps.next())) else {
-                return completion(.refused(SwiftError(503)))
+                return completion(.refused(OperationError(.unavailable)))
             }
             DeletionMark.write(loop, mark) { [self] failure in
                 if let failure { return completion(.unavailable(failure)) }
@@ -138,7 +138,7 @@ final class ArchivedVersions {
             case .unavailable(let failure): completion(.unavailable(failure))
             case .page(_, _, let entries):
                 var versions: [Version] = []
-                _ = ListingQuery.forEachEntry(of: entries) { entry in
+                _ = ListingEntry.forEach(in: entries) { entry in
                     guard case .row(let row) = entry, let value = try? ObjectRowValue(decoding: row.value) else {
                         return
                     }

@@ -72,20 +72,3 @@ extension VersionID {
     /// What the S3 API calls it.
     var s3Text: [UInt8] { isNull ? VersionChoice.unversioned.text : text }
 }
-
-extension SwiftRequest {
-    /// Finds out what is meant where the version `null` is named; answers the request when that can't be told.
-    func resolve(
-        _ version: VersionChoice?, of key: [UInt8], in bucket: ContainerFacts, then: @escaping (VersionChoice?) -> Void
-    ) {
-        guard version == .unversioned, bucket.hasVersions, let target = bucket.target(key, in: loop.cluster) else {
-            return then(version)
-        }
-        NullVersion.find(loop, target) { [self] result in
-            switch result {
-            case .failure(let failure): fail(failure)
-            case .success(let version): then(version)
-            }
-        }
-    }
-}

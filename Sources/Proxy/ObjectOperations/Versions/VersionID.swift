@@ -112,3 +112,12 @@ package enum Versioning: Equatable, Sendable {
         }
     }
 }
+
+enum VersionChoice: Equatable {
+    /// `null`: what is there without being a version.
+    case unversioned
+    case version(VersionID)
+
+    /// As clients write it.
+    var text: [UInt8] { if case .version(let id) = self { id.text } else { Array("null".utf8) } }
+}

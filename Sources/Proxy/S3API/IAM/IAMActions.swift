@@ -58,7 +58,7 @@ extension ServiceRequest {
     }
 
     /// As they are now.
-    var users: UserFile { api.users.users(now: api.now()) { $0 } }
+    var users: UserFile { gateway.users.users(now: gateway.now()) { $0 } }
 
     /// What the request names, if the sender may do that with it.
     ///
@@ -83,7 +83,7 @@ extension ServiceRequest {
     func change(
         _ subject: UserFile.User, _ body: @escaping @Sendable (inout UserFile.User) throws(UserFile.Failure) -> Void
     ) {
-        let now = api.timestamps.wallTicks()
+        let now = gateway.timestamps.wallTicks()
         edit { users throws(UserFile.Failure) in try users.change(subject.account, subject.name, now: now, body) }
     }
 

@@ -19,7 +19,7 @@ extension ServiceRequest {
     }
 
     func putPolicy(_ kind: PrincipalKind) throws(ServiceError) {
-        let (owner, now) = (try subject(kind, changes: true), api.timestamps.wallTicks())
+        let (owner, now) = (try subject(kind, changes: true), gateway.timestamps.wallTicks())
         let policy = NamedPolicy(name: try required("PolicyName"), document: try required("PolicyDocument"))
         do throws(S3Error) { try UserPolicy.check(policy.document) } catch { throw ServiceError(error) }
         edit { users throws(UserFile.Failure) in
@@ -28,7 +28,7 @@ extension ServiceRequest {
     }
 
     func deletePolicy(_ kind: PrincipalKind) throws(ServiceError) {
-        let (owner, now) = (try subject(kind, changes: true), api.timestamps.wallTicks())
+        let (owner, now) = (try subject(kind, changes: true), gateway.timestamps.wallTicks())
         let name = try required("PolicyName")
         edit { users throws(UserFile.Failure) in
             try users.removePolicy(name, account: owner.account, name: owner.name, now: now)

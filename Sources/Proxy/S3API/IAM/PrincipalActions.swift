@@ -37,7 +37,7 @@ extension ServiceRequest {
                 description: try description() ?? [])
         // Nobody knows it: it is no use until somebody sets another one.
         guard let key = try? RandomBytes.makeKeyText() else { throw ServiceError(.badKey) }
-        let now = api.timestamps.wallTicks()
+        let now = gateway.timestamps.wallTicks()
         edit { users throws(UserFile.Failure) in
             guard users.principal(kind, name, of: account) == nil else { throw .userExists }
             try users.add(kind, account: account, name: name, key: key, roles: [], now: now)
@@ -54,7 +54,7 @@ extension ServiceRequest {
         let path = optional("NewPath")
         let name = optional(field) ?? old.shortName
         try allow(on: kind.arn(old.account, path: path ?? old.path, name: name))
-        let now = api.timestamps.wallTicks()
+        let now = gateway.timestamps.wallTicks()
         edit { users throws(UserFile.Failure) in
             guard users.principal(kind, name, of: old.account)?.name ?? old.name == old.name else { throw .userExists }
             if let path { try users.setPath(path, account: old.account, name: old.name, now: now) }
@@ -71,7 +71,7 @@ extension ServiceRequest {
                 "DeleteConflict", 409,
                 "The \(kind.rawValue) still has access keys, policies or members: remove them first.")
         }
-        let now = api.timestamps.wallTicks()
+        let now = gateway.timestamps.wallTicks()
         edit { users throws(UserFile.Failure) in try users.remove(account: old.account, name: old.name, now: now) }
     }
 
@@ -139,7 +139,7 @@ extension ServiceRequest {
 
     func performForKey() throws(ServiceError) {
         let user = try subject(.user, changes: action != "ListAccessKeys", orCaller: true)
-        let now = api.timestamps.wallTicks()
+        let now = gateway.timestamps.wallTicks()
         switch action {
         case "ListAccessKeys":
             return try list("AccessKeyMetadata", user.accessKeys, by: \.id) { $0.addFields(of: $1, user: user.name) }

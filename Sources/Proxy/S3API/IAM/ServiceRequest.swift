@@ -69,8 +69,8 @@ final class ServiceRequest: WholeBodyRequest {
         do throws(ServiceError) {
             let text = Array(body.readableBytesView)
             do throws(S3Error) {
-                let signature = try S3Signature(SignableRequest(head), body: text, now: api.now())
-                try s3?.identify(by: signature, token: head.value(of: "x-amz-security-token"), api)
+                let signature = try S3Signature(SignableRequest(head), body: text, now: gateway.now())
+                try s3?.identify(by: signature, token: head.value(of: "x-amz-security-token"), gateway)
                 service = signature.scope?.service ?? .iam
             } catch { throw ServiceError(error) }
             identity = s3?.identity
@@ -188,7 +188,7 @@ final class ServiceRequest: WholeBodyRequest {
         _ write: @escaping (inout XMLWriter, Outcome) -> Void = { _, _ in }
     ) {
         let bound = NIOLoopBound((request: self, write: write), eventLoop: loop.eventLoop)
-        loop.workers.submit { [users = api.users] activity in
+        loop.workers.submit { [users = gateway.users] activity in
             guard case .active = activity else { return }
             let result: Result<Outcome, UserStore.Failure>
             do throws(UserStore.Failure) { result = .success(try users.edit(change)) } catch {

@@ -97,7 +97,7 @@ extension ServiceRequest {
         guard var caller = s3?.caller, let trust = try? TrustPolicy(stored: role.terms?.trust ?? []) else {
             return false
         }
-        if let problem = trust.problem { UserPolicies.report(problem, of: role.arn, to: api.logger) }
+        if let problem = trust.problem { UserPolicies.report(problem, of: role.arn, to: gateway.logger) }
         let own = s3?.policies?.judge(question(on: role.arn, by: caller))
         // Whose account is trusted is so himself if that lets him.
         if own == .allowed { caller.accounts.append(caller.home) }
@@ -109,8 +109,8 @@ extension ServiceRequest {
     ) throws(ServiceError) -> SessionCredentials {
         let credentials: SessionCredentials?
         do {
-            credentials = try api.users.beginSession(
-                of: user, name: name, policy: policy, lifetime: lifetime, now: api.now())
+            credentials = try gateway.users.beginSession(
+                of: user, name: name, policy: policy, lifetime: lifetime, now: gateway.now())
         } catch { throw ServiceError(.cryptography(error)) }
         guard let credentials else { throw .accessDenied }
         return credentials

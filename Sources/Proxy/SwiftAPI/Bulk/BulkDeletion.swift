@@ -9,7 +9,7 @@ final class BulkDeletion {
         /// Decoded, without leading slashes: `container/object`, or `container` for one that is empty by then.
         var path: [UInt8]
         /// What keeps it from being deleted, if that is known already.
-        var problem: SwiftError?
+        var problem: OperationError?
         /// Only this version of the object.
         var version: VersionID?
 
@@ -23,14 +23,14 @@ final class BulkDeletion {
     /// Under way at once.
     private static let width = 32
 
-    private let request: SwiftRequest
+    private let request: GatewayRequest
     private let account: [UInt8]
     private(set) var report = BulkReport(.delete, status: 200)
     private var deleted = 0
     private var missing = 0
     private var hasServerError = false
 
-    init(_ request: SwiftRequest, account: [UInt8]) {
+    init(_ request: GatewayRequest, account: [UInt8]) {
         self.request = request
         self.account = account
     }
@@ -40,7 +40,7 @@ final class BulkDeletion {
         let eventLoop = request.loop.eventLoop
         BoundedTasks.run(items.count, width: Self.width, on: eventLoop) { [self] index in
             let promise = eventLoop.makePromise(of: Void.self)
-            guard !request.isGone, report.errors.count < request.api.constraints.maxFailedDeletes else {
+            guard !request.isGone, report.errors.count < request.gateway.constraints.maxFailedDeletes else {
                 promise.succeed()
                 return promise.futureResult
             }
@@ -52,14 +52,16 @@ final class BulkDeletion {
         }.assumeIsolated().whenComplete { _ in then() }
     }
 
-    private func delete(_ item: Item, then: @escaping (Result<Void, SwiftError>) -> Void) {
+    private func delete(_ item: Item, then: @escaping (Result<Void, OperationError>) -> Void) {
         if let problem = item.problem { return then(.failure(problem)) }
-        guard item.path.isUTF8, !item.path.contains(0) else { return then(.failure(SwiftError(412))) }
-        let constraints = request.api.constraints
+        guard item.path.isUTF8, !item.path.contains(0) else {
+            return then(.failure(OperationError(.preconditionFailed)))
+        }
+        let constraints = request.gateway.constraints
         if item.isContainer { return deleteContainer(Array(item.path.trimmingSlashes), then: then) }
         let names = item.path.split(separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
         guard names[0].count <= constraints.maxContainerNameLength, names[1].count <= constraints.maxObjectNameLength
-        else { return then(.failure(SwiftError(400))) }
+        else { return then(.failure(OperationError(.invalid))) }
         let name = ObjectName(account: account, container: Array(names[0]), object: Array(names[1]))
         request.reach(name, .write) { [request] result in
             switch result {
@@ -75,20 +77,20 @@ final class BulkDeletion {
     }
 
     private static func result(
-        _ outcome: ObjectRemoval.Outcome, _ request: SwiftRequest
-    ) -> Result<Void, SwiftError> {
+        _ outcome: ObjectRemoval.Outcome, _ request: GatewayRequest
+    ) -> Result<Void, OperationError> {
         switch outcome {
         case .removed: return .success(())
-        case .missing: return .failure(SwiftError(404))
-        case .conditionFailed: return .failure(SwiftError(412))
+        case .missing: return .failure(OperationError(.notFound))
+        case .conditionFailed: return .failure(OperationError(.preconditionFailed))
         case .refused(let error): return .failure(error)
         case .unavailable(let failure):
             request.log(failure)
-            return .failure(SwiftError(503))
+            return .failure(OperationError(.unavailable))
         }
     }
 
-    private func deleteContainer(_ name: [UInt8], then: @escaping (Result<Void, SwiftError>) -> Void) {
+    private func deleteContainer(_ name: [UInt8], then: @escaping (Result<Void, OperationError>) -> Void) {
         let question = Authorization.Question(action: .write, target: .container, account: account)
         request.reach(question, container: name) { [self] result in
             switch result {
@@ -103,10 +105,10 @@ final class BulkDeletion {
         }
     }
 
-    private func note(_ result: Result<Void, SwiftError>, _ item: Item) {
+    private func note(_ result: Result<Void, OperationError>, _ item: Item) {
         switch result {
         case .success: deleted += 1
-        case .failure(let error) where error.status == 404: missing += 1
+        case .failure(let error) where error.kind == .notFound: missing += 1
         case .failure(let error):
             if error.status >= 500 { hasServerError = true }
             report.errors.append((PercentEncoding.encoded(item.path), BulkReport.text(error.status)))
@@ -116,12 +118,12 @@ final class BulkDeletion {
     /// What is to be told at the end.
     func finish() -> BulkReport {
         report.counts = [("Number Deleted", deleted), ("Number Not Found", missing)]
-        if report.errors.count >= request.api.constraints.maxFailedDeletes {
-            report.fail(SwiftError(400, "Max delete failures exceeded"))
+        if report.errors.count >= request.gateway.constraints.maxFailedDeletes {
+            report.fail(OperationError(.invalid, "Max delete failures exceeded"))
         } else if !report.errors.isEmpty {
             report.status = BulkReport.text(hasServerError ? 502 : 400)
         } else if deleted + missing == 0 {
-            report.fail(SwiftError(400, "Invalid bulk delete."))
+            report.fail(OperationError(.invalid, "Invalid bulk delete."))
         }
         return report
     }

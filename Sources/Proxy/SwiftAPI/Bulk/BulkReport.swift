@@ -30,7 +30,7 @@ struct BulkReport {
     static func text(_ status: Int) -> String { "\(status) \(SwiftErrorBody.reason(status))" }
 
     /// Makes a failure the outcome.
-    mutating func fail(_ error: SwiftError) {
+    mutating func fail(_ error: OperationError) {
         status = Self.text(error.status)
         body = String(decoding: error.text ?? SwiftErrorBody.plain(error.status), as: UTF8.self)
     }

@@ -25,10 +25,10 @@ final class BulkUpload {
         case isSought
         case isThere
         /// It could not be made. Told of once, and only when its objects can't be stored either.
-        case isMissing(SwiftError?)
+        case isMissing(OperationError?)
     }
 
-    private let request: SwiftRequest
+    private let request: GatewayRequest
     private let account: [UInt8]
     private var report = BulkReport(.extract, status: 201)
     private var created = 0
@@ -44,7 +44,7 @@ final class BulkUpload {
     /// Told whenever something that was waited for may be there.
     private let onChange: () -> Void
 
-    init(_ request: SwiftRequest, account: [UInt8], onChange: @escaping () -> Void) {
+    init(_ request: GatewayRequest, account: [UInt8], onChange: @escaping () -> Void) {
         self.request = request
         self.account = account
         self.onChange = onChange
@@ -52,8 +52,8 @@ final class BulkUpload {
     }
 
     /// Why it goes no further.
-    private(set) var problem: SwiftError?
-    var isOver: Bool { problem != nil || report.errors.count >= request.api.constraints.maxFailedExtractions }
+    private(set) var problem: OperationError?
+    var isOver: Bool { problem != nil || report.errors.count >= request.gateway.constraints.maxFailedExtractions }
     var isIdle: Bool { transfers.isEmpty }
 
     /// Whether a file can begin now: its container is known, and there is room for it. If not, `onChange` tells when to ask again.
@@ -91,7 +91,7 @@ final class BulkUpload {
                 let own = headers.filter { item in !inherited.contains { $0.name == item.name } }
                 open(name, inherited + own, length: object.size) { [self] upload in
                     guard let upload else { return }
-                    file.send(to: upload) { [self] in end(name, SwiftError(503)) }
+                    file.send(to: upload) { [self] in end(name, OperationError(.unavailable)) }
                 }
             }
         }
@@ -123,10 +123,10 @@ final class BulkUpload {
     private func open(
         _ name: ObjectName, _ headers: [MetadataItem], length: Int64, then: @escaping (ObjectUpload?) -> Void
     ) {
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let metadata = try ObjectMetadata(
                 put: headers, object: name.object, now: request.loop.timestamps.wallTicks(),
-                constraints: request.api.constraints)
+                constraints: request.gateway.constraints)
             request.reach(name, .write, length: length) { [self] result in
                 guard transfers[name] != nil else { return }
                 switch result {
@@ -150,22 +150,22 @@ final class BulkUpload {
     ) -> ObjectUpload {
         ObjectUpload.make(
             request.loop, target, metadata, expectedLength: length,
-            accepts: { [api = request.api] _, size in
-                api.metrics.bytesIn.add(UInt64(clamping: size))
+            accepts: { [gateway = request.gateway] _, size in
+                gateway.metrics.bytesIn.add(UInt64(clamping: size))
                 return true
             },
             completion: { [self] outcome, _ in
                 switch outcome {
                 case .stored: end(name, nil)
-                case .conditionFailed, .refused: end(name, SwiftError(422))
+                case .conditionFailed, .refused: end(name, OperationError(.checksumMismatch))
                 case .unavailable(let failure):
                     request.log(failure)
-                    end(name, SwiftError(503))
+                    end(name, OperationError(.unavailable))
                 }
             })
     }
 
-    private func end(_ name: ObjectName, _ error: SwiftError?) {
+    private func end(_ name: ObjectName, _ error: OperationError?) {
         guard let transfer = transfers.removeValue(forKey: name) else { return }
         bytesInMemory -= transfer.memory
         if let source = transfer.source {
@@ -180,7 +180,7 @@ final class BulkUpload {
     }
 
     /// Notes that a file does not become an object.
-    func fail(_ name: ObjectName, _ error: SwiftError) {
+    func fail(_ name: ObjectName, _ error: OperationError) {
         if case .isMissing(let reason?) = containers[name.container] {
             note(path(ofContainer: name.container), reason)
             containers[name.container] = .isMissing(nil)
@@ -188,9 +188,9 @@ final class BulkUpload {
         note(name.container + [UInt8(ascii: "/")] + name.object, error)
     }
 
-    private func note(_ path: [UInt8], _ error: SwiftError) {
+    private func note(_ path: [UInt8], _ error: OperationError) {
         if error.status >= 500 { hasServerError = true }
-        let constraints = request.api.constraints
+        let constraints = request.gateway.constraints
         let longest =
             constraints.maxAccountNameLength + constraints.maxContainerNameLength + constraints.maxObjectNameLength + 6
         report.errors.append((PercentEncoding.encoded(path.prefix(longest)), BulkReport.text(error.status)))
@@ -227,13 +227,13 @@ final class BulkUpload {
         request.reach(question, container: name) { [self] result in
             switch result {
             case .success: found(.isThere)
-            case .failure(let error) where error.status == 404:
+            case .failure(let error) where error.kind == .notFound:
                 if let refusal = request.loop.settings?.nameCheck?.refusal(of: path(ofContainer: name)) {
                     return found(.isMissing(refusal))
                 }
-                guard containersMade < request.api.constraints.maxContainersPerExtraction else {
-                    let limit = request.api.constraints.maxContainersPerExtraction
-                    problem = SwiftError(400, "More than \(limit) containers to create from tar.")
+                guard containersMade < request.gateway.constraints.maxContainersPerExtraction else {
+                    let limit = request.gateway.constraints.maxContainersPerExtraction
+                    problem = OperationError(.invalid, "More than \(limit) containers to create from tar.")
                     return found(.isMissing(nil))
                 }
                 containersMade += 1
@@ -250,14 +250,14 @@ final class BulkUpload {
     }
 
     /// What is to be told at the end.
-    func finish(_ failure: SwiftError?) -> BulkReport {
+    func finish(_ failure: OperationError?) -> BulkReport {
         report.counts = [("Number Files Created", created)]
         if let problem = problem ?? failure {
             report.fail(problem)
         } else if !report.errors.isEmpty {
             report.status = BulkReport.text(hasServerError ? 502 : 400)
         } else if created == 0 {
-            report.fail(SwiftError(400, "Invalid Tar File: No Valid Files"))
+            report.fail(OperationError(.invalid, "Invalid Tar File: No Valid Files"))
         }
         return report
     }

@@ -4,10 +4,10 @@ import StorageWire
 
 /// Reads back a file that an archive upload has stored, for a hard link to it. Bound to its event loop.
 final class ExtractedFile {
-    typealias Completion = (Result<ObjectHead, SwiftError>) -> Void
+    typealias Completion = (Result<ObjectHead, OperationError>) -> Void
 
     let name: ObjectName
-    private let request: SwiftRequest
+    private let request: GatewayRequest
     private let earliest: Timestamp
     private var completion: Completion?
     private var read: ObjectRead?
@@ -15,7 +15,7 @@ final class ExtractedFile {
     private var body: (any BodyStream)?
 
     /// - Parameter earliest: when the upload began. An older object of that name is not the archive's file.
-    init(_ name: ObjectName, of request: SwiftRequest, since earliest: Timestamp) {
+    init(_ name: ObjectName, of request: GatewayRequest, since earliest: Timestamp) {
         self.name = name
         self.request = request
         self.earliest = earliest
@@ -62,10 +62,10 @@ final class ExtractedFile {
         read?.end()
         let read = ObjectRead(request.loop, target: target, wanted: .body, newest: true) { [self] outcome in
             switch outcome {
-            case .notFound: finish(.failure(SwiftError(404)))
+            case .notFound: finish(.failure(OperationError(.notFound)))
             case .unavailable(let failure):
                 request.log(failure)
-                finish(.failure(SwiftError(503)))
+                finish(.failure(OperationError(.unavailable)))
             case .found(let reply): take(reply)
             }
         }
@@ -75,20 +75,20 @@ final class ExtractedFile {
 
     private func take(_ reply: ObjectReply) {
         guard let read, reply.timestamp >= earliest, let object = ObjectHead(live: reply, request.loop) else {
-            return finish(.failure(SwiftError(404)))
+            return finish(.failure(OperationError(.notFound)))
         }
         if let version = object.currentVersion { return find(read.target.version(version)) }
         // Another client has replaced the file with something that an archive never stores.
-        guard object.link == nil, !object.isStaticManifest else { return finish(.failure(SwiftError(409))) }
+        guard object.link == nil, !object.isStaticManifest else { return finish(.failure(OperationError(.conflict))) }
         do {
             found = (try read.unlock(reply, of: object, with: nil, request.loop.objectKeys), object.size)
         } catch {
-            return finish(.failure(SwiftError(error == .unavailable ? 503 : 409)))
+            return finish(.failure(OperationError(error == .unavailable ? .unavailable : .conflict)))
         }
         finish(.success(object))
     }
 
-    private func finish(_ result: Result<ObjectHead, SwiftError>) {
+    private func finish(_ result: Result<ObjectHead, OperationError>) {
         let completion = completion
         self.completion = nil
         completion?(result)

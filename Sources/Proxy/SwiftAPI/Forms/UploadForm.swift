@@ -32,11 +32,13 @@ struct UploadForm {
         fields[field] = value
     }
 
-    static func invalid(_ text: String) -> SwiftError { SwiftError(400, "FormPost: " + text) }
+    static func invalid(_ text: String) -> OperationError { OperationError(.invalid, "FormPost: " + text) }
 
-    private static func unauthorized(_ text: String) -> SwiftError { SwiftError.page(401, "FormPost: " + text) }
+    private static func unauthorized(_ text: String) -> OperationError {
+        OperationError.page(.unauthenticated, "FormPost: " + text)
+    }
 
-    private func number(_ field: Field, _ problem: String) throws(SwiftError) -> Int64 {
+    private func number(_ field: Field, _ problem: String) throws(OperationError) -> Int64 {
         guard let value = fields[field], !value.isEmpty else { return 0 }
         guard let number = value.signedDecimal else { throw Self.invalid(problem) }
         return number
@@ -46,18 +48,18 @@ struct UploadForm {
     var redirect: [UInt8]? { fields[.redirect].flatMap { $0.isEmpty ? nil : $0 } }
 
     /// Counts another file; `false` when that is one too many.
-    mutating func addFile() throws(SwiftError) -> Bool {
+    mutating func addFile() throws(OperationError) -> Bool {
         files += 1
         return files <= (try number(.mostFiles, "max_file_count not an integer"))
     }
 
     /// Bytes of a file at most.
-    func longestFile() throws(SwiftError) -> Int64 { try number(.longestFile, "max_file_size not an integer") }
+    func longestFile() throws(OperationError) -> Int64 { try number(.longestFile, "max_file_size not an integer") }
 
     /// The headers of the PUT that a file stands for.
     ///
     /// - Parameter part: headers of the file itself, which count for what the form does not say.
-    func headers(_ part: [MetadataItem]) throws(SwiftError) -> [MetadataItem] {
+    func headers(_ part: [MetadataItem]) throws(OperationError) -> [MetadataItem] {
         var headers: [MetadataItem] = []
         func add(_ name: String, _ value: [UInt8]) {
             headers.append(MetadataItem(name: Array(name.utf8), value: value))
@@ -88,7 +90,7 @@ struct UploadForm {
     /// - Parameters:
     ///   - path: of the request, decoded.
     ///   - now: seconds since the epoch.
-    func key(of keys: [SigningKey], path: [UInt8], now: UInt64) throws(SwiftError) -> SigningKey {
+    func key(of keys: [SigningKey], path: [UInt8], now: UInt64) throws(OperationError) -> SigningKey {
         guard !keys.isEmpty else { throw Self.unsigned }
         guard try number(.expires, "expired not an integer") >= Int64(clamping: now) else {
             throw Self.unauthorized("Form Expired")

@@ -4,13 +4,13 @@ import NIOCore
 import StorageWire
 
 /// GET and HEAD of an account. One that was never written is an empty one to its owner.
-final class AccountRead: SwiftRequest {
+final class AccountRead: GatewayRequest {
     override func run() {
-        guard let account else { return fail(SwiftError(404)) }
+        guard let account else { return fail(OperationError(.notFound)) }
         let target = TableTarget(cluster: loop.cluster, account: account)
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let query = try ListingQuery(
-                try parameters(), accept: head.value(of: "accept"), kind: .account, constraints: api.constraints)
+                try parameters(), accept: head.value(of: "accept"), kind: .account, constraints: gateway.constraints)
             if head.method == .head { return readState(target, query) }
             TableListing.runForClient(
                 loop, target, query.list(target), reserve: exchange.reserveDocument
@@ -49,7 +49,7 @@ final class AccountRead: SwiftRequest {
         var body = ByteBuffer()
         body.reserveCapacity(64 + count * 160)
         renderer.begin(into: &body)
-        let readable = ListingQuery.forEachEntry(of: entries) { entry in
+        let readable = ListingEntry.forEach(in: entries) { entry in
             switch entry {
             case .subdirectory(let name): renderer.subdir(name, into: &body)
             case .row(let row):
@@ -91,11 +91,11 @@ final class AccountRead: SwiftRequest {
 }
 
 /// PUT and POST of an account: metadata. Makes the account when it is not there.
-final class AccountWrite: SwiftRequest {
+final class AccountWrite: GatewayRequest {
     private var turn: MetadataTurns.Turn?
 
     override func run() {
-        guard let account else { return fail(SwiftError(404)) }
+        guard let account else { return fail(OperationError(.notFound)) }
         takeTurn(TableTarget(cluster: loop.cluster, account: account).hash) { [self] turn in
             self.turn = turn
             change(account)
@@ -103,10 +103,10 @@ final class AccountWrite: SwiftRequest {
     }
 
     private func change(_ account: [UInt8]) {
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let rights = MetadataUpdate.Rights(
                 isOwner: isOwner, isResellerAdmin: identity?.isResellerAdmin ?? false)
-            let update = try MetadataUpdate(account: head, rights: rights, constraints: api.constraints)
+            let update = try MetadataUpdate(account: head, rights: rights, constraints: gateway.constraints)
             let target = TableTarget(cluster: loop.cluster, account: account)
             TableRead.run(loop, target) { [self] outcome in
                 switch outcome {
@@ -122,18 +122,18 @@ final class AccountWrite: SwiftRequest {
     }
 
     private func apply(_ update: MetadataUpdate, to target: TableTarget, _ state: TableState) {
-        do throws(SwiftError) {
-            _ = try update.applied(to: state.head?.items ?? [], constraints: api.constraints)
+        do throws(OperationError) {
+            _ = try update.applied(to: state.head?.items ?? [], constraints: gateway.constraints)
             TableChanges.update(
                 loop, target, creates: true, policy: UpdateTable.anyPolicy, metadata: update.stored
             ) { [self] outcome in
                 // Its quotas are among what is known of its containers.
-                api.facts.removeAll()
+                gateway.facts.removeAll()
                 switch outcome {
                 case .stored(_, let created): done(created: created)
                 case .deleted: refuseDeleted()
                 case .unavailable(let failure): fail(failure)
-                case .missing, .notEmpty, .policyConflict: fail(SwiftError(404))
+                case .missing, .notEmpty, .policyConflict: fail(OperationError(.notFound))
                 }
             }
         } catch {
@@ -153,18 +153,18 @@ final class AccountWrite: SwiftRequest {
 }
 
 /// DELETE of an account, with all that is in it: nothing answers from now on, and the reaper removes it.
-final class AccountDelete: SwiftRequest {
+final class AccountDelete: GatewayRequest {
     override func run() {
-        guard let account else { return fail(SwiftError(404)) }
+        guard let account else { return fail(OperationError(.notFound)) }
         // Same as OpenStack Swift: a query was meant for something else that a DELETE can do, and not for all there is.
-        guard SwiftPath.query(of: head.pathAndQuery).isEmpty else { return fail(SwiftError(400)) }
+        guard SwiftPath.query(of: head.pathAndQuery).isEmpty else { return fail(OperationError(.invalid)) }
         let target = TableTarget(cluster: loop.cluster, account: account)
         TableRead.run(loop, target) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): fail(failure)
             case .state(let state):
                 guard !state.isRefusedAccount(at: timestampNow) else { return refuse(.notFound) }
-                guard state.isLive else { return fail(SwiftError(404)) }
+                guard state.isLive else { return fail(OperationError(.notFound)) }
                 delete(target)
             }
         }
@@ -172,20 +172,20 @@ final class AccountDelete: SwiftRequest {
 
     private func delete(_ target: TableTarget) {
         TableChanges.delete(loop, target) { [self] outcome in
-            api.facts.removeAll()
+            gateway.facts.removeAll()
             switch outcome {
             case .stored:
                 var headers = headers()
                 headers.append("Content-Type", "text/html; charset=UTF-8")
                 respond(.noContent, headers)
             case .unavailable(let failure): fail(failure)
-            case .missing, .deleted, .notEmpty, .policyConflict: fail(SwiftError(404))
+            case .missing, .deleted, .notEmpty, .policyConflict: fail(OperationError(.notFound))
             }
         }
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// The answer of an account that is deleted and can't be made again yet: with which status depends on what was asked, as in OpenStack Swift.
     fileprivate func refuse(_ status: HTTPStatus) {
         var headers = headers()
@@ -215,15 +215,5 @@ extension ListingQuery {
             list.omitsSubdirectories = true
         }
         return target.kind == .container ? list.withoutVersions : list
-    }
-
-    /// False when the entries can't be read.
-    static func forEachEntry(of entries: ByteBuffer, _ body: (ListingEntry) -> Void) -> Bool {
-        var reader = WireReader(entries)
-        while reader.remaining > 0 {
-            guard let entry = try? ListingEntry(from: &reader) else { return false }
-            body(entry)
-        }
-        return true
     }
 }

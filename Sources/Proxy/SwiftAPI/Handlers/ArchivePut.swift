@@ -7,7 +7,7 @@ import StorageWire
 /// PUT with `extract-archive`: each file in a tar archive becomes an object below the path.
 ///
 /// The archive is read while it comes. Small files are stored many at a time, larger ones while they stream in.
-final class ArchivePut: SwiftRequest {
+final class ArchivePut: GatewayRequest {
     private enum File {
         /// None, or one that does not become an object.
         case none
@@ -48,16 +48,20 @@ final class ArchivePut: SwiftRequest {
     private var hasEnded = false
     /// No more files come of it.
     private var isOver = false
-    private var failure: SwiftError?
+    private var failure: OperationError?
 
     override func run() {
         // Nobody may write anything without a token, and many files are much work.
-        guard let account, identity != nil else { return fail(SwiftError(401)) }
+        guard let account, identity != nil else { return fail(OperationError(.unauthenticated)) }
         let parameter = (try? parameters())?.value(of: "extract-archive") ?? []
-        guard let format = ArchiveFormat(parameter) else { return fail(SwiftError(400, "Unsupported archive format")) }
+        guard let format = ArchiveFormat(parameter) else {
+            return fail(OperationError(.invalid, "Unsupported archive format"))
+        }
         let uploads = BulkUpload(self, account: account) { [self] in read() }
         let answer = SlowAnswer(self, (try? AcceptHeader.bestFormat(head.value(of: "accept") ?? [])) ?? .text)
-        guard head.isChunked || head.contentLength != nil else { return answer.end(uploads.finish(SwiftError(411))) }
+        guard head.isChunked || head.contentLength != nil else {
+            return answer.end(uploads.finish(OperationError(.lengthRequired)))
+        }
         head.forEachField { name, value in
             let isWanted =
                 name.hasPrefixIgnoringCase(MetadataTarget.object.prefix) || name.equalsIgnoringCase("X-Delete-At")
@@ -139,7 +143,7 @@ final class ArchivePut: SwiftRequest {
 
     private func stop(_ uploads: BulkUpload, _ problem: TarProblem? = nil) {
         isOver = true
-        failure = problem.map { SwiftError(400, "Invalid Tar File: \($0.rawValue)") }
+        failure = problem.map { OperationError(.invalid, "Invalid Tar File: \($0.rawValue)") }
         if case .large(let name, _) = file { uploads.cancel(name) }
         file = .none
         next = nil
@@ -207,11 +211,11 @@ extension ArchivePut {
     private func begin(_ file: TarReader.File, _ uploads: BulkUpload) -> Bool {
         self.file = .none
         guard let name = name(of: file.name) else { return true }
-        do throws(SwiftError) {
-            try name.check(api.constraints)
+        do throws(OperationError) {
+            try name.check(gateway.constraints)
             try file.headers.checkFields()
-            guard file.size <= Int64(clamping: api.constraints.maxFileSize) else { throw SwiftError(413) }
-            guard !file.isSparse else { throw SwiftError(422) }
+            guard file.size <= Int64(clamping: gateway.constraints.maxFileSize) else { throw OperationError(.tooLarge) }
+            guard !file.isSparse else { throw OperationError(.checksumMismatch) }
         } catch {
             uploads.fail(name, error)
             return true
@@ -234,8 +238,8 @@ extension ArchivePut {
 
     /// Begins a hard link; `false` when that has to wait.
     private func link(_ name: ObjectName, to path: [UInt8], _ headers: [MetadataItem], _ uploads: BulkUpload) -> Bool {
-        guard let source = self.name(of: path), (try? source.check(api.constraints)) != nil else {
-            uploads.fail(name, SwiftError(404))
+        guard let source = self.name(of: path), (try? source.check(gateway.constraints)) != nil else {
+            uploads.fail(name, OperationError(.notFound))
             return true
         }
         // tar writes a file that is named twice as a link to itself.

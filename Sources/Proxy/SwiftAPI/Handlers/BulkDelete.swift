@@ -6,25 +6,27 @@ import StorageWire
 /// POST or DELETE with `bulk-delete`: the body names what is to go, a line each. Who may delete what is asked for every one of them.
 final class BulkDelete: WholeBodyRequest {
     override var longestBody: Int {
-        let name = api.constraints.maxContainerNameLength + api.constraints.maxObjectNameLength + 2
+        let name = gateway.constraints.maxContainerNameLength + gateway.constraints.maxObjectNameLength + 2
         // Every byte may be percent-encoded.
-        return min(16 << 20, api.constraints.maxDeletesPerRequest * 3 * name)
+        return min(16 << 20, gateway.constraints.maxDeletesPerRequest * 3 * name)
     }
 
     private var format = ListingFormat.text
 
     override func run() {
         // Nobody may delete anything without a token, and many names are much work.
-        guard identity != nil else { return fail(SwiftError(401)) }
+        guard identity != nil else { return fail(OperationError(.unauthenticated)) }
         format = (try? AcceptHeader.bestFormat(head.value(of: "accept") ?? [])) ?? .text
         let type = head.value(of: "content-type") ?? []
-        guard type.isEmpty || type.hasPrefixIgnoringCase("text/plain") else { return refuse(SwiftError(406)) }
-        guard head.isChunked || head.contentLength != nil else { return refuse(SwiftError(411)) }
+        guard type.isEmpty || type.hasPrefixIgnoringCase("text/plain") else {
+            return refuse(OperationError(.notAcceptable))
+        }
+        guard head.isChunked || head.contentLength != nil else { return refuse(OperationError(.lengthRequired)) }
         readBody()
     }
 
     /// Told in the body, as everything about bulk requests.
-    private func refuse(_ error: SwiftError) {
+    private func refuse(_ error: OperationError) {
         var report = BulkReport(.delete, status: error.status)
         report.counts = [("Number Deleted", 0), ("Number Not Found", 0)]
         report.fail(error)
@@ -32,18 +34,18 @@ final class BulkDelete: WholeBodyRequest {
     }
 
     override func received(_ body: ByteBuffer) {
-        guard let account else { return fail(SwiftError(404)) }
+        guard let account else { return fail(OperationError(.notFound)) }
         var items: [BulkDeletion.Item] = []
-        let limit = api.constraints.maxDeletesPerRequest
+        let limit = gateway.constraints.maxDeletesPerRequest
         let text: [UInt8] = SavedText.utf8(Array(body.readableBytesView))
         // A carriage return could also be part of a name, and a wrong guess would delete something else.
         guard text.contains(UInt8(ascii: "\n")) || !text.trimmed.contains(UInt8(ascii: "\r")) else {
-            return refuse(SwiftError(400, "Lines must end with LF or CRLF; write a CR in a name as %0D"))
+            return refuse(OperationError(.invalid, "Lines must end with LF or CRLF; write a CR in a name as %0D"))
         }
         let lines = text.split(separator: UInt8(ascii: "\n"), maxSplits: limit)
         for (number, line) in lines.enumerated() {
             guard number < limit || line.allSatisfy({ $0 <= 32 }) else {
-                return refuse(SwiftError(413, "Maximum Bulk Deletes: \(limit) per request"))
+                return refuse(OperationError(.tooLarge, "Maximum Bulk Deletes: \(limit) per request"))
             }
             let path = PercentEncoding.decoded(line.trimmed).drop { $0 == UInt8(ascii: "/") }
             guard !path.isEmpty else { continue }
@@ -89,9 +91,9 @@ final class ManifestDelete: ObjectRequest {
     private func next() {
         guard !isGone else { return }
         guard let name = queue.popLast() else { return delete() }
-        guard segments.count <= 10 * api.constraints.maxManifestSegments else {
+        guard segments.count <= 10 * gateway.constraints.maxManifestSegments else {
             queue = []
-            return add(name, SwiftError(400, "Too many segments to delete"))
+            return add(name, OperationError(.invalid, "Too many segments to delete"))
         }
         reach(name, .read) { [self] result in
             switch result {
@@ -113,23 +115,23 @@ final class ManifestDelete: ObjectRequest {
     private func found(_ outcome: ObjectRead.Outcome, _ name: ObjectName) {
         guard let read else { return }
         switch outcome {
-        case .notFound: add(name, SwiftError(404))
+        case .notFound: add(name, OperationError(.notFound))
         case .unavailable(let failure):
             log(failure)
-            add(name, SwiftError(503))
+            add(name, OperationError(.unavailable))
         case .found(let reply):
-            guard let object = live(reply) else { return add(name, SwiftError(404)) }
+            guard let object = live(reply) else { return add(name, OperationError(.notFound)) }
             if let version = object.currentVersion { return self.read(read.target.version(version), name) }
             // What was sent in parts has none that are objects of their own.
             if StoredType(object.contentType).whole?.upload != nil { return add(name, nil) }
             guard object.isStaticManifest else {
                 // A segment may be a link to a manifest: what that names is not its own.
                 let isSegment = !seen.isEmpty
-                return add(name, isSegment ? nil : SwiftError(400, "Not an SLO manifest"))
+                return add(name, isSegment ? nil : OperationError(.invalid, "Not an SLO manifest"))
             }
             read.gather(reply) { [self] bytes in
-                guard let bytes else { return add(name, SwiftError(503)) }
-                add(name, take(Array(bytes.readableBytesView), name.account) ? nil : SwiftError(503))
+                guard let bytes else { return add(name, OperationError(.unavailable)) }
+                add(name, take(Array(bytes.readableBytesView), name.account) ? nil : OperationError(.unavailable))
             }
         }
     }
@@ -151,7 +153,7 @@ final class ManifestDelete: ObjectRequest {
     }
 
     /// - Parameter problem: why it could not be read.
-    private func add(_ name: ObjectName, _ problem: SwiftError?) {
+    private func add(_ name: ObjectName, _ problem: OperationError?) {
         read?.end()
         read = nil
         var item = BulkDeletion.Item(name)
@@ -166,7 +168,7 @@ final class ManifestDelete: ObjectRequest {
         guard let account else { return }
         let deletion = BulkDeletion(self, account: account)
         // What a manifest names that can't be read would be lost without it.
-        let obstacles = manifests.filter { $0.problem.map { $0.status != 404 } ?? false }
+        let obstacles = manifests.filter { $0.problem.map { $0.kind != .notFound } ?? false }
         guard obstacles.isEmpty else { return deletion.run(obstacles) { [self] in end(deletion) } }
         deletion.run(segments) { [self] in
             guard deletion.report.errors.isEmpty else { return end(deletion) }

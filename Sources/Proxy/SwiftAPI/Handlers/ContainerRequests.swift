@@ -5,20 +5,20 @@ import Ring
 import StorageWire
 
 /// GET and HEAD of a container.
-final class ContainerRead: SwiftRequest {
+final class ContainerRead: GatewayRequest {
     override var mayGoOnUncertain: Bool { true }
 
     override func run() { readContainer() }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Answers with the listing of a container, or with what is known of it.
     func readContainer() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let query = try ListingQuery(
-                try parameters(), accept: head.value(of: "accept"), kind: .container, constraints: api.constraints)
+                try parameters(), accept: head.value(of: "accept"), kind: .container, constraints: gateway.constraints)
             if head.method == .head { return readState(target, query) }
             TableListing.runForClient(
                 loop, target, query.list(target), acceptsMinority: loop.cluster.acceptsMinority,
@@ -42,7 +42,7 @@ extension SwiftRequest {
             case .state(let state):
                 recount(target, state) { [self] state in
                     guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
-                    guard state.isLive, let table = state.head else { return fail(SwiftError(404)) }
+                    guard state.isLive, let table = state.head else { return fail(OperationError(.notFound)) }
                     var headers = headers(of: table, state)
                     headers.append("Content-Type", query.format.contentType)
                     respond(.noContent, headers)
@@ -53,12 +53,12 @@ extension SwiftRequest {
 
     private func list(_ state: TableState, _ count: Int, _ entries: ByteBuffer, _ query: ListingQuery) {
         guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
-        guard state.isLive, let table = state.head else { return fail(SwiftError(404)) }
+        guard state.isLive, let table = state.head else { return fail(OperationError(.notFound)) }
         var renderer = ListingRenderer(.container, named: table.container, format: query.format)
         var body = ByteBuffer()
         body.reserveCapacity(64 + count * 192)
         renderer.begin(into: &body)
-        let readable = ListingQuery.forEachEntry(of: entries) { entry in
+        let readable = ListingEntry.forEach(in: entries) { entry in
             switch entry {
             case .subdirectory(let name): renderer.subdir(name, into: &body)
             case .row(let row):
@@ -105,7 +105,7 @@ extension StoredType {
         guard whole != nil || link != nil || version != nil else { return [] }
         var fields: [ListingRenderer.Field] = []
         if let etag = whole?.etag ?? link?.largeETag ?? version?.largeETag {
-            fields.append(.text("slo_etag", ManifestStore.quoted(etag)))
+            fields.append(.text("slo_etag", Preconditions.quoted(etag)))
         }
         if let id = version.flatMap({ VersionID(parsing: $0.id) }) {
             let path = id.location(account: container.account, container: container.container, object: name)
@@ -122,13 +122,13 @@ extension StoredType {
 }
 
 /// PUT and POST of a container.
-final class ContainerWrite: SwiftRequest {
+final class ContainerWrite: GatewayRequest {
     /// Some proxies may still believe that the container keeps no versions, and would lose some.
     private var hasToBeKnown = false
     private var turn: MetadataTurns.Turn?
 
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
         takeTurn(target.hash) { [self] turn in
             self.turn = turn
@@ -137,24 +137,25 @@ final class ContainerWrite: SwiftRequest {
     }
 
     private func change(_ target: TableTarget) {
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let rights = MetadataUpdate.Rights(
                 isOwner: isOwner, isResellerAdmin: identity?.isResellerAdmin ?? false)
-            let update = try MetadataUpdate(container: head, rights: rights, constraints: api.constraints)
+            let update = try MetadataUpdate(container: head, rights: rights, constraints: gateway.constraints)
             if let destination = update.syncDestination {
                 _ = try SyncDestination(destination, loop.settings?.sync ?? .none)
             }
             var policy = UpdateTable.anyPolicy
             if let name = update.storagePolicy, head.method == .put {
                 guard let named = loop.cluster.policy(named: name) else {
-                    throw SwiftError(400, text: Array("Invalid X-Storage-Policy '".utf8) + name + Array("'".utf8))
+                    throw OperationError(
+                        .invalid, text: Array("Invalid X-Storage-Policy '".utf8) + name + Array("'".utf8))
                 }
                 guard !named.isDeprecated else {
-                    throw SwiftError(400, "Storage Policy '\(named.name)' is deprecated")
+                    throw OperationError(.invalid, "Storage Policy '\(named.name)' is deprecated")
                 }
                 policy = named.index
             }
-            guard !target.container.contains(UInt8(ascii: "/")) else { throw SwiftError(400) }
+            guard !target.container.contains(UInt8(ascii: "/")) else { throw OperationError(.invalid) }
             TableRead.run(loop, target) { [self] outcome in
                 switch outcome {
                 case .unavailable(let failure): fail(failure)
@@ -167,22 +168,22 @@ final class ContainerWrite: SwiftRequest {
     }
 
     private func apply(_ update: MetadataUpdate, _ policy: UInt8, to target: TableTarget, _ state: TableState) {
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let stored = state.isLive ? state.head?.items ?? [] : []
-            _ = try update.applied(to: stored, constraints: api.constraints)
-            if head.method == .post, !state.isLive { throw SwiftError(404) }
+            _ = try update.applied(to: stored, constraints: gateway.constraints)
+            if head.method == .post, !state.isLive { throw OperationError(.notFound) }
             guard !update.mixesVersions(with: stored) else {
-                throw SwiftError(
-                    400,
+                throw OperationError(
+                    .invalid,
                     "Cannot enable object versioning on a container that is already using the legacy versioned writes "
                         + "feature.")
             }
             if let problem = update.problemOfSync(with: stored) { throw problem }
             guard !state.isLive || state.head?.hasRoom(for: update.stored) ?? true else {
-                throw SwiftError(400, "Total metadata too large, with what is set through the S3 API")
+                throw OperationError(.invalid, "Total metadata too large, with what is set through the S3 API")
             }
             guard !update.changesVersions || !state.isLive || state.head?.lock == nil else {
-                throw SwiftError(409, "The versions of this container are locked.")
+                throw OperationError(.conflict, "The versions of this container are locked.")
             }
             hasToBeKnown = update.changesVersions && loop.cluster.hasOtherProxies
             guard head.method == .put else { return change(update, target, state) }
@@ -200,7 +201,7 @@ final class ContainerWrite: SwiftRequest {
         }
     }
 
-    private func end(_ result: Result<Bool, SwiftError>, _ status: (_ created: Bool) -> HTTPStatus) {
+    private func end(_ result: Result<Bool, OperationError>, _ status: (_ created: Bool) -> HTTPStatus) {
         switch result {
         case .failure(let error): fail(error)
         case .success(let created):
@@ -220,9 +221,9 @@ final class ContainerWrite: SwiftRequest {
 }
 
 /// DELETE of a container that is empty.
-final class ContainerDelete: SwiftRequest {
+final class ContainerDelete: GatewayRequest {
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         remove(TableTarget(cluster: loop.cluster, account: account, container: container)) { [self] result in
             switch result {
             case .failure(let error): fail(error)
@@ -235,31 +236,31 @@ final class ContainerDelete: SwiftRequest {
     }
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Deletes a container that is empty: 409 if it is not.
-    func remove(_ target: TableTarget, then: @escaping (Result<Void, SwiftError>) -> Void) {
+    func remove(_ target: TableTarget, then: @escaping (Result<Void, OperationError>) -> Void) {
         remove(target, again: true, then: then)
     }
 
     /// - Parameter again: whether what uploads have left may go first.
-    private func remove(_ target: TableTarget, again: Bool, then: @escaping (Result<Void, SwiftError>) -> Void) {
+    private func remove(_ target: TableTarget, again: Bool, then: @escaping (Result<Void, OperationError>) -> Void) {
         ContainerChanges.remove(loop, target) { [self] outcome in
-            api.facts.remove(target.hash)
+            gateway.facts.remove(target.hash)
             switch outcome {
             case .stored: then(.success(()))
-            case .missing, .deleted: then(.failure(SwiftError(404)))
+            case .missing, .deleted: then(.failure(OperationError(.notFound)))
             case .notEmpty where again:
                 removeUploads(of: target) { [self] result in
                     switch result {
                     case .failure(let error): then(.failure(error))
-                    case .success(false): then(.failure(SwiftError(409)))
+                    case .success(false): then(.failure(OperationError(.conflict)))
                     case .success(true): remove(target, again: false, then: then)
                     }
                 }
-            case .notEmpty, .policyConflict: then(.failure(SwiftError(409)))
+            case .notEmpty, .policyConflict: then(.failure(OperationError(.conflict)))
             case .unavailable(let failure):
                 log(failure)
-                then(.failure(SwiftError(503)))
+                then(.failure(OperationError(.unavailable)))
             }
         }
     }

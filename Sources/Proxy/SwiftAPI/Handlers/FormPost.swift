@@ -7,7 +7,7 @@ import StorageWire
 /// POST of a form with files: each becomes an object below the path, if whoever has a key of the account or the container has signed the form.
 ///
 /// One file after the other, as they come. What was stored before one that fails stays.
-final class FormPost: SwiftRequest {
+final class FormPost: GatewayRequest {
     private enum Part {
         /// Between two, or one that is no field.
         case none
@@ -107,8 +107,8 @@ final class FormPost: SwiftRequest {
         case (.bytes(let bytes), .file(var size, let longest)):
             size += Int64(bytes.readableBytes)
             guard size <= longest else { return refuse(UploadForm.tooLong) }
-            guard size <= Int64(clamping: api.constraints.maxFileSize) else {
-                return conclude(SwiftError(413, "Your request is too large."))
+            guard size <= Int64(clamping: gateway.constraints.maxFileSize) else {
+                return conclude(OperationError(.tooLarge, "Your request is too large."))
             }
             part = .file(size: size, longest: longest)
             upload?.write(bytes)
@@ -126,11 +126,11 @@ final class FormPost: SwiftRequest {
             part = disposition["name"].map { .field(name: $0, value: []) } ?? .none
             return
         }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             guard try form.addFile() else { return answer(400, UploadForm.tooManyFiles) }
             let longest = try form.longestFile()
             let given = try form.headers(headers)
-            pass = try form.key(of: keys, path: SwiftPath.decoded(head.pathAndQuery), now: api.now()).pass
+            pass = try form.key(of: keys, path: SwiftPath.decoded(head.pathAndQuery), now: gateway.now()).pass
             part = .file(size: 0, longest: longest)
             store(filename, given)
         } catch {
@@ -139,15 +139,15 @@ final class FormPost: SwiftRequest {
     }
 
     private func store(_ filename: [UInt8], _ headers: [MetadataItem]) {
-        guard let account, let container else { return refuse(SwiftError(404)) }
+        guard let account, let container else { return refuse(OperationError(.notFound)) }
         var prefix: [UInt8] = []
         if case .object(_, _, let object) = endpoint { prefix = object }
         let name = ObjectName(account: account, container: container, object: prefix + filename)
-        do throws(SwiftError) {
-            try name.check(api.constraints)
+        do throws(OperationError) {
+            try name.check(gateway.constraints)
             try headers.checkFields()
             let metadata = try ObjectMetadata(
-                put: headers, object: name.object, now: loop.timestamps.wallTicks(), constraints: api.constraints)
+                put: headers, object: name.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
             isWaiting = true
             reach(name, .write, length: 0) { [self] result in
                 guard !isGone else { return }
@@ -166,8 +166,8 @@ final class FormPost: SwiftRequest {
     private func begin(_ target: ObjectTarget, _ metadata: ObjectMetadata) {
         let upload = ObjectUpload.make(
             loop, target, metadata, expectedLength: -1,
-            accepts: { [api] _, size in
-                api.metrics.bytesIn.add(UInt64(clamping: size))
+            accepts: { [gateway] _, size in
+                gateway.metrics.bytesIn.add(UInt64(clamping: size))
                 return true
             },
             completion: { [self] outcome, _ in stored(outcome) })
@@ -198,23 +198,23 @@ final class FormPost: SwiftRequest {
         case .stored:
             status = 201
             goOn()
-        case .conditionFailed, .refused: conclude(SwiftError(422))
+        case .conditionFailed, .refused: conclude(OperationError(.checksumMismatch))
         case .unavailable(let failure):
             log(failure)
-            conclude(SwiftError(503))
+            conclude(OperationError(.unavailable))
         }
     }
 
     // MARK: Answers
 
     /// The form itself is wrong, or not signed.
-    private func refuse(_ error: SwiftError) {
+    private func refuse(_ error: OperationError) {
         giveUp()
         fail(error)
     }
 
     /// A file could not be stored.
-    private func conclude(_ error: SwiftError) {
+    private func conclude(_ error: OperationError) {
         giveUp()
         guard let redirect else { return fail(error) }
         respond(to: redirect, error.status, "")
@@ -236,7 +236,7 @@ final class FormPost: SwiftRequest {
     /// Only where the form is signed: nobody else may use this store's good name to send browsers somewhere.
     private var redirect: [UInt8]? {
         let path = SwiftPath.decoded(head.pathAndQuery)
-        guard (try? form.key(of: keys, path: path, now: api.now())) != nil else { return nil }
+        guard (try? form.key(of: keys, path: path, now: gateway.now())) != nil else { return nil }
         return form.redirect
     }
 

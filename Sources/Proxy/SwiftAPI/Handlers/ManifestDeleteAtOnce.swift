@@ -22,7 +22,7 @@ final class ManifestDeleteAtOnce: ObjectRequest {
         read?.end()
         let read = ObjectRead(loop, target: place, wanted: .body) { [self] outcome in
             switch outcome {
-            case .notFound: fail(SwiftError(404, "SLO manifest not found"))
+            case .notFound: fail(OperationError(.notFound, "SLO manifest not found"))
             case .unavailable(let failure): fail(failure)
             case .found(let reply): found(reply, target)
             }
@@ -39,10 +39,12 @@ final class ManifestDeleteAtOnce: ObjectRequest {
     }
 
     private func found(_ reply: ObjectReply, _ target: ObjectTarget) {
-        guard let read, let object = live(reply) else { return fail(SwiftError(404, "SLO manifest not found")) }
+        guard let read, let object = live(reply) else {
+            return fail(OperationError(.notFound, "SLO manifest not found"))
+        }
         if let version = object.currentVersion { return open(read.target.version(version), target) }
         if StoredType(object.contentType).whole?.upload != nil { return remove(target) }
-        guard object.isStaticManifest else { return fail(SwiftError(400, "Not an SLO manifest")) }
+        guard object.isStaticManifest else { return fail(OperationError(.invalid, "Not an SLO manifest")) }
         read.gather(reply) { [self] bytes in
             self.read?.end()
             self.read = nil
@@ -57,21 +59,21 @@ final class ManifestDeleteAtOnce: ObjectRequest {
             guard containers.count == 1 else {
                 let names = containers.map { "\"\(String(decoding: PercentEncoding.encoded($0), as: UTF8.self))\"" }
                 let text = "All segments must be in one container. Found segments in "
-                return fail(SwiftError(400, text + names.joined(separator: ", ")))
+                return fail(OperationError(.invalid, text + names.joined(separator: ", ")))
             }
             guard !segments.contains(where: \.isManifest) else {
-                return fail(SwiftError(400, "No segments may be large objects."))
+                return fail(OperationError(.invalid, "No segments may be large objects."))
             }
             // Parts and versions are not the client's to name; a manifest that was synced may do so all the same.
             guard !segments.contains(where: { $0.object.contains(0) }) else {
-                return fail(SwiftError(412, "Invalid UTF8 or contains NULL"))
+                return fail(OperationError(.preconditionFailed, "Invalid UTF8 or contains NULL"))
             }
             let name = ObjectName(account: target.account, container: first.container, object: first.object)
             reach(name, .write) { [self] result in
                 switch result {
                 case .success: leave(bytes, of: target)
                 // They have gone with their container.
-                case .failure(let error) where error.status == 404: remove(target)
+                case .failure(let error) where error.kind == .notFound: remove(target)
                 case .failure(let error): fail(error)
                 }
             }
@@ -104,7 +106,7 @@ final class ManifestDeleteAtOnce: ObjectRequest {
                 switch outcome {
                 case .stored: remove(target)
                 case .unavailable(let failure): fail(failure)
-                case .conditionFailed, .refused: fail(SwiftError(503))
+                case .conditionFailed, .refused: fail(OperationError(.unavailable))
                 }
             })
         self.upload = upload

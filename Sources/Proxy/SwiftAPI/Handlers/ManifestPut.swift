@@ -5,17 +5,19 @@ import StorageWire
 
 /// PUT with `multipart-manifest=put`: makes a static large object of objects that are there.
 final class ManifestPut: WholeBodyRequest {
-    override var longestBody: Int { api.constraints.maxManifestSize }
-    override var tooLong: SwiftError { SwiftError(413, "Manifest File > \(api.constraints.maxManifestSize) bytes") }
+    override var longestBody: Int { gateway.constraints.maxManifestSize }
+    override var tooLong: OperationError {
+        OperationError(.tooLarge, "Manifest File > \(gateway.constraints.maxManifestSize) bytes")
+    }
     private var store: ManifestStore?
 
     override func run() {
         guard target() != nil else { return }
         guard !head.contains(.copyFrom) else {
-            return fail(SwiftError(405, "Multipart Manifest PUTs cannot be COPY requests"))
+            return fail(OperationError(.methodNotAllowed, "Multipart Manifest PUTs cannot be COPY requests"))
         }
         guard head.isChunked || head.contentLength != nil else {
-            return fail(SwiftError(411, "Missing Content-Length header."))
+            return fail(OperationError(.lengthRequired, "Missing Content-Length header."))
         }
         readBody()
     }
@@ -28,13 +30,13 @@ final class ManifestPut: WholeBodyRequest {
 
     override func received(_ body: ByteBuffer) {
         guard let target = target() else { return }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let name = ObjectName(account: target.account, container: target.container, object: target.object)
             let manifest = try ManifestRequest(
                 parsing: Array(body.readableBytesView), own: name,
-                maximumSegments: api.constraints.maxManifestSegments)
+                maximumSegments: gateway.constraints.maxManifestSegments)
             let metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: api.constraints,
+                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints,
                 isManifest: true)
             let parameters = try parameters()
             let format = (try? AcceptHeader.bestFormat(head.value(of: "accept") ?? [])) ?? .text
@@ -60,7 +62,7 @@ final class ManifestPut: WholeBodyRequest {
         case .stored(let timestamp, let etag):
             var headers = headers()
             headers.append("Content-Type", "text/html; charset=UTF-8")
-            headers.append("Etag", bytes: ManifestStore.quoted(etag))
+            headers.append("Etag", bytes: Preconditions.quoted(etag))
             headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
             headers.append("X-Timestamp", bytes: SwiftTimestamp.header(timestamp.ticks))
             respond(.created, headers)
@@ -78,7 +80,7 @@ final class ManifestStore {
     enum Outcome {
         /// `etag`: of the whole, without quotes.
         case stored(Timestamp, etag: [UInt8])
-        case failed(SwiftError)
+        case failed(OperationError)
         /// Paths of segments, and what is wrong with them.
         case problems([(path: [UInt8], status: String)])
 
@@ -89,7 +91,7 @@ final class ManifestStore {
                 var report = BulkReport(.upload, status: 201)
                 let modified = SwiftTimestamp.lastModified(timestamp.ticks)
                 report.lines = [
-                    ("Etag", String(decoding: ManifestStore.quoted(etag), as: UTF8.self)),
+                    ("Etag", String(decoding: Preconditions.quoted(etag), as: UTF8.self)),
                     ("Last Modified", String(decoding: modified, as: UTF8.self)),
                 ]
                 return report
@@ -99,7 +101,7 @@ final class ManifestStore {
                 return report
             case .problems(let problems):
                 var report = BulkReport(.upload, status: 400)
-                report.fail(SwiftError(400))
+                report.fail(OperationError(.invalid))
                 report.errors = problems
                 return report
             }
@@ -117,7 +119,7 @@ final class ManifestStore {
     private var completion: ((Outcome) -> Void)?
     private var manifest: ManifestRequest?
     /// What was found under each path that the manifest names.
-    private var found: [Result<Segment, SwiftError>] = []
+    private var found: [Result<Segment, OperationError>] = []
     private var reads: [Int: (read: LinkedRead, promise: EventLoopPromise<Void>)] = [:]
     private var upload: ObjectUpload?
 
@@ -135,8 +137,6 @@ final class ManifestStore {
         self.condition = condition
         self.completion = completion
     }
-
-    static func quoted(_ etag: [UInt8]) -> [UInt8] { [UInt8(ascii: "\"")] + etag + [UInt8(ascii: "\"")] }
 
     func cancel() {
         completion = nil
@@ -176,7 +176,8 @@ final class ManifestStore {
             places[name] = names.count
             names.append(name)
         }
-        var found = [Result<Found, SwiftError>](repeating: .failure(SwiftError(503)), count: names.count)
+        var found = [Result<Found, OperationError>](
+            repeating: .failure(OperationError(.unavailable)), count: names.count)
         let eventLoop = request.loop.eventLoop
         BoundedTasks.run(names.count, width: Self.width, on: eventLoop) { [self] index in
             let promise = eventLoop.makePromise(of: Void.self)
@@ -195,7 +196,7 @@ final class ManifestStore {
     /// - Parameter promise: kept when it is known, or nobody wants to know any more.
     private func look(
         at name: ObjectName, _ index: Int, _ promise: EventLoopPromise<Void>,
-        then: @escaping (Result<Found, SwiftError>) -> Void
+        then: @escaping (Result<Found, OperationError>) -> Void
     ) {
         let read = LinkedRead(request.loop, wanted: .head) { [request] in request.reach($0, .read, then: $1) }
         reads[index] = (read, promise)
@@ -215,7 +216,7 @@ final class ManifestStore {
     }
 
     private func judge(
-        _ manifest: ManifestRequest, _ places: [ObjectName: Int], _ found: [Result<Found, SwiftError>]
+        _ manifest: ManifestRequest, _ places: [ObjectName: Int], _ found: [Result<Found, OperationError>]
     ) {
         var problems: [(path: [UInt8], status: String)] = []
         var entries: [StaticManifest.Entry] = []
@@ -263,11 +264,15 @@ final class ManifestStore {
 
     private func store(_ entries: [StaticManifest.Entry]) {
         guard let (text, whole) = StaticManifest.encode(entries) else {
-            return end(.failed(SwiftError(400, "The segments are larger than any object may be")))
+            return end(.failed(OperationError(.invalid, "The segments are larger than any object may be")))
         }
         // With what segments say of themselves, which may be named more than once.
-        guard text.count <= 2 * request.api.constraints.maxManifestSize else { return end(.failed(SwiftError(413))) }
-        if let expectedETag, !expectedETag.isEmpty, expectedETag != whole.etag { return end(.failed(SwiftError(422))) }
+        guard text.count <= 2 * request.gateway.constraints.maxManifestSize else {
+            return end(.failed(OperationError(.tooLarge)))
+        }
+        if let expectedETag, !expectedETag.isEmpty, expectedETag != whole.etag {
+            return end(.failed(OperationError(.checksumMismatch)))
+        }
         var metadata = metadata
         metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
@@ -277,10 +282,10 @@ final class ManifestStore {
                 request.versionID = version?.text
                 switch outcome {
                 case .stored(let timestamp, _, _): end(.stored(timestamp, etag: whole.etag))
-                case .conditionFailed, .refused: end(.failed(SwiftError(412)))
+                case .conditionFailed, .refused: end(.failed(OperationError(.preconditionFailed)))
                 case .unavailable(let failure):
                     request.log(failure)
-                    end(.failed(SwiftError(503)))
+                    end(.failed(OperationError(.unavailable)))
                 }
             })
         self.upload = upload

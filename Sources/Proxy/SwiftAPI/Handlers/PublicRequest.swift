@@ -3,7 +3,7 @@ import HTTPServer
 import NIOCore
 
 /// What needs no token: `/info`, `/healthcheck`, and the way to a token.
-final class PublicRequest: SwiftRequest {
+final class PublicRequest: GatewayRequest {
     override func run() {
         if case .info = endpoint, head.method == .options {
             var headers = infoHeaders()
@@ -11,18 +11,18 @@ final class PublicRequest: SwiftRequest {
             headers.append("Content-Type", "text/html; charset=UTF-8")
             return respond(.ok, headers)
         }
-        guard head.method == .get || head.method == .head else { return fail(SwiftError(405)) }
+        guard head.method == .get || head.method == .head else { return fail(OperationError(.methodNotAllowed)) }
         switch endpoint {
         case .info:
             var headers = infoHeaders()
             headers.append("Content-Type", "application/json; charset=UTF-8")
-            respond(.ok, headers, body: ByteBuffer(bytes: api.info(loop.cluster, loop.settings)))
+            respond(.ok, headers, body: ByteBuffer(bytes: gateway.infoDocument(loop.cluster, loop.settings)))
         case .healthcheck:
             var headers = headers()
             headers.append("Content-Type", "text/plain")
             respond(.ok, headers, body: ByteBuffer(string: "OK"))
         case .auth: authenticate()
-        case .account, .container, .object: fail(SwiftError(404))
+        case .account, .container, .object: fail(OperationError(.notFound))
         }
     }
 
@@ -40,21 +40,22 @@ final class PublicRequest: SwiftRequest {
     private func authenticate() {
         let user = head.value(of: "x-auth-user") ?? head.value(of: "x-storage-user")
         let key = head.value(of: "x-auth-key") ?? head.value(of: "x-storage-pass")
-        guard let user, let key, let token = api.users.authenticate(qualifiedName: user, key: key, now: api.now())
-        else { return fail(SwiftError(401)) }
+        guard let user, let key,
+            let token = gateway.users.authenticate(qualifiedName: user, key: key, now: gateway.now())
+        else { return fail(OperationError(.unauthenticated)) }
         var headers = headers()
         headers.append("Content-Type", "text/plain; charset=UTF-8")
         headers.append("X-Auth-Token", bytes: token.text)
         headers.append("X-Storage-Token", bytes: token.text)
         headers.append("X-Auth-Token-Expires", token.lifetime)
         let path = Array("/v1/".utf8) + PercentEncoding.encoded(token.storageAccount)
-        headers.append("X-Storage-Url", bytes: (api.publicURL ?? baseURL) + path)
+        headers.append("X-Storage-Url", bytes: (gateway.publicURL ?? baseURL) + path)
         respond(.ok, headers)
     }
 }
 
 /// OPTIONS: what may be done, and the preflight of browsers.
-final class OptionsRequest: SwiftRequest {
+final class OptionsRequest: GatewayRequest {
     override func run() {
         guard let account, let container else { return answer(nil) }
         find(account: account, container: container) { [self] result in

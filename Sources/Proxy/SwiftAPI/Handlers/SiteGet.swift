@@ -32,7 +32,7 @@ final class SiteGet: ObjectGet {
 
     /// The index needs other rights than the listing: they are looked at for each.
     func enterContainer() {
-        guard let account, let container else { return fail(SwiftError(404)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         find(account: account, container: container) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
@@ -66,11 +66,11 @@ final class SiteGet: ObjectGet {
 
     override func missing() {
         guard let object, let site, pageStatus == nil else { return super.missing() }
-        guard site.hasFolders else { return showError(404) }
+        guard site.hasFolders else { return showError(.notFound) }
         if object.last == UInt8(ascii: "/") { return showFolder(object) }
         let folder = object + [UInt8(ascii: "/")]
         list(folder, limit: 1) { [self] result in
-            if case .success(let page) = result, page.readableBytes > 0 { redirect() } else { showError(404) }
+            if case .success(let page) = result, page.readableBytes > 0 { redirect() } else { showError(.notFound) }
         }
     }
 
@@ -87,10 +87,10 @@ final class SiteGet: ObjectGet {
 
     /// - Parameter folder: with its slash; empty for the container.
     private func showFolder(_ folder: [UInt8]) {
-        guard let site else { return showError(404) }
+        guard let site else { return showError(.notFound) }
         guard let index = site.index else { return showListing(folder, site) }
         show(folder + index) { [self] error in
-            if error.status == 404, site.hasListings { showListing(folder, site) } else { showError(error.status) }
+            if error.kind == .notFound, site.hasListings { showListing(folder, site) } else { showError(error.kind) }
         }
     }
 
@@ -98,14 +98,14 @@ final class SiteGet: ObjectGet {
         guard let account, let container else { return }
         list(folder, limit: ListTable.maximumLimit) { [self] result in
             guard case .success(let entries) = result else {
-                if case .failure(let error) = result { showError(error.status) }
+                if case .failure(let error) = result { showError(error.kind) }
                 return
             }
-            guard folder.isEmpty || entries.readableBytes > 0 else { return showError(404) }
+            guard folder.isEmpty || entries.readableBytes > 0 else { return showError(.notFound) }
             var listing = SiteListing(
                 site, account: account, container: container, prefix: folder,
                 hasParent: hasParent(folder), query: signature)
-            let isReadable = ListingQuery.forEachEntry(of: entries) { entry in
+            let isReadable = ListingEntry.forEach(in: entries) { entry in
                 switch entry {
                 case .subdirectory(let name): listing.add(folder: name)
                 case .row(let row):
@@ -130,7 +130,7 @@ final class SiteGet: ObjectGet {
     }
 
     /// What is below a prefix, for whoever may list the container.
-    private func list(_ prefix: [UInt8], limit: Int, then: @escaping (Result<ByteBuffer, SwiftError>) -> Void) {
+    private func list(_ prefix: [UInt8], limit: Int, then: @escaping (Result<ByteBuffer, OperationError>) -> Void) {
         guard let account, let container else { return }
         let question = Authorization.Question(
             action: .read, target: .container, account: account, referrer: head.value(of: "referer"))
@@ -147,16 +147,17 @@ final class SiteGet: ObjectGet {
                 case .page(_, _, let entries): then(.success(entries))
                 case .unavailable(let failure):
                     log(failure)
-                    then(.failure(SwiftError(503)))
+                    then(.failure(OperationError(.unavailable)))
                 }
             }
         }
     }
 
     /// The site's own page for an error, if it has one and this reader may see it.
-    private func showError(_ status: Int) {
+    private func showError(_ kind: OperationError.Kind) {
+        let status = OperationError(kind).status
         func end() {
-            fail(SwiftError(status == 404 ? Preconditions(head).missingStatus : status))
+            fail(kind == .notFound ? Preconditions(head).missingError : OperationError(kind))
             finish()
         }
         guard let error = site?.error, temporaryURL == nil, status == 401 || status == 404 else { return end() }
@@ -164,7 +165,7 @@ final class SiteGet: ObjectGet {
         show(Array("\(status)".utf8) + error) { _ in end() }
     }
 
-    private func show(_ name: [UInt8], otherwise: @escaping (SwiftError) -> Void) {
+    private func show(_ name: [UInt8], otherwise: @escaping (OperationError) -> Void) {
         guard let account, let container else { return }
         open(ObjectName(account: account, container: container, object: name), otherwise: otherwise)
     }

@@ -6,7 +6,7 @@ import StorageWire
 /// PUT with `X-Symlink-Target`: makes a name lead to another object.
 final class SymlinkPut: WholeBodyRequest {
     override var longestBody: Int { 0 }
-    override var tooLong: SwiftError { SwiftError(400, "Symlink requests require a zero byte body") }
+    override var tooLong: OperationError { OperationError(.invalid, "Symlink requests require a zero byte body") }
     private var store: SymlinkStore?
 
     override func run() {
@@ -21,10 +21,10 @@ final class SymlinkPut: WholeBodyRequest {
 
     override func received(_ body: ByteBuffer) {
         guard let target = target() else { return }
-        do throws(SwiftError) {
-            let link = try LinkRequest(head, own: target, constraints: api.constraints)
+        do throws(OperationError) {
+            let link = try LinkRequest(head, own: target, constraints: gateway.constraints)
             var metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: api.constraints)
+                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
             if head.value(of: "content-type")?.isEmpty ?? true { metadata.contentType = [] }
             let isNew = try Preconditions(head).requiresAbsence() && signedTime == nil
             let store = SymlinkStore(
@@ -59,7 +59,7 @@ struct LinkRequest: Equatable {
     var etag: [UInt8]?
 
     /// From `X-Symlink-Target`, `-Target-Account` and `-Target-Etag`.
-    init(_ headers: some HeaderFields, own: ObjectTarget, constraints: Constraints) throws(SwiftError) {
+    init(_ headers: some HeaderFields, own: ObjectTarget, constraints: Constraints) throws(OperationError) {
         target = try ObjectName.linkTarget(headers, account: own.account, constraints: constraints)
         namesAccount = headers.value(of: "x-symlink-target-account") != nil
         etag = headers.value(of: "x-symlink-target-etag").map { Preconditions.unquoted($0) }.flatMap {
@@ -67,10 +67,10 @@ struct LinkRequest: Equatable {
         }
         if let etag, etag.contains(where: { [UInt8(ascii: ";"), UInt8(ascii: "\""), UInt8(ascii: "\\")].contains($0) })
         {
-            throw SwiftError(400, "Bad X-Symlink-Target-Etag format")
+            throw OperationError(.invalid, "Bad X-Symlink-Target-Etag format")
         }
         guard target != ObjectName(account: own.account, container: own.container, object: own.object) else {
-            throw SwiftError(400, "Symlink cannot target itself")
+            throw OperationError(.invalid, "Symlink cannot target itself")
         }
     }
 
@@ -90,7 +90,7 @@ final class SymlinkStore {
     private let target: ObjectTarget
     private let metadata: ObjectMetadata
     private let condition: ObjectUpload.Condition?
-    private var completion: ((Result<Timestamp, SwiftError>) -> Void)?
+    private var completion: ((Result<Timestamp, OperationError>) -> Void)?
     private var read: LinkedRead?
     private var upload: ObjectUpload?
 
@@ -102,7 +102,7 @@ final class SymlinkStore {
     ///   - condition: what has to hold of the object that is replaced.
     init(
         _ request: ObjectRequest, _ target: ObjectTarget, _ metadata: ObjectMetadata,
-        condition: ObjectUpload.Condition?, completion: @escaping (Result<Timestamp, SwiftError>) -> Void
+        condition: ObjectUpload.Condition?, completion: @escaping (Result<Timestamp, OperationError>) -> Void
     ) {
         self.request = request
         self.target = target
@@ -119,7 +119,7 @@ final class SymlinkStore {
         upload = nil
     }
 
-    private func end(_ result: Result<Timestamp, SwiftError>) {
+    private func end(_ result: Result<Timestamp, OperationError>) {
         let completion = completion
         cancel()
         completion?(result)
@@ -146,7 +146,9 @@ final class SymlinkStore {
             switch result {
             case .failure(let error):
                 request.contentLocation = read.walk.location ?? stored.location(from: target.account)
-                end(.failure(error.status == 404 ? SwiftError(409, "X-Symlink-Target does not exist") : error))
+                end(
+                    .failure(
+                        error.kind == .notFound ? OperationError(.conflict, "X-Symlink-Target does not exist") : error))
             case .success(let found):
                 let type = StoredType(found.object.contentType)
                 stored.etag = etag
@@ -177,7 +179,7 @@ final class SymlinkStore {
                 case .conditionFailed, .refused: end(.failure(request.contradiction))
                 case .unavailable(let failure):
                     request.log(failure)
-                    end(.failure(SwiftError(503)))
+                    end(.failure(OperationError(.unavailable)))
                 }
             })
         upload.timestamp = request.signedTime

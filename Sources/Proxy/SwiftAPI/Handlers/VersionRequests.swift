@@ -5,16 +5,16 @@ import StorageWire
 
 extension ObjectRequest {
     /// What `version-id` names: `nil` without it.
-    private func wantedVersion() throws(SwiftError) -> VersionChoice? {
+    private func wantedVersion() throws(OperationError) -> VersionChoice? {
         guard let text = try parameters().value(of: "version-id"), !text.isEmpty else { return nil }
         if text.equals("null") { return .unversioned }
-        guard let id = VersionID(parsing: text) else { throw SwiftError(400, "Invalid version parameter") }
+        guard let id = VersionID(parsing: text) else { throw OperationError(.invalid, "Invalid version parameter") }
         return .version(id)
     }
 
     /// The version of an object that the request is about, the object itself when none is named; answers the request when it may not be had.
     func wantedVersion(of target: ObjectTarget) -> ObjectTarget? {
-        do throws(SwiftError) {
+        do throws(OperationError) {
             guard case .version(let id) = try wantedVersion() else { return target }
             try checkVersions(of: target.account)
             return target.version(id)
@@ -28,25 +28,25 @@ extension ObjectRequest {
     var wantsUnversioned: Bool { (try? wantedVersion()) == .unversioned }
 
     /// Versions are the owner's, whoever else may read the current one.
-    private func checkVersions(of account: [UInt8]) throws(SwiftError) {
+    private func checkVersions(of account: [UInt8]) throws(OperationError) {
         let question = Authorization.Question(action: .read, target: .object, account: account)
         // Of a copy, `isOwner` may be about the destination.
         let isLetIn =
             isOwner && account == self.account && s3?.isLetIn != true
             || s3?.alsoAllowed.contains("GetObjectVersion") ?? false
         guard isLetIn || Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true) else {
-            throw SwiftError(identity == nil ? 401 : 403)
+            throw OperationError(identity == nil ? .unauthenticated : .forbidden)
         }
     }
 
     /// For handlers of requests with `version-id`.
     fileprivate func choice() -> (ObjectTarget, VersionChoice)? {
         guard let target = target() else { return nil }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             let choice = try wantedVersion() ?? .unversioned
             if case .version = choice {
                 guard facts?.hasVersions ?? false else {
-                    throw SwiftError(400, "version-aware operations require that the container is versioned")
+                    throw OperationError(.invalid, "version-aware operations require that the container is versioned")
                 }
                 try checkVersions(of: target.account)
             }
@@ -56,15 +56,6 @@ extension ObjectRequest {
             return nil
         }
     }
-}
-
-enum VersionChoice: Equatable {
-    /// `null`: what is there without being a version.
-    case unversioned
-    case version(VersionID)
-
-    /// As clients write it.
-    var text: [UInt8] { if case .version(let id) = self { id.text } else { Array("null".utf8) } }
 }
 
 /// GET and HEAD with `version-id`.
@@ -107,19 +98,21 @@ final class VersionGet: ObjectGet {
 /// PUT with `version-id`: makes a version that is there the current one again.
 final class VersionPut: WholeBodyRequest {
     override var longestBody: Int { 0 }
-    override var tooLong: SwiftError { SwiftError(400, "PUT version-id requests require a zero byte body") }
+    override var tooLong: OperationError {
+        OperationError(.invalid, "PUT version-id requests require a zero byte body")
+    }
 
     override func run() {
         guard choice() != nil else { return }
         guard head.isChunked || head.contentLength != nil else {
-            return fail(SwiftError(411, "Missing Content-Length header."))
+            return fail(OperationError(.lengthRequired, "Missing Content-Length header."))
         }
         readBody()
     }
 
     override func received(_ body: ByteBuffer) {
         guard let (target, choice) = choice() else { return }
-        guard case .version(let id) = choice else { return fail(SwiftError(400, "Invalid version parameter")) }
+        guard case .version(let id) = choice else { return fail(OperationError(.invalid, "Invalid version parameter")) }
         ObjectRemoval.find(loop, target.version(id)) { [self] found in
             switch found {
             case .unavailable(let failure): fail(failure)
@@ -135,7 +128,7 @@ final class VersionPut: WholeBodyRequest {
     ) {
         CurrentVersionWrite.run(loop, target, version) { [self] outcome in
             switch outcome {
-            case .conditionFailed: fail(SwiftError(412))
+            case .conditionFailed: fail(OperationError(.preconditionFailed))
             case .gone: fail(Self.missingVersion)
             case .unavailable(let failure): fail(failure)
             case .stored:
@@ -149,12 +142,12 @@ final class VersionPut: WholeBodyRequest {
         }
     }
 
-    private static let missingVersion = SwiftError(404, "The specified version does not exist")
+    private static let missingVersion = OperationError(.notFound, "The specified version does not exist")
 }
 
 /// POST with `version-id`: versions stay as they are.
 final class VersionPost: ObjectRequest {
-    override func run() { fail(SwiftError(400, "POST to a specific version is not allowed")) }
+    override func run() { fail(OperationError(.invalid, "POST to a specific version is not allowed")) }
 }
 
 /// DELETE with `version-id`: one version goes, for good.

@@ -4,22 +4,22 @@ import NIOCore
 import StorageWire
 
 /// GET of a container with `versions`: all versions of its objects, in JSON.
-final class VersionsRead: SwiftRequest {
+final class VersionsRead: GatewayRequest {
     override var mayGoOnUncertain: Bool { true }
 
     override func run() {
-        guard let account, let container else { return fail(SwiftError(404)) }
-        do throws(SwiftError) {
+        guard let account, let container else { return fail(OperationError(.notFound)) }
+        do throws(OperationError) {
             let parameters = try parameters()
             let isJSON =
                 parameters.value(of: "format").map { $0.equalsIgnoringCase("json") || $0.isEmpty }
                 ?? AcceptHeader.takesJSON(head.value(of: "accept"))
-            guard isJSON else { throw SwiftError(406) }
-            let query = try ListingQuery(parameters, accept: nil, kind: .container, constraints: api.constraints)
+            guard isJSON else { throw OperationError(.notAcceptable) }
+            let query = try ListingQuery(parameters, accept: nil, kind: .container, constraints: gateway.constraints)
             let marker = try marker(query, parameters.value(of: "version_marker"))
             // The names of versions end with a zero byte and digits.
             guard !query.delimiter.contains(where: { $0 == 0 || ASCII.isDigit($0) }) else {
-                throw SwiftError(400, "invalid delimiter param")
+                throw OperationError(.invalid, "invalid delimiter param")
             }
             list(TableTarget(cluster: loop.cluster, account: account, container: container), query, marker)
         } catch {
@@ -29,14 +29,16 @@ final class VersionsRead: SwiftRequest {
 
     private func marker(
         _ query: ListingQuery, _ version: ArraySlice<UInt8>?
-    ) throws(SwiftError) -> VersionListing.Marker? {
+    ) throws(OperationError) -> VersionListing.Marker? {
         guard let version else { return query.marker.isEmpty ? nil : .name(query.marker) }
-        guard !query.marker.isEmpty else { throw SwiftError(400, "version_marker param requires marker") }
+        guard !query.marker.isEmpty else { throw OperationError(.invalid, "version_marker param requires marker") }
         if version.equals("null") {
             // Nothing of the name is left behind that in a reversed listing.
             return query.isReversed ? .name(query.marker) : .unversioned(query.marker)
         }
-        guard let id = VersionID(parsing: version) else { throw SwiftError(400, "invalid version_marker param") }
+        guard let id = VersionID(parsing: version) else {
+            throw OperationError(.invalid, "invalid version_marker param")
+        }
         return .version(query.marker, id)
     }
 
@@ -55,7 +57,7 @@ final class VersionsRead: SwiftRequest {
     }
 
     private func answer(_ state: TableState, _ items: [VersionListing.Item]) {
-        guard let table = state.head else { return fail(SwiftError(404)) }
+        guard let table = state.head else { return fail(OperationError(.notFound)) }
         var renderer = ListingRenderer(.container, named: table.container, format: .json)
         var body = ByteBuffer()
         body.reserveCapacity(64 + items.count * 256)
@@ -80,28 +82,5 @@ final class VersionsRead: SwiftRequest {
         var headers = headers(of: table, state)
         headers.append("Content-Type", ListingFormat.json.contentType)
         respond(.ok, headers, body: body)
-    }
-}
-
-extension SwiftRequest {
-    /// A page of a container's rows; answers the request when it can't be had.
-    func read(
-        _ table: TableTarget, _ query: ListTable, then: @escaping (TableState, [ListingEntry]) -> Void
-    ) {
-        TableListing.runForClient(
-            loop, table, query, acceptsMinority: loop.cluster.acceptsMinority, reserve: exchange.reserveDocument
-        ) { [self] outcome in
-            switch outcome {
-            case .unavailable(let failure): fail(failure)
-            case .page(let state, _, let entries):
-                guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
-                guard state.isLive else { return fail(SwiftError(404)) }
-                var read: [ListingEntry] = []
-                guard ListingQuery.forEachEntry(of: entries, { read.append($0) }) else {
-                    return fail(StorageFailure(.corrupt, "a listing can't be read"))
-                }
-                then(state, read)
-            }
-        }
     }
 }

@@ -10,7 +10,7 @@ struct EndpointPath: Equatable {
     static let start = Array("/endpoints/".utf8)
 
     /// - Parameter path: raw, without the query.
-    init(parsing path: some Collection<UInt8>) throws(SwiftError) {
+    init(parsing path: some Collection<UInt8>) throws(OperationError) {
         let slash = UInt8(ascii: "/")
         var rest = Array(path.dropFirst(Self.start.count))[...]
         let first = String(decoding: rest.prefix { $0 != slash }, as: UTF8.self)
@@ -19,18 +19,20 @@ struct EndpointPath: Equatable {
             rest = rest.drop { $0 != slash }.dropFirst()
         } else if first.hasPrefix("v"), !first.contains("_") {
             // An account has its prefix.
-            throw SwiftError(400, "Unsupported version '\(first)'")
+            throw OperationError(.invalid, "Unsupported version '\(first)'")
         }
         let parts = rest.split(separator: slash, maxSplits: 2, omittingEmptySubsequences: false)
             .map { PercentEncoding.decoded($0) }
-        guard let account = parts.first, !account.isEmpty else { throw SwiftError(400, "No account specified") }
+        guard let account = parts.first, !account.isEmpty else {
+            throw OperationError(.invalid, "No account specified")
+        }
         guard parts.allSatisfy({ $0.isUTF8 && !$0.contains(0) }) else {
-            throw SwiftError(412, "Invalid UTF8 or contains NULL")
+            throw OperationError(.preconditionFailed, "Invalid UTF8 or contains NULL")
         }
         self.account = account
         if parts.count > 1, !parts[1].isEmpty { container = parts[1] }
         if parts.count > 2, !parts[2].isEmpty {
-            guard container != nil else { throw SwiftError(400, "No container specified") }
+            guard container != nil else { throw OperationError(.invalid, "No container specified") }
             object = parts[2]
         }
     }

@@ -9,7 +9,7 @@ import StorageWire
 ///
 /// For the token of a reseller admin, or for addresses that operators have set. That a request comes from this machine says nothing: what
 /// balances the load or ends TLS may run here.
-final class OperatorRequest: SwiftRequest {
+final class OperatorRequest: GatewayRequest {
     /// Tells of this node by the last part of a path, as JSON; `nil` for what it does not know. May block.
     typealias Reports = @Sendable (_ name: String) -> [UInt8]?
 
@@ -23,13 +23,13 @@ final class OperatorRequest: SwiftRequest {
     }
 
     override func run() {
-        guard head.method == .get else { return fail(SwiftError(405)) }
-        guard mayAsk else { return fail(SwiftError(identity == nil ? 401 : 403)) }
+        guard head.method == .get else { return fail(OperationError(.methodNotAllowed)) }
+        guard mayAsk else { return fail(OperationError(identity == nil ? .unauthenticated : .forbidden)) }
         let path = Array(head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") })
         guard path.starts(with: EndpointPath.start) else {
             return report(String(decoding: path.dropFirst(Self.reportStart.count), as: UTF8.self))
         }
-        do throws(SwiftError) { try locate(try EndpointPath(parsing: path)) } catch { fail(error) }
+        do throws(OperationError) { try locate(try EndpointPath(parsing: path)) } catch { fail(error) }
     }
 
     private var mayAsk: Bool {
@@ -45,19 +45,19 @@ final class OperatorRequest: SwiftRequest {
     }
 
     private func report(_ name: String) {
-        guard let reports else { return fail(SwiftError(404)) }
+        guard let reports else { return fail(OperationError(.notFound)) }
         let bound = NIOLoopBound(self, eventLoop: loop.eventLoop)
         loop.workers.submit { activity in
             let json = activity == .active ? reports(name) : nil
             bound.eventLoop.execute {
-                if let json { bound.value.answer(json) } else { bound.value.fail(SwiftError(404)) }
+                if let json { bound.value.answer(json) } else { bound.value.fail(OperationError(.notFound)) }
             }
         }
     }
 
     // MARK: Where replicas are
 
-    private func locate(_ path: EndpointPath) throws(SwiftError) {
+    private func locate(_ path: EndpointPath) throws(OperationError) {
         let hasher = loop.cluster.hasher
         guard let container = path.container else {
             return tell(path, loop.cluster.accounts, hasher.hash(account: path.account))
@@ -68,7 +68,7 @@ final class OperatorRequest: SwiftRequest {
         find(account: path.account, container: container) { [self] result in
             switch result {
             case .failure(let failure): fail(failure)
-            case .success(nil): fail(SwiftError(404))
+            case .success(nil): fail(OperationError(.notFound))
             case .success(let facts?):
                 guard let ring = loop.cluster.objects[facts.head.policy] else {
                     return fail(ObjectRequest.unknownPolicy)
@@ -84,7 +84,7 @@ final class OperatorRequest: SwiftRequest {
         let names = [path.account, path.container, path.object].compactMap { $0 }
         let name = names.map { "/" + String(decoding: PercentEncoding.encoded($0), as: UTF8.self) }.joined()
         let places = ring.devices(of: hash).compactMap { ring.devices[Int($0)] }.map { device in
-            InfoDocument.quoted("http://\(device.ip):\(device.port)/\(device.device)/\(partition)\(name)")
+            ByteCursor.quoted("http://\(device.ip):\(device.port)/\(device.device)/\(partition)\(name)")
         }
         let list = "[" + places.joined(separator: ", ") + "]"
         guard path.version == 2 else { return answer(Array(list.utf8)) }

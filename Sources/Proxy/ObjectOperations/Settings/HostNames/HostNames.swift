@@ -12,7 +12,7 @@ struct HostNames: Equatable, Sendable {
         case below([UInt8])
         /// That depends on what this name is an alias of.
         case ask([UInt8])
-        case refused(SwiftError)
+        case refused(OperationError)
     }
 
     /// What is known of a name.
@@ -30,7 +30,7 @@ struct HostNames: Equatable, Sendable {
     private static let maximumDepth = 10
     /// RFC 1035 2.3.4, without the dot at the end.
     private static let longestName = 253
-    private static let badName = SwiftError(400, "Bad domain in host header")
+    private static let badName = OperationError(.invalid, "Bad domain in host header")
 
     /// `nil` without a domain.
     init?(_ values: SettingValues) throws(SettingError) {
@@ -59,11 +59,11 @@ struct HostNames: Equatable, Sendable {
             guard step < depth else { break }
             switch alias(name.map(ASCII.lower)) {
             case .unknown: return .ask(name.map(ASCII.lower))
-            case .none: return .refused(SwiftError(400, "CNAME lookup failed to resolve to a valid domain"))
+            case .none: return .refused(OperationError(.invalid, "CNAME lookup failed to resolve to a valid domain"))
             case .of(let next): name = next
             }
         }
-        return .refused(SwiftError(400, "CNAME lookup failed after \(depth) tries"))
+        return .refused(OperationError(.invalid, "CNAME lookup failed after \(depth) tries"))
     }
 
     /// `nil` when the name is not in one of the domains.

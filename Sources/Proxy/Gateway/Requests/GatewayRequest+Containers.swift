@@ -1,8 +1,9 @@
+import HTTPServer
 import NIOCore
 import StorageWire
 
 /// Containers come into being, and their accounts with the first of them.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Makes a container, or changes the metadata of one that is there.
     ///
     /// - Parameters:
@@ -12,7 +13,7 @@ extension SwiftRequest {
     ///   - then: whether it was made.
     func makeContainer(
         _ target: TableTarget, policy: UInt8, metadata: [ObjectHead.Header], state: TableState,
-        then: @escaping (Result<Bool, SwiftError>) -> Void
+        then: @escaping (Result<Bool, OperationError>) -> Void
     ) {
         // Replicas that lack the container make it when they hear of this, and have to make the same.
         let isNamed = policy != UpdateTable.anyPolicy
@@ -24,7 +25,9 @@ extension SwiftRequest {
         let hadOther = state.head.map { $0.policy != new } ?? false
         if hadOther, let old = state.head?.policy, loop.cluster.isEventual(old) != loop.cluster.isEventual(new) {
             return then(
-                .failure(SwiftError(409, "The container recently had a storage policy with a different consistency")))
+                .failure(
+                    OperationError(
+                        .conflict, "The container recently had a storage policy with a different consistency")))
         }
         makeAccount(target.account) { [self] error in
             if let error { return then(.failure(error)) }
@@ -37,7 +40,7 @@ extension SwiftRequest {
     }
 
     /// Makes a container that is missing, with nothing special about it.
-    func makeContainer(_ name: [UInt8], in account: [UInt8], then: @escaping (Result<Bool, SwiftError>) -> Void) {
+    func makeContainer(_ name: [UInt8], in account: [UInt8], then: @escaping (Result<Bool, OperationError>) -> Void) {
         let target = TableTarget(cluster: loop.cluster, account: account, container: name)
         TableRead.run(loop, target) { [self] outcome in
             switch outcome {
@@ -49,14 +52,14 @@ extension SwiftRequest {
     }
 
     /// A container that the store keeps for itself, which comes into being when it is needed.
-    func findOwn(_ container: [UInt8], then: @escaping (Result<ContainerFacts, SwiftError>) -> Void) {
+    func findOwn(_ container: [UInt8], then: @escaping (Result<ContainerFacts, OperationError>) -> Void) {
         func find(isMade: Bool) {
             self.find(account: LeftSegments.account, container: container) { [self] result in
                 switch result {
                 case .failure(let failure): then(.failure(unavailable(failure)))
                 case .success(let facts?): then(.success(facts))
                 case .success(nil):
-                    guard !isMade else { return then(.failure(SwiftError(503))) }
+                    guard !isMade else { return then(.failure(OperationError(.unavailable))) }
                     makeContainer(container, in: LeftSegments.account) { result in
                         if case .failure(let error) = result { then(.failure(error)) } else { find(isMade: true) }
                     }
@@ -66,12 +69,12 @@ extension SwiftRequest {
         find(isMade: false)
     }
 
-    private func unavailable(_ failure: StorageFailure) -> SwiftError {
+    private func unavailable(_ failure: StorageFailure) -> OperationError {
         log(failure)
-        return SwiftError(503)
+        return OperationError(.unavailable)
     }
 
-    private func makeAccount(_ account: [UInt8], then: @escaping (SwiftError?) -> Void) {
+    private func makeAccount(_ account: [UInt8], then: @escaping (OperationError?) -> Void) {
         let target = TableTarget(cluster: loop.cluster, account: account)
         TableRead.run(loop, target) { [self] outcome in
             switch outcome {
@@ -83,7 +86,7 @@ extension SwiftRequest {
                 ) { [self] outcome in
                     switch outcome {
                     case .stored: then(nil)
-                    case .deleted, .missing, .notEmpty, .policyConflict: then(SwiftError(404))
+                    case .deleted, .missing, .notEmpty, .policyConflict: then(OperationError(.notFound))
                     case .unavailable(let failure): then(unavailable(failure))
                     }
                 }
@@ -94,7 +97,7 @@ extension SwiftRequest {
     /// - Parameter mayHaveOther: whether the container may have another policy, if somebody else has made it meanwhile.
     private func put(
         _ target: TableTarget, _ policy: UInt8, _ metadata: [ObjectHead.Header], _ state: TableState,
-        mayHaveOther: Bool, then: @escaping (Result<Bool, SwiftError>) -> Void
+        mayHaveOther: Bool, then: @escaping (Result<Bool, OperationError>) -> Void
     ) {
         ContainerChanges.put(loop, target, policy: policy, metadata: metadata, state: state) { [self] outcome in
             if case .policyConflict(let existing) = outcome, mayHaveOther {
@@ -105,15 +108,50 @@ extension SwiftRequest {
     }
 
     /// What a change of a container means to a client: whether it was made, or an error.
-    func changed(_ outcome: TableChanges.Outcome, _ target: TableTarget) -> Result<Bool, SwiftError> {
-        api.facts.remove(target.hash)
+    func changed(_ outcome: TableChanges.Outcome, _ target: TableTarget) -> Result<Bool, OperationError> {
+        gateway.facts.remove(target.hash)
         switch outcome {
         case .stored(_, let created): return .success(created)
         case .policyConflict(let existing):
             let policy = loop.cluster.policyName(existing)
-            return .failure(SwiftError(409, "Container has storage policy '\(policy)'"))
-        case .missing, .deleted, .notEmpty: return .failure(SwiftError(404))
+            return .failure(OperationError(.conflict, "Container has storage policy '\(policy)'"))
+        case .missing, .deleted, .notEmpty: return .failure(OperationError(.notFound))
         case .unavailable(let failure): return .failure(unavailable(failure))
+        }
+    }
+}
+
+extension GatewayRequest {
+    /// A page of a container's rows; answers the request when it can't be had.
+    func read(
+        _ table: TableTarget, _ query: ListTable, then: @escaping (TableState, [ListingEntry]) -> Void
+    ) {
+        TableListing.runForClient(
+            loop, table, query, acceptsMinority: loop.cluster.acceptsMinority, reserve: exchange.reserveDocument
+        ) { [self] outcome in
+            switch outcome {
+            case .unavailable(let failure): fail(failure)
+            case .page(let state, _, let entries):
+                guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
+                guard state.isLive else { return fail(OperationError(.notFound)) }
+                var read: [ListingEntry] = []
+                guard ListingEntry.forEach(in: entries, { read.append($0) }) else {
+                    return fail(StorageFailure(.corrupt, "a listing can't be read"))
+                }
+                then(state, read)
+            }
+        }
+    }
+}
+
+extension GatewayRequest {
+    /// Goes on with the counts that a response may show; responds with 503 when they cannot be had.
+    func recount(_ target: TableTarget, _ state: TableState, then: @escaping (TableState) -> Void) {
+        TableRecount.run(loop, target, state, waits: head.method == .head) { [self] outcome in
+            switch outcome {
+            case .unavailable(let failure): fail(failure)
+            case .state(let state): then(state)
+            }
         }
     }
 }

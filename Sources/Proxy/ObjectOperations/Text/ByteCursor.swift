@@ -1,3 +1,5 @@
+import NIOCore
+
 /// Writes bytes forward through memory whose size the caller has already assured.
 struct ByteCursor {
     private(set) var position: UnsafeMutableRawPointer
@@ -154,5 +156,22 @@ struct ByteCursor {
     /// Whether EF BF lies behind, so that BE or BF would complete U+FFFE or U+FFFF. A tag always precedes the text.
     private var endsNonCharacter: Bool {
         (position - 2).load(as: UInt8.self) == 0xEF && (position - 1).load(as: UInt8.self) == 0xBF
+    }
+}
+
+extension ByteCursor {
+    /// The text as a JSON string.
+    static func quoted(_ text: String) -> String {
+        var buffer = ByteBuffer()
+        let bytes = Array(text.utf8)
+        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.count * ByteCursor.longestEscape + 2) { memory in
+            guard let start = memory.baseAddress else { return 0 }
+            var cursor = ByteCursor(start)
+            cursor.put(UInt8(ascii: "\""))
+            bytes.withUnsafeBytes { cursor.put(json: $0) }
+            cursor.put(UInt8(ascii: "\""))
+            return cursor.position - start
+        }
+        return String(buffer: buffer)
     }
 }

@@ -20,11 +20,11 @@ struct SigningKey: Equatable {
     var pass: Pass
 }
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Lets a request with a temporary URL do what that is signed for, or answers 401.
     func enter(by parameters: QueryParameters, then: @escaping () -> Void) {
-        do throws(SwiftError) {
-            let url = try TemporaryURL(parameters, now: api.now(), client: exchange.remoteAddress?.ipAddress)
+        do throws(OperationError) {
+            let url = try TemporaryURL(parameters, now: gateway.now(), client: exchange.remoteAddress?.ipAddress)
             guard let name = signedName(url), TemporaryURL.methods.contains(where: { head.methodBytes.equals($0) })
             else { throw TemporaryURL.invalid }
             findSigningKeys(account: name.account, container: name.container) { [self] keys in
@@ -36,7 +36,7 @@ extension SwiftRequest {
                 if let forbidden, head.method != .get, head.method != .head {
                     let header = MetadataName.canonical(Array("\(forbidden)".utf8))
                     let text = "The header '\(String(decoding: header, as: UTF8.self))' is not allowed in this tempurl"
-                    return fail(SwiftError.page(400, text))
+                    return fail(OperationError.page(.invalid, text))
                 }
                 then()
             }

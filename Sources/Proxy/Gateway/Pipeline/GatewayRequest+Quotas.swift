@@ -6,7 +6,7 @@ import StorageWire
 ///
 /// The counts are those of a moment before, and nobody knows how long a chunked body gets: a quota may be passed by what is
 /// under way at the same time, as with OpenStack Swift.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Runs the request, unless it would make more than the quotas allow.
     func admit() {
         guard head.method == .put, let facts, facts.hasPreparation, case .object(_, _, let object) = endpoint else {
@@ -20,13 +20,13 @@ extension SwiftRequest {
 
     /// What has to be done before an object is written: looks whether there is room for it, and has a copy of the one before where the container wants that.
     func prepare(
-        _ facts: ContainerFacts, object: [UInt8], length: UInt64, then: @escaping (SwiftError?) -> Void
+        _ facts: ContainerFacts, object: [UInt8], length: UInt64, then: @escaping (OperationError?) -> Void
     ) {
         func archive() {
             // A part replaces nothing: the completion of its upload does.
             guard case .archived(let container, _) = facts.versioning, s3?.parameters.contains("uploadId") != true
             else { return then(nil) }
-            guard let target = facts.target(object, in: loop.cluster) else { return then(SwiftError(503)) }
+            guard let target = facts.target(object, in: loop.cluster) else { return then(OperationError(.unavailable)) }
             ArchivedVersions(loop, target, container).keep(then: then)
         }
         guard let quotas = facts.quotas else { return archive() }
@@ -38,16 +38,16 @@ extension SwiftRequest {
     /// 413 when another object of this length is too much.
     func check(
         _ quotas: Quotas, _ account: [UInt8], _ container: [UInt8], length: UInt64,
-        then: @escaping (SwiftError?) -> Void
+        then: @escaping (OperationError?) -> Void
     ) {
-        func exceeded(_ text: String) { then(SwiftError(413, text)) }
+        func exceeded(_ text: String) { then(OperationError(.tooLarge, text)) }
         func read(_ target: TableTarget, _ body: @escaping (TableState) -> Void) {
             TableRead.run(loop, target, acceptsMinority: loop.cluster.acceptsMinority) { [self] outcome in
                 switch outcome {
                 case .state(let state): body(state)
                 case .unavailable(let failure):
                     log(failure)
-                    then(SwiftError(503))
+                    then(OperationError(.unavailable))
                 }
             }
         }

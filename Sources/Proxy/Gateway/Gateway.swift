@@ -6,8 +6,8 @@ import S3Protocol
 package import StorageWire
 import Synchronization
 
-/// What all requests of the Swift API share, on all event loops.
-package final class SwiftAPI: Sendable {
+/// What the requests of both APIs share, on all event loops.
+package final class Gateway: Sendable {
     package let users: UserDirectory
     package let constraints: Constraints
     package let facts = ContainerFactsCache()
@@ -23,7 +23,7 @@ package final class SwiftAPI: Sendable {
     package let timestamps: TimestampSource
     /// The origin that clients are told to use; `nil`: the one that each of them came by.
     let publicURL: [UInt8]?
-    private let version: String
+    let version: String
     private let transactionIDs: Mutex<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
@@ -53,19 +53,6 @@ package final class SwiftAPI: Sendable {
 
     func randomBoundary() -> (high: UInt64, low: UInt64) {
         (UInt64.random(in: .min ... .max), UInt64.random(in: .min ... .max))
-    }
-
-    /// The body of `/info`.
-    func info(_ cluster: Cluster, _ settings: ProxySettings?) -> [UInt8] {
-        // Closed ones are nothing that a client could ask for.
-        let policies = cluster.policies.filter { !$0.isDeprecated }
-        return InfoDocument(
-            version: version,
-            policies: policies.map {
-                InfoDocument.Policy(name: $0.name, aliases: $0.aliases, isDefault: $0.isDefault)
-            },
-            constraints: constraints, autocreatesAccounts: true, hasUsers: true, settings: settings
-        ).json()
     }
 }
 

@@ -9,14 +9,14 @@ import StorageWire
 /// One request of the Swift API on its way through authorisation to its answer. Bound to its event loop.
 ///
 /// The answer is given once; what comes after it is ignored. Subclasses take bodies.
-class SwiftRequest: HTTPRequestHandler {
-    let api: SwiftAPI
+class GatewayRequest: HTTPRequestHandler {
+    let gateway: Gateway
     let loop: ProxyLoop
     let head: RequestHead
     let exchange: HTTPExchange
     let transactionID: [UInt8]
     /// What the path names; of a request of the S3 API only known once its bucket is found.
-    var endpoint: SwiftEndpoint
+    var endpoint: GatewayEndpoint
     let began = NIODeadline.now()
     private(set) var isAnswered = false
     /// The client went away before the answer was whole.
@@ -56,10 +56,10 @@ class SwiftRequest: HTTPRequestHandler {
     private var isNoted = false
 
     required init(
-        api: SwiftAPI, loop: ProxyLoop, head: RequestHead, exchange: HTTPExchange, transactionID: [UInt8],
-        endpoint: SwiftEndpoint
+        gateway: Gateway, loop: ProxyLoop, head: RequestHead, exchange: HTTPExchange, transactionID: [UInt8],
+        endpoint: GatewayEndpoint
     ) {
-        self.api = api
+        self.gateway = gateway
         self.loop = loop
         self.head = head
         self.exchange = exchange
@@ -69,7 +69,7 @@ class SwiftRequest: HTTPRequestHandler {
 
     /// Carries the request out, once it is authorised.
     func run() {
-        fail(SwiftError(405))
+        fail(OperationError(.methodNotAllowed))
     }
 
     func body(_ chunk: ByteBuffer) {}
@@ -111,7 +111,7 @@ class SwiftRequest: HTTPRequestHandler {
         guard !isAnswered else { return }
         // Only a read is refused this late: a write has already happened.
         if let body, head.method == .get, status.rawValue < 500, !exchange.reserveResponse(body.readableBytes) {
-            return fail(SwiftError(503))
+            return fail(OperationError(.unavailable))
         }
         isAnswered = true
         addCORS(to: &headers)
@@ -147,7 +147,7 @@ class SwiftRequest: HTTPRequestHandler {
         note(status: 500)
     }
 
-    func fail(_ error: SwiftError) {
+    func fail(_ error: OperationError) {
         guard !isAnswered else { return }
         if let s3 { return fail(s3.error(for: error, of: self)) }
         var headers = headers()
@@ -161,11 +161,11 @@ class SwiftRequest: HTTPRequestHandler {
     /// 503, or what the failure means to a client; the reason goes to the log.
     func fail(_ failure: StorageFailure) {
         log(failure)
-        fail(SwiftError(503))
+        fail(OperationError(.unavailable))
     }
 
     func log(_ failure: StorageFailure) {
-        api.logger.warning(
+        gateway.logger.warning(
             "A request could not be served",
             metadata: [
                 "trans_id": "\(String(decoding: transactionID, as: UTF8.self))", "reason": "\(failure.reason)",
@@ -207,10 +207,10 @@ class SwiftRequest: HTTPRequestHandler {
         guard !isNoted else { return }
         isNoted = true
         let elapsed = NIODeadline.now() - began
-        api.metrics.answered(head.method, status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
+        gateway.metrics.answered(head.method, status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
         record(status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
-        guard api.logsRequests else { return }
-        api.logger.debug(
+        guard gateway.logsRequests else { return }
+        gateway.logger.debug(
             "Request",
             metadata: [
                 "trans_id": "\(String(decoding: transactionID, as: UTF8.self))",
@@ -239,7 +239,7 @@ class SwiftRequest: HTTPRequestHandler {
         }
     }
 
-    func parameters() throws(SwiftError) -> QueryParameters {
+    func parameters() throws(OperationError) -> QueryParameters {
         if let s3 { return s3.objectParameters }
         // Of a signed URL only the path is signed.
         return try pass == nil ? QueryParameters(head) : QueryParameters()

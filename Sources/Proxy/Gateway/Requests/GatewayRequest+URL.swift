@@ -1,7 +1,7 @@
 import HTTPServer
 
 /// How clients reach this server.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Whether nobody can read along between the client and whoever ends its connection: this server, or a proxy before it that says so.
     var isEncrypted: Bool {
         exchange.isEncrypted

@@ -3,7 +3,7 @@ import HTTPServer
 import NIOCore
 
 /// Tokens and key pairs of OpenStack's identity service, when it runs on another node: that is asked before the request begins.
-extension SwiftAPI {
+extension Gateway {
     /// Digits of an access key that it makes.
     private static let keyLength = 32
 

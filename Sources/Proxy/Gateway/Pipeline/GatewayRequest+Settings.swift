@@ -3,12 +3,12 @@ import HTTPServer
 import StorageWire
 
 /// Where what operators have set is about single objects.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Holds a request that reaches several objects to it for each of them.
     func governed(
         _ place: ObjectName, _ action: Authorization.Action, length: Int64?,
-        _ then: @escaping (Result<ObjectTarget, SwiftError>) -> Void
-    ) -> (Result<ObjectTarget, SwiftError>) -> Void {
+        _ then: @escaping (Result<ObjectTarget, OperationError>) -> Void
+    ) -> (Result<ObjectTarget, OperationError>) -> Void {
         if action == .read, opensExpired { return { then($0.map(\.withExpired)) } }
         // Who says how long it gets makes it. Before that a copy only looks.
         guard action == .write, length != nil || !(self is ObjectCopy) else { return then }

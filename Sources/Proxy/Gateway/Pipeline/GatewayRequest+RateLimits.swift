@@ -4,7 +4,7 @@ import Ring
 import StorageWire
 
 /// Waiting for one's turn where operators limit how often something may be done.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Runs the request when it is its turn, or answers 498.
     func runInTurn(_ limits: RateLimits) {
         guard let subject = limitedSubject else { return run() }
@@ -15,13 +15,13 @@ extension SwiftRequest {
     }
 
     /// Goes on at once where nothing is limited.
-    func waitForTurn(_ subject: RateLimits.Subject, then: @escaping (SwiftError?) -> Void) {
+    func waitForTurn(_ subject: RateLimits.Subject, then: @escaping (OperationError?) -> Void) {
         guard let limits = loop.settings?.rateLimits else { return then(nil) }
         waitForTurn(subject, limits, then: then)
     }
 
     private func waitForTurn(
-        _ subject: RateLimits.Subject, _ limits: RateLimits, then: @escaping (SwiftError?) -> Void
+        _ subject: RateLimits.Subject, _ limits: RateLimits, then: @escaping (OperationError?) -> Void
     ) {
         guard let needsSize = limits.needsSize(subject) else { return then(nil) }
         let hash: PathHash
@@ -35,7 +35,7 @@ extension SwiftRequest {
                 switch outcome {
                 case .unavailable(let failure):
                     log(failure)
-                    then(SwiftError(503))
+                    then(OperationError(.unavailable))
                 case .state(let state):
                     let size = UInt64(clamping: state.count)
                     limits.note(size: size, of: hash, now: .now())
@@ -48,7 +48,7 @@ extension SwiftRequest {
 
     private func take(
         _ subject: RateLimits.Subject, _ limits: RateLimits, _ hash: PathHash, size: UInt64,
-        then: @escaping (SwiftError?) -> Void
+        then: @escaping (OperationError?) -> Void
     ) {
         guard let wait = limits.take(subject, hash, size: size, now: .now()) else { return then(RateLimits.refusal) }
         guard wait > .zero else { return then(nil) }

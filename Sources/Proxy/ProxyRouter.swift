@@ -6,8 +6,8 @@ import StorageWire
 /// The Swift API behind a listener: takes each request to its handler.
 ///
 /// The order of what happens to every request: transaction id, path, public endpoints, identity and rights, operation.
-package final class SwiftApplication: HTTPApplication {
-    private let api: SwiftAPI
+package final class ProxyRouter: HTTPApplication {
+    private let gateway: Gateway
     private let loops: [ObjectIdentifier: NIOLoopBound<ProxyLoop>]
     /// Answers paths outside the API (`/metrics`); `nil` for those that it does not know.
     private let publicPage: @Sendable (_ path: String) -> (contentType: StaticString, body: [UInt8])?
@@ -22,13 +22,13 @@ package final class SwiftApplication: HTTPApplication {
     package static let internalPath = Array("/ringfort/".utf8)
 
     package init(
-        api: SwiftAPI, loops: [(any EventLoop, NIOLoopBound<ProxyLoop>)],
+        gateway: Gateway, loops: [(any EventLoop, NIOLoopBound<ProxyLoop>)],
         internalHandler: (@Sendable (RequestHead, HTTPExchange) -> any HTTPRequestHandler)? = nil,
         reports: @escaping @Sendable (_ name: String) -> [UInt8]?,
         mayReadMetrics: @escaping @Sendable (RequestHead) -> Bool,
         publicPage: @escaping @Sendable (_ path: String) -> (contentType: StaticString, body: [UInt8])?
     ) {
-        self.api = api
+        self.gateway = gateway
         self.loops = Dictionary(uniqueKeysWithValues: loops.map { (ObjectIdentifier($0.0), $0.1) })
         self.publicPage = publicPage
         self.internalHandler = internalHandler
@@ -46,7 +46,7 @@ package final class SwiftApplication: HTTPApplication {
         {
             return internalHandler(head, exchange)
         }
-        if let question = api.question(of: head) { return ask(question, head, loop, exchange) }
+        if let question = gateway.question(of: head) { return ask(question, head, loop, exchange) }
         return begin(head, loop, exchange)
     }
 
@@ -69,13 +69,14 @@ package final class SwiftApplication: HTTPApplication {
     ) -> any HTTPRequestHandler {
         let waiting = PostponedRequest(exchange)
         let bound = NIOLoopBound((loop, waiting), eventLoop: loop.eventLoop)
-        api.users.distantIdentity?.ask(question, now: api.now()) { [self] isAnswered in
+        gateway.users.distantIdentity?.ask(question, now: gateway.now()) { [self] isAnswered in
             bound.eventLoop.execute { [self] in
                 let (loop, waiting) = bound.value
                 waiting.end {
-                    guard isAnswered else { return refuse(SwiftError(503), head, loop, exchange) }
+                    guard isAnswered else { return refuse(OperationError(.unavailable), head, loop, exchange) }
                     // There may be another one: that of a service.
-                    return api.question(of: head).map { ask($0, head, loop, exchange) } ?? begin(head, loop, exchange)
+                    return gateway.question(of: head).map { ask($0, head, loop, exchange) }
+                        ?? begin(head, loop, exchange)
                 }
             }
         }
@@ -88,14 +89,14 @@ package final class SwiftApplication: HTTPApplication {
         if let domains = loop.settings?.websiteDomains, let host = head.host,
             let bucket = domains.place(of: host)?.bucket
         {
-            return S3Entry(api: api).acceptSite(head, loop, exchange, bucket: bucket)
+            return S3Entry(gateway: gateway).acceptSite(head, loop, exchange, bucket: bucket)
         }
         if let domains = loop.settings?.bucketDomains, let host = head.host, let place = domains.place(of: host),
             !isHealthCheck(head)
         {
-            return S3Entry(api: api).accept(head, loop, exchange, bucket: place.bucket)
+            return S3Entry(gateway: gateway).accept(head, loop, exchange, bucket: place.bucket)
         }
-        if S3Entry.isMeant(by: head) { return S3Entry(api: api).accept(head, loop, exchange) }
+        if S3Entry.isMeant(by: head) { return S3Entry(gateway: gateway).accept(head, loop, exchange) }
         // What watches the proxies asks by any name.
         if let names = loop.settings?.hostNames, let host = head.host, head.targetForm != .asterisk,
             !isHealthCheck(head)
@@ -108,12 +109,12 @@ package final class SwiftApplication: HTTPApplication {
     /// - Parameter requestedPath: as the client knows it, where that is another one than in the head.
     private func accept(
         _ received: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, requestedPath: [UInt8]? = nil
-    ) -> SwiftRequest {
-        if S3Entry.isFormUpload(received) { return S3Entry(api: api).accept(received, loop, exchange) }
+    ) -> GatewayRequest {
+        if S3Entry.isFormUpload(received) { return S3Entry(gateway: gateway).accept(received, loop, exchange) }
         let head = received.withoutEmptySwiftHeaders
-        let transactionID = api.transactionID(extra: head.value(of: "x-trans-id-extra"))
-        do throws(SwiftError) {
-            let endpoint = try SwiftPath.parse(head.pathAndQuery, constraints: api.constraints)
+        let transactionID = gateway.transactionID(extra: head.value(of: "x-trans-id-extra"))
+        do throws(OperationError) {
+            let endpoint = try SwiftPath.parse(head.pathAndQuery, constraints: gateway.constraints)
             let parameters = try QueryParameters(head)
             let request = make(endpoint, loop, head, parameters, exchange, transactionID)
             request.requestedPath = requestedPath
@@ -126,14 +127,16 @@ package final class SwiftApplication: HTTPApplication {
         } catch {
             if OperatorRequest.isMeant(by: head) {
                 let request = OperatorRequest(
-                    api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
+                    gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
+                    endpoint: .info)
                 request.reports = reports
                 request.run()
                 return request
             }
             if head.withPathAndQuery({ $0.equals("/metrics") }), !mayReadMetrics(head) {
-                let request = SwiftRequest(
-                    api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
+                let request = GatewayRequest(
+                    gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
+                    endpoint: .info)
                 var headers = request.headers()
                 headers.append("WWW-Authenticate", "Bearer realm=\"metrics\"")
                 request.respond(HTTPStatus(rawValue: 401), headers)
@@ -141,10 +144,11 @@ package final class SwiftApplication: HTTPApplication {
             }
             let page = page(for: head, loop)
             if page == nil, S3Entry.mayName(head.pathAndQuery) {
-                return S3Entry(api: api).accept(head, loop, exchange)
+                return S3Entry(gateway: gateway).accept(head, loop, exchange)
             }
-            let request = SwiftRequest(
-                api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: .info)
+            let request = GatewayRequest(
+                gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
+                endpoint: .info)
             if let page {
                 var headers = request.headers()
                 headers.append("Content-Type", page.contentType)
@@ -186,23 +190,24 @@ package final class SwiftApplication: HTTPApplication {
                     waiting.end { accept(head, of: host, names, loop, exchange) }
                 }
             }
-            return isAsked ?? false ? waiting : refuse(SwiftError(503), head, loop, exchange)
+            return isAsked ?? false ? waiting : refuse(OperationError(.unavailable), head, loop, exchange)
         }
     }
 
     private func refuse(
-        _ error: SwiftError, _ head: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange
-    ) -> SwiftRequest {
-        let request = SwiftRequest(
-            api: api, loop: loop, head: head, exchange: exchange, transactionID: api.transactionID(extra: nil),
+        _ error: OperationError, _ head: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange
+    ) -> GatewayRequest {
+        let request = GatewayRequest(
+            gateway: gateway, loop: loop, head: head, exchange: exchange,
+            transactionID: gateway.transactionID(extra: nil),
             endpoint: .info)
         request.fail(error)
         return request
     }
 
     package func errorResponse(_ error: HTTPRequestError, head: RequestHead?) -> ErrorResponse {
-        if let head, let response = S3Entry(api: api).errorResponse(error, head: head) { return response }
-        let transactionID = api.transactionID(extra: nil)
+        if let head, let response = S3Entry(gateway: gateway).errorResponse(error, head: head) { return response }
+        let transactionID = gateway.transactionID(extra: nil)
         var headers = ResponseHeaders()
         headers.append("X-Trans-Id", bytes: transactionID)
         headers.append("X-Openstack-Request-Id", bytes: transactionID)
@@ -211,15 +216,16 @@ package final class SwiftApplication: HTTPApplication {
     }
 
     private func make(
-        _ endpoint: SwiftEndpoint, _ loop: ProxyLoop, _ head: RequestHead, _ parameters: QueryParameters,
+        _ endpoint: GatewayEndpoint, _ loop: ProxyLoop, _ head: RequestHead, _ parameters: QueryParameters,
         _ exchange: HTTPExchange, _ transactionID: [UInt8]
-    ) -> SwiftRequest {
-        func request<Request: SwiftRequest>(_ type: Request.Type) -> SwiftRequest {
+    ) -> GatewayRequest {
+        func request<Request: GatewayRequest>(_ type: Request.Type) -> GatewayRequest {
             type.init(
-                api: api, loop: loop, head: head, exchange: exchange, transactionID: transactionID, endpoint: endpoint)
+                gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
+                endpoint: endpoint)
         }
         if let sync = loop.settings?.sync, sync.isMeant(by: head, for: endpoint, from: exchange) {
-            return request(SwiftRequest.ofSync(endpoint, head))
+            return request(GatewayRequest.ofSync(endpoint, head))
         }
         if !parameters.isEmpty, let special = special(endpoint, head, parameters) { return request(special) }
         let isRead = head.method == .get || head.method == .head
@@ -243,14 +249,14 @@ package final class SwiftApplication: HTTPApplication {
         case (.object, .copy): request(ObjectCopy.self)
         case (.object, .post): request(ObjectPost.self)
         case (.object, .delete): request(ObjectDelete.self)
-        default: request(SwiftRequest.self)
+        default: request(GatewayRequest.self)
         }
     }
 
     /// Requests that a parameter makes into something else.
     private func special(
-        _ endpoint: SwiftEndpoint, _ head: RequestHead, _ parameters: QueryParameters
-    ) -> SwiftRequest.Type? {
+        _ endpoint: GatewayEndpoint, _ head: RequestHead, _ parameters: QueryParameters
+    ) -> GatewayRequest.Type? {
         if TemporaryURL.isMeant(by: parameters) { return nil }
         let manifest = parameters.value(of: "multipart-manifest")
         let hasVersion = parameters.value(of: "version-id").map { !$0.isEmpty } ?? false
@@ -271,7 +277,7 @@ package final class SwiftApplication: HTTPApplication {
         }
     }
 
-    private func begin(_ request: SwiftRequest, _ parameters: QueryParameters) {
+    private func begin(_ request: GatewayRequest, _ parameters: QueryParameters) {
         if let sync = request.loop.settings?.sync,
             sync.isMeant(by: request.head, for: request.endpoint, from: request.exchange)
         {
@@ -287,7 +293,7 @@ package final class SwiftApplication: HTTPApplication {
         authorize(request)
     }
 
-    private func authorize(_ request: SwiftRequest) {
+    private func authorize(_ request: GatewayRequest) {
         // They look at the rights for each name.
         if request is BulkDelete || request is ObjectCopy { return request.run() }
         if let site = request as? SiteGet, case .container = request.endpoint { return site.enterContainer() }

@@ -9,7 +9,7 @@ import StorageWire
 /// all others `X-Timestamp` means nothing.
 extension SyncSettings {
     /// Whether a request shows a signature, or comes from an allowed host with the key of the container.
-    func isMeant(by head: RequestHead, for endpoint: SwiftEndpoint, from exchange: HTTPExchange) -> Bool {
+    func isMeant(by head: RequestHead, for endpoint: GatewayEndpoint, from exchange: HTTPExchange) -> Bool {
         guard head.contains(.timestamp) else { return false }
         if head.first("x-container-sync-auth") != nil { return true }
         // With a container it is a new key, from its owner.
@@ -42,23 +42,23 @@ extension SyncSettings {
     private static let purpose = Array("container sync".utf8)
 }
 
-extension SwiftRequest {
-    static let invalidSync = SwiftError(
-        401, "X-Container-Sync-Auth header not valid; contact cluster operator for support.")
+extension GatewayRequest {
+    static let invalidSync = OperationError(
+        .unauthenticated, "X-Container-Sync-Auth header not valid; contact cluster operator for support.")
 
     /// Seconds that the clock of another store may be ahead. What is written after a time to come has to be given a later one.
     private static let longestLead: Int64 = 60
 
     /// What takes a request of a sync: parameters, and headers that lead elsewhere, have no effect.
-    static func ofSync(_ endpoint: SwiftEndpoint, _ head: RequestHead) -> SwiftRequest.Type {
-        guard case .object = endpoint else { return SwiftRequest.self }
+    static func ofSync(_ endpoint: GatewayEndpoint, _ head: RequestHead) -> GatewayRequest.Type {
+        guard case .object = endpoint else { return GatewayRequest.self }
         return switch head.method {
         case .head: SyncedHead.self
         case .put where head.first("x-static-large-object")?.isTrueValue ?? false: SyncedManifestPut.self
         case .put: head.first("x-symlink-target") == nil ? ObjectPut.self : SymlinkPut.self
         case .post: ObjectPost.self
         case .delete: ObjectDelete.self
-        case .get, .copy, .options, .patch, .trace, .connect, .other: SwiftRequest.self
+        case .get, .copy, .options, .patch, .trace, .connect, .other: GatewayRequest.self
         }
     }
 
@@ -76,7 +76,7 @@ extension SwiftRequest {
             guard let facts, let key = facts.head.value(of: "X-Container-Sync-Key"),
                 settings.admits(head, userKey: key)
             else { return fail(Self.invalidSync) }
-            do throws(SwiftError) {
+            do throws(OperationError) {
                 if head.method != .head { signedTime = try timeOfSync(facts) }
                 pass = Pass(account: account, container: container)
                 then()
@@ -86,21 +86,21 @@ extension SwiftRequest {
         }
     }
 
-    private func timeOfSync(_ facts: ContainerFacts) throws(SwiftError) -> Timestamp {
+    private func timeOfSync(_ facts: ContainerFacts) throws(OperationError) -> Timestamp {
         guard facts.versioning != .kept else {
-            throw SwiftError(400, "A container with object versioning configured can't be synced to")
+            throw OperationError(.invalid, "A container with object versioning configured can't be synced to")
         }
         guard let time = VersionID(parsing: head.value(of: "x-timestamp") ?? [])?.timestamp, time > .never else {
-            throw SwiftError(400, "X-Timestamp should be a UNIX timestamp float value")
+            throw OperationError(.invalid, "X-Timestamp should be a UNIX timestamp float value")
         }
         guard time.seconds <= timestampNow.seconds + Self.longestLead else {
-            throw SwiftError(400, "X-Timestamp is in the future: the clocks of the stores are apart")
+            throw OperationError(.invalid, "X-Timestamp is in the future: the clocks of the stores are apart")
         }
         return time
     }
 
     /// When something stands against a write: of a sync it is something newer, and the write is done with.
-    var contradiction: SwiftError { SwiftError(signedTime == nil ? 412 : 202) }
+    var contradiction: OperationError { OperationError(signedTime == nil ? .preconditionFailed : .superseded) }
 }
 
 /// HEAD, by which another store learns whether it has something newer: of the very object, wherever that leads.
@@ -109,7 +109,7 @@ final class SyncedHead: ObjectRequest {
         guard let target = target() else { return }
         ObjectRemoval.find(loop, target) { [self] found in
             switch found {
-            case .missing: fail(SwiftError(404))
+            case .missing: fail(OperationError(.notFound))
             case .unavailable(let failure): fail(failure)
             case .found(let reply, let object):
                 respond(.ok, headers(of: object, ObjectView(object), timestamp: reply.timestamp))
@@ -125,7 +125,7 @@ extension ObjectRequest {
             ObjectChanges.delete(loop, target, at: timestamp) { [self] outcome in
                 switch outcome {
                 case .stored(let timestamp): answer(.removed(timestamp))
-                case .missing: fail(SwiftError(409))
+                case .missing: fail(OperationError(.conflict))
                 case .unavailable(let failure): fail(failure)
                 }
             }
@@ -146,7 +146,7 @@ final class SyncedManifestPut: WholeBodyRequest {
     private var upload: ObjectUpload?
 
     /// With what is noted of each segment, as `ManifestStore` allows.
-    override var longestBody: Int { 2 * api.constraints.maxManifestSize }
+    override var longestBody: Int { 2 * gateway.constraints.maxManifestSize }
 
     override func run() {
         if target() != nil { readBody() }
@@ -160,12 +160,12 @@ final class SyncedManifestPut: WholeBodyRequest {
 
     override func received(_ body: ByteBuffer) {
         guard let target = target() else { return }
-        do throws(SwiftError) {
+        do throws(OperationError) {
             guard let whole = StaticManifest.whole(of: Array(body.readableBytesView)) else {
-                throw SwiftError(400, "The manifest can't be read")
+                throw OperationError(.invalid, "The manifest can't be read")
             }
             var metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: api.constraints,
+                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints,
                 isManifest: true)
             metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
             metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
@@ -182,7 +182,7 @@ final class SyncedManifestPut: WholeBodyRequest {
                         headers.append("Etag", bytes: ByteText.hex(etag))
                         respond(.created, headers)
                     case .conditionFailed: fail(contradiction)
-                    case .refused: fail(SwiftError(422))
+                    case .refused: fail(OperationError(.checksumMismatch))
                     case .unavailable(let failure): fail(failure)
                     }
                 })

@@ -5,7 +5,7 @@ import NIOCore
 import S3Protocol
 
 /// Metrics by operation, the server's access log, and failed sign-ins.
-extension SwiftRequest {
+extension GatewayRequest {
     /// Records the request after its response has ended.
     func record(status: UInt16, nanoseconds: UInt64) {
         let metrics = operationMetrics(status: status)
@@ -13,7 +13,7 @@ extension SwiftRequest {
         metrics.record(
             status: status, nanoseconds: nanoseconds, receivedBytes: exchange.receivedBytes, sentBytes: sentBytes)
         if status >= 400 { recordFailedSignIn(status: status, api: metrics.api) }
-        guard let accessLog = api.metrics.recorder.accessLog else { return }
+        guard let accessLog = gateway.metrics.recorder.accessLog else { return }
         var entry = AccessLogFile.Entry(
             api: metrics.api, operation: metrics.operation, status: status, nanoseconds: nanoseconds)
         entry.requestID = String(decoding: transactionID, as: UTF8.self)
@@ -27,18 +27,20 @@ extension SwiftRequest {
     }
 
     private func operationMetrics(status: UInt16) -> OperationMetrics {
-        guard let s3 else { return api.metrics.metrics(of: RequestOperation(subject: subject, method: head.method)) }
+        guard let s3 else {
+            return gateway.metrics.metrics(of: RequestOperation(subject: subject, method: head.method))
+        }
         if s3.address.bucket == nil, let call = self as? ServiceRequest {
             // The action is the client's text. These statuses show that it named a real one.
             let isKnown = status < 300 || status == 404 || status == 409
-            return api.metrics.recorder.metrics(api: "iam", operation: isKnown ? call.action : "Other")
+            return gateway.metrics.recorder.metrics(api: "iam", operation: isKnown ? call.action : "Other")
         }
         let subject: RequestOperation.Subject =
             s3.address.bucket == nil ? .s3Service : s3.address.key == nil ? .s3Bucket : .s3Object
         let isVariant =
             subject == .s3Object
             ? head.method == .put && head.first("x-amz-copy-source") != nil : s3.parameters.contains("list-type")
-        return api.metrics.metrics(
+        return gateway.metrics.metrics(
             of: RequestOperation(
                 subject: subject, method: head.method, isVariant: isVariant,
                 subresource: S3Operation.part(s3.parameters)))
@@ -79,14 +81,14 @@ extension SwiftRequest {
     private func recordFailedSignIn(status: UInt16, api name: String) {
         let (reason, user): (String, [UInt8]?)
         if case .auth = endpoint, status == 401 {
-            let known = v1User.flatMap { name in api.users.users(now: api.now()) { $0[name]?.qualifiedName } }
+            let known = v1User.flatMap { name in gateway.users.users(now: gateway.now()) { $0[name]?.qualifiedName } }
             (reason, user) = (known == nil ? "unknown user" : "wrong key", known)
         } else if let failure = s3?.authenticationFailure {
             (reason, user) = (failure.code.rawValue, failure.user)
         } else {
             return
         }
-        api.metrics.recorder.signInFailed(
+        gateway.metrics.recorder.signInFailed(
             api: name, client: exchange.clientAddress?.ipAddress,
             user: user.map { String(decoding: $0, as: UTF8.self) },
             reason: reason, requestID: String(decoding: transactionID, as: UTF8.self))

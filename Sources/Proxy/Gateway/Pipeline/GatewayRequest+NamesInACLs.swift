@@ -2,7 +2,7 @@ import Access
 import NIOCore
 import StorageWire
 
-extension SwiftRequest {
+extension GatewayRequest {
     /// Whether a container ACL of another project grants access to the caller by project or user name.
     ///
     /// That depends on the domain of the account, so the identity service is asked, but only after a name has matched.
@@ -23,13 +23,14 @@ extension SwiftRequest {
             guard isReachable else {
                 return then(.failure(StorageFailure(.unreachable, "the identity service is unreachable")))
             }
-            then(.success(api.users.acceptsNames(in: account, now: api.now())))
+            then(.success(gateway.users.acceptsNames(in: account, now: gateway.now())))
         }
-        guard let service = api.users.distantIdentity, !service.knows(.namesInAccount(account), now: api.now()) else {
+        guard let service = gateway.users.distantIdentity, !service.knows(.namesInAccount(account), now: gateway.now())
+        else {
             return finish(true)
         }
         let bound = NIOLoopBound(finish, eventLoop: loop.eventLoop)
-        service.ask(.namesInAccount(account), now: api.now()) { isReachable in
+        service.ask(.namesInAccount(account), now: gateway.now()) { isReachable in
             bound.eventLoop.execute { bound.value(isReachable) }
         }
     }

@@ -26,7 +26,7 @@ package struct ObjectHeaders: Sendable, Equatable {
     /// - Throws: 400 with OpenStack Swift's sentence.
     package init(
         _ headers: some HeaderFields, now: UInt64, constraints: Constraints, isManifest: Bool = false
-    ) throws(SwiftError) {
+    ) throws(OperationError) {
         var reader = Reader(constraints: constraints, isManifest: isManifest)
         headers.forEachField { reader.read($0, $1) }
         if let failure = reader.failure { throw failure }
@@ -36,33 +36,35 @@ package struct ObjectHeaders: Sendable, Equatable {
     }
 
     /// `X-Delete-After` wins over `X-Delete-At`.
-    private static func expiry(after: [UInt8]?, at: [UInt8]?, now: UInt64) throws(SwiftError) -> UInt64? {
+    private static func expiry(after: [UInt8]?, at: [UInt8]?, now: UInt64) throws(OperationError) -> UInt64? {
         let second = Int64(now / SwiftTimestamp.ticksPerSecond)
         // Ten digits, as in the names of the queue of expiring objects.
         let latest: Int64 = 9_999_999_999
         if let after {
-            guard let delay = after.signedDecimal else { throw SwiftError(400, "Non-integer X-Delete-After") }
+            guard let delay = after.signedDecimal else { throw OperationError(.invalid, "Non-integer X-Delete-After") }
             let moment = min(second.addingReportingOverflow(min(delay, latest)).partialValue, latest)
             guard UInt64(clamping: moment) * SwiftTimestamp.ticksPerSecond > now else {
-                throw SwiftError(400, "X-Delete-After in past")
+                throw OperationError(.invalid, "X-Delete-After in past")
             }
             return UInt64(moment)
         }
         guard let at else { return nil }
-        guard let given = at.signedDecimal else { throw SwiftError(400, "Non-integer X-Delete-At") }
+        guard let given = at.signedDecimal else { throw OperationError(.invalid, "Non-integer X-Delete-At") }
         let moment = UInt64(clamping: min(given, latest))
-        guard moment * SwiftTimestamp.ticksPerSecond > now else { throw SwiftError(400, "X-Delete-At in past") }
+        guard moment * SwiftTimestamp.ticksPerSecond > now else {
+            throw OperationError(.invalid, "X-Delete-At in past")
+        }
         return moment
     }
 
-    private func check(_ constraints: Constraints) throws(SwiftError) {
+    private func check(_ constraints: Constraints) throws(OperationError) {
         if let contentType, !contentType.isUTF8 || contentType.contains(0) {
-            throw SwiftError(400, "Invalid Content-Type")
+            throw OperationError(.invalid, "Invalid Content-Type")
         }
         let parameters = (contentType ?? []).split(separator: UInt8(ascii: ";"), omittingEmptySubsequences: false)
             .dropFirst()
         guard !parameters.contains(where: { $0.trimmed.hasPrefixIgnoringCase(StoredType.reserved) }) else {
-            throw SwiftError(400, "Invalid Content-Type, swift_* is not a valid parameter name.")
+            throw OperationError(.invalid, "Invalid Content-Type, swift_* is not a valid parameter name.")
         }
         var limits = MetadataLimits(.object, constraints)
         let prefix = MetadataTarget.object.prefix
@@ -76,12 +78,12 @@ package struct ObjectHeaders: Sendable, Equatable {
     }
 
     /// `container/prefix`, percent-encoded, neither part empty.
-    private static func checkManifest(_ value: [UInt8]) throws(SwiftError) {
+    private static func checkManifest(_ value: [UInt8]) throws(OperationError) {
         let parts = PercentEncoding.decoded(value).split(
             separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
         let hasQuery = value.contains(UInt8(ascii: "?")) || value.contains(UInt8(ascii: "&"))
         guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty, !hasQuery else {
-            throw SwiftError(400, "X-Object-Manifest must be in the format container/prefix")
+            throw OperationError(.invalid, "X-Object-Manifest must be in the format container/prefix")
         }
     }
 
@@ -91,7 +93,7 @@ package struct ObjectHeaders: Sendable, Equatable {
         var headers = ObjectHeaders()
         var deleteAfter: [UInt8]?
         var deleteAt: [UInt8]?
-        var failure: SwiftError?
+        var failure: OperationError?
         var count = 0
 
         private let isManifest: Bool
@@ -103,9 +105,9 @@ package struct ObjectHeaders: Sendable, Equatable {
 
         mutating func read(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) {
             guard failure == nil else { return }
-            do throws(SwiftError) {
+            do throws(OperationError) {
                 count += 1
-                guard count <= constraints.maxHeaderCount else { throw SwiftError(400, "Too many headers") }
+                guard count <= constraints.maxHeaderCount else { throw OperationError(.invalid, "Too many headers") }
                 try MetadataLimits(.object, constraints).check(header: name, value: value)
                 try take(name, value)
             } catch {
@@ -113,7 +115,9 @@ package struct ObjectHeaders: Sendable, Equatable {
             }
         }
 
-        private mutating func take(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws(SwiftError) {
+        private mutating func take(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer)
+            throws(OperationError)
+        {
             guard let first = name.first else { return }
             if ASCII.lower(first) == UInt8(ascii: "x") {
                 if name.hasPrefixIgnoringCase(MetadataTarget.object.prefix) {
@@ -132,7 +136,7 @@ package struct ObjectHeaders: Sendable, Equatable {
 
         private mutating func takeDirective(
             _ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
-        ) throws(SwiftError) -> Bool {
+        ) throws(OperationError) -> Bool {
             if name.equalsIgnoringCase("X-Delete-After") {
                 deleteAfter = Array(value)
             } else if name.equalsIgnoringCase("X-Delete-At") {
@@ -143,8 +147,8 @@ package struct ObjectHeaders: Sendable, Equatable {
                 headers.isFresh = value.isTrueValue
             } else if name.equalsIgnoringCase("X-Static-Large-Object") {
                 guard isManifest else {
-                    throw SwiftError(
-                        400,
+                    throw OperationError(
+                        .invalid,
                         "X-Static-Large-Object is a reserved header. To create a static large object add query param "
                             + "multipart-manifest=put.")
                 }
@@ -156,4 +160,83 @@ package struct ObjectHeaders: Sendable, Equatable {
     }
 
     private init() {}
+}
+
+extension ObjectMetadata {
+    /// The metadata of a PUT.
+    /// - Parameters:
+    ///   - now: timestamp of the request, in 10 µs ticks.
+    ///   - isManifest: of a static large object.
+    /// - Throws: 400 with OpenStack Swift's sentence.
+    package init(
+        put headers: some HeaderFields, object: [UInt8], now: UInt64, constraints: Constraints, isManifest: Bool = false
+    ) throws(OperationError) {
+        let given = try ObjectHeaders(headers, now: now, constraints: constraints, isManifest: isManifest)
+        let type: [UInt8]
+        if let contentType = given.contentType, !given.detectsContentType {
+            type = contentType
+        } else {
+            type = ContentTypeTable.guess(object)
+        }
+        self.init(contentType: type, items: given.items, deleteAt: given.deleteAt)
+    }
+
+    /// What is left after a POST: all user metadata and optional headers are replaced, the Content-Type is kept unless
+    /// given, and a static large object stays one.
+    package func posted(
+        _ headers: some HeaderFields, now: UInt64, constraints: Constraints
+    ) throws(OperationError) -> ObjectMetadata {
+        posted(try ObjectHeaders(headers, now: now, constraints: constraints))
+    }
+
+    /// `posted(_:now:constraints:)` with headers that were read before the object was.
+    package func posted(_ given: ObjectHeaders) -> ObjectMetadata {
+        let stored = StoredType(contentType)
+        let type = stored.with(visible: given.contentType ?? Array(stored.visible)).bytes
+        var result = ObjectMetadata(contentType: type, items: given.items, deleteAt: given.deleteAt)
+        for item in items where Self.lasting.contains(item.name) || S3Item.isOne(item.name) {
+            result.items.append(item)
+        }
+        if result.isDynamicManifest { result.removeChecksum() }
+        return result
+    }
+
+    /// The metadata of a copy of this object.
+    ///
+    /// Given headers override those of the source; `X-Fresh-Metadata: true` drops the source's. What made the source a
+    /// large object is dropped, since the copy has the bytes themselves.
+    /// - Parameter keepsManifest: with `multipart-manifest=get` the manifest is what is copied.
+    package func copied(
+        _ headers: some HeaderFields, keepsManifest: Bool, now: UInt64, constraints: Constraints
+    ) throws(OperationError) -> ObjectMetadata {
+        let given = try ObjectHeaders(headers, now: now, constraints: constraints)
+        let manifests = Self.lasting + [Self.manifest]
+        var result = ObjectMetadata(contentType: given.contentType ?? Array(StoredType(contentType).visible))
+        // Whom the source is open to, and how it is locked, says nothing of the copy.
+        let own = [S3Item.accessControlList, S3Item.owner, S3Item.retention, S3Item.legalHold]
+        for item in items where !own.contains(item.name) {
+            let isManifest = manifests.contains(item.name)
+            if isManifest ? keepsManifest : !given.isFresh { result.items.append(item) }
+        }
+        result.deleteAt = given.deleteAt ?? (given.isFresh ? nil : deleteAt)
+        for item in given.items {
+            result.items.set(item)
+        }
+        // A copy has no parts, nor the checksum of theirs.
+        if let checksum = result.checksum, checksum.isFullObject, !result.isDynamicManifest {
+            result.set(checksum)
+        } else {
+            result.removeChecksum()
+        }
+        try result.check(constraints)
+        return result
+    }
+
+    private func check(_ constraints: Constraints) throws(OperationError) {
+        var limits = MetadataLimits(.object, constraints)
+        let prefix = MetadataTarget.object.prefix
+        for item in items where item.name.hasPrefixIgnoringCase(prefix) {
+            try limits.add(name: item.name.dropFirst(prefix.utf8CodeUnitCount), value: item.value)
+        }
+    }
 }

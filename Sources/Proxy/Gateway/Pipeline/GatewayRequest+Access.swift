@@ -5,7 +5,7 @@ import Ring
 import StorageWire
 
 /// Whether the caller may do what he asks for, and what has to be known for that.
-extension SwiftRequest {
+extension GatewayRequest {
     /// What access lists say, and the container's facts where they had to be looked up.
     struct Judgement {
         var decision: Authorization
@@ -43,12 +43,12 @@ extension SwiftRequest {
     /// - Parameter length: of what is to be written at once; 413 when that is more than quotas allow.
     func reach(
         _ place: ObjectName, _ action: Authorization.Action, length: Int64? = nil,
-        then: @escaping (Result<ObjectTarget, SwiftError>) -> Void
+        then: @escaping (Result<ObjectTarget, OperationError>) -> Void
     ) {
         let then = loop.settings == nil ? then : governed(place, action, length: length, then)
-        func reached(_ result: Result<ContainerFacts, SwiftError>) {
+        func reached(_ result: Result<ContainerFacts, OperationError>) {
             let target = result.flatMap { facts in
-                self.target(place.object, in: facts).map { .success($0) } ?? .failure(SwiftError(503))
+                self.target(place.object, in: facts).map { .success($0) } ?? .failure(OperationError(.unavailable))
             }
             guard let length, case .success(let facts) = result else { return then(target) }
             destination = facts
@@ -67,26 +67,26 @@ extension SwiftRequest {
     /// The facts of any container, if the caller may do what `question` says.
     func reach(
         _ question: Authorization.Question, container: [UInt8],
-        then: @escaping (Result<ContainerFacts, SwiftError>) -> Void
+        then: @escaping (Result<ContainerFacts, OperationError>) -> Void
     ) {
         judge(question, container: container) { [self] result in
             switch result {
             case .failure(let failure):
                 log(failure)
-                then(.failure(SwiftError(503)))
+                then(.failure(OperationError(.unavailable)))
             case .success(let judgement):
                 switch judgement.decision {
-                case .unauthenticated: then(.failure(SwiftError(401)))
-                case .forbidden: then(.failure(SwiftError(403)))
+                case .unauthenticated: then(.failure(OperationError(.unauthenticated)))
+                case .forbidden: then(.failure(OperationError(.forbidden)))
                 case .allow:
                     if let facts = judgement.facts { return then(.success(facts)) }
                     find(account: question.account, container: container) { [self] found in
                         switch found {
                         case .success(let facts?): then(.success(facts))
-                        case .success(nil): then(.failure(SwiftError(404)))
+                        case .success(nil): then(.failure(OperationError(.notFound)))
                         case .failure(let failure):
                             log(failure)
-                            then(.failure(SwiftError(503)))
+                            then(.failure(OperationError(.unavailable)))
                         }
                     }
                 }
@@ -96,12 +96,12 @@ extension SwiftRequest {
 
     func verifiedIdentity() -> Identity? {
         if let s3 { return s3.identity }
-        let now = api.now()
+        let now = gateway.now()
         func verify(_ header: KnownHeader) -> Identity?? {
-            head.withFirst(header) { bytes in bytes.map { api.users.verify($0, now: now) } }
+            head.withFirst(header) { bytes in bytes.map { gateway.users.verify($0, now: now) } }
         }
         let own = (verify(.authToken) ?? verify(.storageToken)) ?? nil
-        let identity = own ?? SwiftAPI.tokenPair(of: head).flatMap { api.users.verify($0.text, now: now) }
+        let identity = own ?? Gateway.tokenPair(of: head).flatMap { gateway.users.verify($0.text, now: now) }
         return identity.flatMap { isAllowed($0) ? $0 : nil }
     }
 
@@ -120,7 +120,7 @@ extension SwiftRequest {
     /// Whether the account is one that a service keeps for somebody, and the service is there.
     private func withService(_ question: Authorization.Question) -> Authorization.Question {
         guard let prefix = loop.settings?.servicePrefix, question.account.starts(with: prefix) else { return question }
-        let service = head.value(of: "x-service-token").flatMap { api.users.verify($0, now: api.now()) }
+        let service = head.value(of: "x-service-token").flatMap { gateway.users.verify($0, now: gateway.now()) }
         var question = question
         question.service = Authorization.Service(
             account: StorageAccount.resellerPrefix + question.account.dropFirst(prefix.count),
@@ -193,8 +193,8 @@ extension SwiftRequest {
     private func decided(_ decision: Authorization, needsFacts: Bool) {
         if decision == .unauthenticated || decision == .forbidden, asksObject() { return proceed() }
         switch decision {
-        case .unauthenticated: fail(SwiftError(401))
-        case .forbidden: fail(SwiftError(403))
+        case .unauthenticated: fail(OperationError(.unauthenticated))
+        case .forbidden: fail(OperationError(.forbidden))
         case .allow(let owner):
             isOwner = owner
             // Whoever may write by the container's access list is bound to quotas as others are.
@@ -205,7 +205,7 @@ extension SwiftRequest {
                     case .failure(let failure): fail(failure)
                     case .success(let standing):
                         isAccountUncertain = !standing.isCertain
-                        if standing.isUsable { proceed() } else { fail(SwiftError(404)) }
+                        if standing.isUsable { proceed() } else { fail(OperationError(.notFound)) }
                     }
                 }
             }
@@ -242,7 +242,7 @@ extension SwiftRequest {
     /// The same for who answers himself.
     func compareFacts(then: @escaping (StorageFailure?) -> Void) {
         guard NIODeadline.now() - began > Self.quickBody else { return then(nil) }
-        if let signer = s3?.signer, !api.users.isUnchanged(signer, now: api.now()) {
+        if let signer = s3?.signer, !gateway.users.isUnchanged(signer, now: gateway.now()) {
             return then(StorageFailure(.busy, "the key or the rights of the user have changed during the request"))
         }
         guard let known = facts?.head else { return then(nil) }
@@ -272,10 +272,10 @@ extension SwiftRequest {
         then: @escaping (Result<AccountStanding, StorageFailure>) -> Void
     ) {
         let target = TableTarget(cluster: loop.cluster, account: account)
-        if let head = api.facts.head(ofAccount: target.hash, now: .now()) {
+        if let head = gateway.facts.head(ofAccount: target.hash, now: .now()) {
             return then(.success(AccountStanding(isUsable: true, head: head)))
         }
-        let generation = api.facts.generation
+        let generation = gateway.facts.generation
         var isCertain = true
         let acceptsMinority = { (_: TableState) in
             isCertain = false
@@ -288,7 +288,7 @@ extension SwiftRequest {
             case .state(let state):
                 let isUsable = !state.isRefusedAccount(at: timestampNow)
                 if isUsable, isCertain {
-                    api.facts.insert(account: target.hash, head: state.head, generation: generation, now: .now())
+                    gateway.facts.insert(account: target.hash, head: state.head, generation: generation, now: .now())
                 }
                 then(.success(AccountStanding(isUsable: isUsable, isCertain: isCertain, head: state.head)))
             }
@@ -311,7 +311,7 @@ extension SwiftRequest {
 
     /// A container that was looked up a moment ago.
     func knownContainer(account: [UInt8], container: [UInt8]) -> ContainerFacts? {
-        api.facts.facts(of: loop.hash(account: account, container: container), now: .now())
+        gateway.facts.facts(of: loop.hash(account: account, container: container), now: .now())
     }
 
     /// Finds a container, from the cache or from a majority of its replicas; `nil` when there is none, or no account for it.
@@ -320,7 +320,7 @@ extension SwiftRequest {
     ) {
         if let known = knownContainer(account: account, container: container) { return then(.success(known)) }
         let hash = loop.hash(account: account, container: container)
-        let generation = api.facts.generation
+        let generation = gateway.facts.generation
         checkAccount(account, mayBeUncertain: true) { [self] result in
             guard case .success(let standing) = result else { return then(result.map { _ in nil }) }
             guard standing.isUsable else { return then(.success(nil)) }
@@ -337,8 +337,8 @@ extension SwiftRequest {
                         container: head, account: standing.head, policy: loop.cluster.policyName(head.policy))
                     let facts = ContainerFacts(
                         of: hash, head: head, account: standing.head, quotas: quotas.isEmpty ? nil : quotas)
-                    api.storedDocuments.check(head)
-                    api.facts.insert(facts, generation: generation, now: .now())
+                    gateway.storedDocuments.check(head)
+                    gateway.facts.insert(facts, generation: generation, now: .now())
                     then(.success(facts))
                 }
             }

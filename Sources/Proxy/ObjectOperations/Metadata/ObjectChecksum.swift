@@ -1,0 +1,130 @@
+import S3Protocol
+import StorageWire
+
+/// The checksum that an object has besides its ETag: of its bytes, or of the checksums of its parts.
+struct ObjectChecksum: Equatable {
+    var algorithm: ChecksumAlgorithm
+    /// As it stands in headers and documents.
+    var text: [UInt8]
+    /// Of the bytes; otherwise of the checksums of the parts.
+    var isFullObject = true
+
+    init(_ checksum: Checksum) {
+        algorithm = checksum.algorithm
+        text = checksum.base64
+    }
+
+    /// Of an object that was sent in parts; `nil` when not all of them have the same kind.
+    ///
+    /// - Parameter kind: what the client has asked for when it began.
+    init?(of parts: [TableRow], _ kind: ChecksumKind?) {
+        let checksums = parts.compactMap { part in part.checksum.flatMap { Checksum($0.algorithm, base64: $0.text) } }
+        guard checksums.count == parts.count, let algorithm = checksums.first?.algorithm,
+            kind == nil || kind?.algorithm == algorithm
+        else { return nil }
+        self.algorithm = algorithm
+        isFullObject = kind?.isFullObject ?? ChecksumKind.isFullObject(algorithm)
+        if isFullObject {
+            let lengths = parts.map { UInt64(clamping: $0.bytes) }
+            guard let whole = Checksum.fullObject(zip(checksums, lengths).map { (checksum: $0, length: $1) }) else {
+                return nil
+            }
+            text = whole.base64
+        } else {
+            guard let composite = Checksum.composite(checksums) else { return nil }
+            text = composite
+        }
+    }
+
+    var kind: ChecksumKind { ChecksumKind(algorithm, isFullObject: isFullObject) }
+
+    /// `CRC32 q83vEg== FULL_OBJECT`, as it is kept with an object.
+    var stored: [UInt8] {
+        var stored: [UInt8] = []
+        stored.reserveCapacity(text.count + 24)
+        stored.append(contentsOf: algorithm.rawValue.utf8)
+        stored.append(32)
+        stored.append(contentsOf: text)
+        stored.append(isFullObject ? " FULL_OBJECT" : " COMPOSITE")
+        return stored
+    }
+
+    /// `nil` for anything else.
+    init?(stored: [UInt8]) {
+        guard let name = stored.firstIndex(of: 32), let end = stored.lastIndex(of: 32), name < end,
+            let algorithm = ChecksumAlgorithm(name: stored[..<name])
+        else { return nil }
+        self.algorithm = algorithm
+        text = Array(stored[(name + 1)..<end])
+        isFullObject = stored[(end + 1)...].equals("FULL_OBJECT")
+    }
+}
+
+extension ObjectMetadata {
+    var checksum: ObjectChecksum? {
+        items.first { $0.name == S3Item.checksum }.flatMap { ObjectChecksum(stored: $0.value) }
+    }
+
+    /// Gives the object a checksum, whose kind listings tell.
+    mutating func set(_ checksum: ObjectChecksum) {
+        items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored))
+        guard contentType.contains(UInt8(ascii: ";")) else { return checksum.kind.append(to: &contentType) }
+        var type = StoredType(contentType)
+        type.checksum = checksum.kind
+        contentType = type.bytes
+    }
+
+    /// For an object whose readers get other bytes than those that its checksum is of.
+    mutating func removeChecksum() {
+        items.removeAll { $0.name == S3Item.checksum }
+        var type = StoredType(contentType)
+        type.checksum = nil
+        contentType = type.bytes
+    }
+}
+
+/// Which checksum an object has, or gets when it is sent in parts (`x-amz-checksum-algorithm`, `x-amz-checksum-type`).
+struct ChecksumKind: Equatable {
+    var algorithm: ChecksumAlgorithm
+    var isFullObject: Bool
+
+    init(_ algorithm: ChecksumAlgorithm, isFullObject: Bool) {
+        self.algorithm = algorithm
+        self.isFullObject = isFullObject
+    }
+
+    /// What the API calls the two ways to make it.
+    var type: StaticString { isFullObject ? "FULL_OBJECT" : "COMPOSITE" }
+
+    /// What clients get that don't say.
+    static func isFullObject(_ algorithm: ChecksumAlgorithm) -> Bool { algorithm == .crc64nvme }
+
+    var stored: [UInt8] { Array("\(algorithm.rawValue) \(type)".utf8) }
+
+    init?(stored: [UInt8]) {
+        let parts = stored.split(separator: 32)
+        guard parts.count == 2, let algorithm = ChecksumAlgorithm(name: parts[0]) else { return nil }
+        self.algorithm = algorithm
+        isFullObject = parts[1].equals("FULL_OBJECT")
+    }
+
+    /// Makes it the last parameter of a `StoredType`: `CRC32`, or `CRC32-parts` for a checksum of checksums.
+    func append(to contentType: inout [UInt8]) {
+        contentType.reserveCapacity(contentType.count + 32)
+        contentType.append(";swift_checksum=")
+        contentType.append(contentsOf: algorithm.rawValue.utf8)
+        if !isFullObject { contentType.append("-parts") }
+    }
+
+    /// Of the value of that parameter.
+    init?(parameter: ArraySlice<UInt8>) {
+        let name = parameter.prefix { $0 != UInt8(ascii: "-") }
+        guard let algorithm = ChecksumAlgorithm(name: name) else { return nil }
+        self.init(algorithm, isFullObject: name.count == parameter.count)
+    }
+}
+
+extension ObjectHead {
+    /// Of an upload in parts: what it was begun with.
+    var checksumKind: ChecksumKind? { item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) } }
+}

@@ -1,0 +1,93 @@
+import Access
+import S3Protocol
+import StorageWire
+
+/// What the stored metadata says about an object.
+extension ObjectHead {
+    func isExpired(at now: UInt64) -> Bool { deleteAt > 0 && deleteAt <= Int64(clamping: now) }
+
+    /// The metadata as the rules of the API take it.
+    var metadata: ObjectMetadata {
+        ObjectMetadata(
+            contentType: contentType, items: headers.map { MetadataItem(name: $0.name, value: $0.value) },
+            deleteAt: deleteAt > 0 ? UInt64(deleteAt) : nil)
+    }
+
+    /// The same object with other metadata.
+    func with(_ metadata: ObjectMetadata) -> ObjectHead {
+        var head = self
+        head.contentType = metadata.contentType
+        head.deleteAt = Int64(clamping: metadata.deleteAt ?? 0)
+        head.headers = metadata.items.map { Header(name: $0.name, value: $0.value) }
+        return head
+    }
+
+    init(_ target: ObjectTarget, etag: [UInt8], size: Int64, metadata: ObjectMetadata) {
+        self = ObjectHead(
+            account: target.account, container: target.container, object: target.object, size: size, etag: etag,
+            contentType: []
+        ).with(metadata)
+    }
+
+    var isStaticManifest: Bool { header(ObjectMetadata.staticLargeObject) != nil }
+
+    /// Value of `X-Object-Manifest`.
+    var dynamicManifest: [UInt8]? { header(ObjectMetadata.manifest) }
+
+    /// Whether there is more to show than its own bytes.
+    var isPlain: Bool {
+        !headers.contains {
+            $0.name == ObjectMetadata.staticLargeObject || $0.name == ObjectMetadata.manifest
+                || $0.name == ObjectMetadata.linkTarget || $0.name == ObjectMetadata.versionID
+        }
+    }
+
+    /// Where it leads when it is a symbolic link.
+    var link: StoredType.Link? { header(ObjectMetadata.linkTarget) == nil ? nil : StoredType(contentType).link }
+
+    private func header(_ name: [UInt8]) -> [UInt8]? { headers.first { $0.name == name }?.value }
+
+    /// What readers get as the ETag, without quotes.
+    var visibleETag: [UInt8] {
+        let type = StoredType(contentType)
+        return type.whole?.etag ?? type.version?.largeETag ?? type.version?.etag ?? ByteText.hex(etag)
+    }
+
+    /// `nil` when they can't be read.
+    var tagSet: TagSet? { try? TagSet(query: item(S3Item.tags) ?? []) }
+
+    var retention: Retention? { item(S3Item.retention).flatMap { Retention(stored: $0) } }
+    var isHeld: Bool { item(S3Item.legalHold)?.equals("ON") ?? false }
+
+    /// - Parameters:
+    ///   - bypassing: whether whoever deletes it may end what governance wants.
+    ///   - now: seconds since 1970.
+    func isLocked(bypassing: Bool, now: Int64) -> Bool {
+        isHeld || retention.map { !$0.allows(nil, bypassesGovernance: bypassing, now: now) } ?? false
+    }
+}
+
+/// What a row of a listing says about an object.
+extension TableRow {
+    /// What readers of the object get as its ETag, without quotes.
+    var visibleETag: [UInt8] {
+        let value = try? ObjectRowValue(decoding: value)
+        let type = StoredType(value?.contentType ?? [])
+        let link = type.link?.largeETag ?? type.link?.etag
+        return type.whole?.etag ?? type.version?.largeETag ?? type.version?.etag ?? link
+            ?? ByteText.hex(value?.etag ?? [])
+    }
+
+    /// Of a part.
+    var checksum: ObjectChecksum? {
+        (try? ObjectRowValue(decoding: value)).flatMap { ObjectChecksum(stored: $0.contentType) }
+    }
+
+    /// Of the object's own bytes, as text.
+    var etag: [UInt8] { ByteText.hex((try? ObjectRowValue(decoding: value))?.etag ?? []) }
+
+    /// The time of the last change of an object, to the S3 API.
+    var modified: Timestamp {
+        (try? ObjectRowValue(decoding: value)).flatMap { StoredType($0.contentType).modified } ?? timestamp
+    }
+}
