@@ -49,7 +49,7 @@ extension GatewayRequest {
     private func check(_ grants: [AccessControlList.Grant]) throws(S3Error) {
         for case .user(let id) in grants.map(\.grantee) {
             // Lists of objects name accounts only.
-            let isOfBucket = s3?.address.key == nil && !(self is S3FormPost)
+            let isOfBucket = s3.address.key == nil && !(self is S3FormPost)
             let isUser = isOfBucket && gateway.users.users(now: gateway.now()) { $0.principal(id: id)?.kind == .user }
             guard isUser || gateway.users.knows(storageAccount: id, now: gateway.now()) else {
                 throw S3Error(
@@ -84,7 +84,7 @@ extension GatewayRequest {
     func reachReadable(_ place: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
         reach(place, .read) { [self] result in
             var version: VersionID?
-            if case .version(let id)? = s3?.sourceVersion { version = id }
+            if case .version(let id)? = s3.sourceVersion { version = id }
             switch result {
             case .failure(let error) where error.kind == .unauthenticated || error.kind == .forbidden: break
             // The container's lists of the Swift API open no versions.
@@ -99,7 +99,7 @@ extension GatewayRequest {
                     reachByOwnList(version.map(target.version) ?? target, facts) { [self] open in
                         guard let open else { return then(result) }
                         guard version != nil else { return then(.success(open)) }
-                        s3?.alsoAllowed.insert("GetObjectVersion")
+                        s3.alsoAllowed.insert("GetObjectVersion")
                         then(.success(target))
                     }
                 }
@@ -112,7 +112,7 @@ extension GatewayRequest {
     ) {
         ObjectRemoval.find(loop, target) { [self] found in
             guard case .found(_, let object) = found else { return then(nil) }
-            if let current = object.currentVersion, s3?.sourceVersion == nil {
+            if let current = object.currentVersion, s3.sourceVersion == nil {
                 return reachByOwnList(target.version(current), facts, then: then)
             }
             let hasOwnBytes = object.isPlain || StoredType(object.contentType).whole?.upload != nil
@@ -123,12 +123,12 @@ extension GatewayRequest {
     /// Whether the bucket's list gives a permission to whoever asks.
     func isGranted(_ permission: AccessControlList.Permission, by stored: [UInt8]?, in bucket: TableHead?) -> Bool {
         guard let stored, let bucket else { return false }
-        return bucket.counting(AccessControlList(stored: stored)).allows(permission, to: s3?.canonicalIDs)
+        return bucket.counting(AccessControlList(stored: stored)).allows(permission, to: s3.canonicalIDs)
     }
 
     /// Whether the bucket's list lets somebody do what the container's lists of the Swift API don't.
     func isGranted(_ question: Authorization.Question, _ facts: ContainerFacts?) -> Bool {
-        guard s3 != nil, let bucket = facts?.head else { return false }
+        guard let bucket = facts?.head else { return false }
         let stored = bucket.item(S3Item.accessControlList)
         switch (question.action, question.target) {
         case (.read, .container): return isGranted(.read, by: stored, in: bucket)
@@ -159,7 +159,7 @@ extension GatewayRequest {
     ///
     /// Source: Amazon S3 User Guide, "Controlling ownership of objects and disabling ACLs for your bucket".
     func newOwner(inBucketOf account: [UInt8]) -> [UInt8] {
-        guard let ids = s3?.canonicalIDs, let writer = ids.first, !ids.contains(account) else { return account }
+        guard let ids = s3.canonicalIDs, let writer = ids.first, !ids.contains(account) else { return account }
         return switch facts?.head.ownership {
         case .bucketOwnerEnforced: account
         case .bucketOwnerPreferred:
@@ -170,7 +170,7 @@ extension GatewayRequest {
 
     /// Whether somebody may read an object though the bucket is closed to him.
     func mayRead(_ object: ObjectHead, in bucket: TableHead?) -> Bool {
-        s3?.canonicalIDs?.contains(object.owner) ?? false
+        s3.canonicalIDs?.contains(object.owner) ?? false
             || isGranted(.read, by: object.item(S3Item.accessControlList), in: bucket)
     }
 }
@@ -205,7 +205,7 @@ final class S3ObjectACL: ObjectRequest {
     override func run() {
         readObject { [self] object in
             let stored = object.item(S3Item.accessControlList)
-            let isOwn = isOwner || s3?.canonicalIDs?.contains(object.owner) ?? false
+            let isOwn = isOwner || s3.canonicalIDs?.contains(object.owner) ?? false
             guard isOwn || isGranted(.readACL, by: stored, in: facts?.head) else { return fail(S3Error(.accessDenied)) }
             answer(stored, owner: object.owner)
         }
@@ -216,7 +216,7 @@ final class S3ObjectACL: ObjectRequest {
 final class S3ObjectACLPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         readObject { [self] object in
-            let isOwn = isOwner || s3?.canonicalIDs?.contains(object.owner) ?? false
+            let isOwn = isOwner || s3.canonicalIDs?.contains(object.owner) ?? false
             guard isOwn || isGranted(.writeACL, by: object.item(S3Item.accessControlList), in: facts?.head) else {
                 return fail(S3Error(.accessDenied))
             }

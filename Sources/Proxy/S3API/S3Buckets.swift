@@ -10,7 +10,8 @@ final class S3BucketList: GatewayRequest {
     private static let bucketsAtOnce = 16
 
     override func run() {
-        guard let account, let parameters = s3?.parameters else { return fail(OperationError(.notFound)) }
+        guard let account else { return fail(OperationError(.notFound)) }
+        let parameters = s3.parameters
         let target = TableTarget(cluster: loop.cluster, account: account)
         var limit = Self.mostBuckets
         if let given = parameters.value(of: "max-buckets") {
@@ -44,7 +45,7 @@ final class S3BucketList: GatewayRequest {
         let last = rows.count > limit ? rows[limit - 1].name : nil
         // Others can't be asked for by this API's clients.
         let buckets = rows.prefix(limit).filter { S3Address.isBucketName($0.name) }
-        guard let region = s3?.parameters.value(of: "bucket-region").map({ Array($0) }), !region.isEmpty else {
+        guard let region = s3.parameters.value(of: "bucket-region").map({ Array($0) }), !region.isEmpty else {
             return answer(account, buckets, prefix, region: nil, last: last)
         }
         choose(buckets, of: account, in: region) { [self] in answer(account, $0, prefix, region: region, last: last) }
@@ -214,7 +215,7 @@ final class S3BucketPut: S3DocumentRequest {
     /// Whom a policy lets make buckets can't have them made as he could not change them.
     private func expectRight(_ action: StaticString, in account: [UInt8]) throws(S3Error) {
         let verdict = ownVerdict(on: action)
-        guard verdict == .allowed || verdict == .silent && (owns(account) || s3?.isLetIn != true) else {
+        guard verdict == .allowed || verdict == .silent && (owns(account) || !s3.isLetIn) else {
             throw S3Error(.accessDenied)
         }
     }

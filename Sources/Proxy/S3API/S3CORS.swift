@@ -7,7 +7,7 @@ extension GatewayRequest {
     /// Lets a browser show the answer to a page of another site, where the bucket's rules allow that.
     func addS3CORS(to headers: inout ResponseHeaders) {
         guard head.contains(.origin), head.method != .options, let origin = head.value(of: "origin"),
-            let rules = (facts ?? s3?.refusedBucket)?.corsRules
+            let rules = (facts ?? s3.refusedBucket)?.corsRules
         else { return }
         let method = head.value(of: "access-control-request-method") ?? Array(head.methodBytes)
         for (name, value) in rules.answer(origin: origin, method: method, isPreflight: false) ?? [] {
@@ -18,7 +18,7 @@ extension GatewayRequest {
     /// Refuses a request whose bucket has not been looked up yet. A web page can read the error, and so renew an
     /// expired URL, only if the response has the bucket's CORS headers.
     func failWithCORS(_ error: S3Error) {
-        guard head.contains(.origin), let s3, let bucket = s3.address.bucket else { return fail(error) }
+        guard head.contains(.origin), let bucket = s3.address.bucket else { return fail(error) }
         exchange.pauseBody()
         findBucket(bucket) { [self] result in
             s3.refusedBucket = try? result.get()

@@ -1,3 +1,4 @@
+import Daemon
 import Access
 import HTTPServer
 import NIOCore
@@ -5,7 +6,7 @@ import S3Protocol
 import StorageWire
 
 /// What a request of the S3 API has beside what all requests have.
-final class S3Call {
+final class S3Call: APICall {
     var address: S3Address
     let parameters: QueryParameters
     /// Who signed the request; `nil`: nobody.
@@ -51,20 +52,12 @@ final class S3Call {
     /// Of an operation that may take longer than clients wait for a response.
     var keepAlive: S3KeepAlive?
 
+    /// The error of the response, for the bucket's access log.
+    var errorCode: S3ErrorCode?
+
     init(address: S3Address = S3Address(), parameters: QueryParameters = QueryParameters()) {
         self.address = address
         self.parameters = parameters
-    }
-
-    /// What the operations on objects are asked for, in the terms that both APIs share.
-    var objectParameters: QueryParameters {
-        var text: [UInt8] = []
-        switch sourceVersion {
-        case nil: if let number = parameters.value(of: "partNumber") { text = Array("part-number=".utf8) + number }
-        case .unversioned: text = Array("version-id=null".utf8)
-        case .version(let id): text = Array("version-id=".utf8) + id.text
-        }
-        return (try? QueryParameters(parsing: text)) ?? QueryParameters()
     }
 
     /// The account in which the sender's buckets are made.
@@ -74,6 +67,103 @@ final class S3Call {
                 ?? StorageAccount.name(of: Array(identity.user.prefix { $0 != UInt8(ascii: ":") }))
         }
     }
+
+    // MARK: What the gateway asks
+
+    override func identity(of request: GatewayRequest) -> Identity? { identity }
+
+    override func hasStaleCredentials(_ gateway: Gateway) -> Bool {
+        signer.map { !gateway.users.isUnchanged($0, now: gateway.now()) } ?? false
+    }
+
+    override var isAllowedByPolicy: Bool { isLetIn }
+    override var mayReadVersions: Bool { alsoAllowed.contains("GetObjectVersion") }
+
+    override func consultPolicies(
+        on place: ObjectName, _ action: Authorization.Action, for request: GatewayRequest,
+        then: @escaping (Result<ContainerFacts, OperationError>?) -> Void
+    ) { request.askPolicy(of: place, action, then: then) }
+
+    override func grants(_ question: Authorization.Question, _ facts: ContainerFacts?, to request: GatewayRequest)
+        -> Bool
+    {
+        request.isGranted(question, facts)
+    }
+
+    override func readOptions(of request: GatewayRequest) -> ReadOptions {
+        ReadOptions(partNumber: sourceVersion == nil ? parameters.value(of: "partNumber") : nil)
+    }
+
+    override func sourceVersion(of request: GatewayRequest) -> VersionChoice? { sourceVersion }
+    override var isAboutPart: Bool { parameters.contains("uploadId") }
+    override var replacesNullVersion: Bool { true }
+
+    override func beginHeaders(_ headers: inout ResponseHeaders, of request: GatewayRequest) {
+        headers.append("x-amz-request-id", bytes: request.transactionID)
+        headers.append("x-amz-id-2", bytes: request.transactionID)
+        guard let versionID = request.versionID else { return }
+        // An older `NullVersion` goes by its id.
+        let isNamed = parameters.value(of: "versionId")?.elementsEqual(versionID) ?? false
+        headers.append(
+            "x-amz-version-id", bytes: isNamed ? versionID : VersionID(parsing: versionID)?.s3Text ?? versionID)
+    }
+
+    override func finishHeaders(_ headers: inout ResponseHeaders, of request: GatewayRequest) {
+        request.addS3CORS(to: &headers)
+    }
+
+    override func finishEarlyResponse(with body: ByteBuffer?) -> Bool { keepAlive?.finish(with: body) ?? false }
+
+    override func lastModified(of object: ObjectHead, written: Timestamp) -> Timestamp { object.modified(written) }
+
+    // MARK: Logs and metrics
+
+    override var principal: [UInt8]? { caller?.arn }
+
+    override func metrics(of request: GatewayRequest, status: UInt16) -> OperationMetrics {
+        if address.bucket == nil, let call = request as? ServiceRequest {
+            // The action is the client's text. These statuses show that it named a real one.
+            let isKnown = status < 300 || status == 404 || status == 409
+            return request.gateway.metrics.recorder.metrics(api: "iam", operation: isKnown ? call.action : "Other")
+        }
+        let subject: RequestOperation.Subject =
+            address.bucket == nil ? .s3Service : address.key == nil ? .s3Bucket : .s3Object
+        let method = request.head.method
+        let isVariant =
+            subject == .s3Object
+            ? method == .put && request.head.first("x-amz-copy-source") != nil : parameters.contains("list-type")
+        return request.gateway.metrics.metrics(
+            of: RequestOperation(
+                subject: subject, method: method, isVariant: isVariant, subresource: S3Operation.part(parameters)))
+    }
+
+    override func loggedUser(of request: GatewayRequest, status: UInt16) -> [UInt8]? {
+        identity?.user ?? request.identity?.user
+    }
+
+    override func bucketOfHost(_ request: GatewayRequest) -> [UInt8]? {
+        guard let host = request.head.host, let settings = request.loop.settings else { return nil }
+        return settings.websiteDomains?.place(of: host)?.bucket ?? settings.bucketDomains?.place(of: host)?.bucket
+    }
+
+    override func failedSignIn(of request: GatewayRequest, status: UInt16) -> (reason: String, user: [UInt8]?)? {
+        authenticationFailure.map { ($0.code.rawValue, $0.user) }
+    }
+
+    override var accessDetails: AccessDetails {
+        AccessDetails(
+            hidesQuery: signed?.isPresigned ?? false, subresource: S3Operation.part(parameters).map { "\($0)" },
+            errorCode: errorCode?.rawValue, signatureVersion: signed.map { $0.isVersion4 ? "SigV4" : "SigV2" },
+            authenticationType: signed.map { $0.isPresigned ? "QueryString" : "AuthHeader" })
+    }
+
+    // MARK: Errors
+
+    override func fail(_ request: GatewayRequest, with error: OperationError) {
+        request.fail(self.error(for: error, of: request))
+    }
+
+    override func fail(_ request: GatewayRequest, with problem: EncryptionProblem) { request.fail(S3Error(problem)) }
 
     /// An error of the operations that both APIs share.
     func error(for error: OperationError, of request: GatewayRequest) -> S3Error {
@@ -131,10 +221,13 @@ extension CallSignature {
 }
 
 extension GatewayRequest {
+    /// `S3Entry` creates every request of this API with one, and no code outside this folder can name it.
+    var s3: S3Call { unsafeDowncast(call, to: S3Call.self) }
+
     /// - Parameter headers: what is told beside the usual.
     func fail(_ error: S3Error, _ headers: ResponseHeaders? = nil) {
         guard !isAnswered else { return }
-        errorCode = error.code
+        s3.errorCode = error.code
         if let site = self as? S3SiteGet { return site.show(error) }
         var headers = headers ?? self.headers()
         headers.append("Content-Type", "application/xml")

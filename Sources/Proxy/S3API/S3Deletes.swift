@@ -109,7 +109,7 @@ struct S3Deletion {
         case .removed, .missing: completion(.success(done))
         case .conditionFailed: completion(.failure(S3Error(.preconditionFailed)))
         case .refused(let error):
-            completion(.failure(request.s3?.error(for: error, of: request) ?? S3Error(.internalError)))
+            completion(.failure(request.s3.error(for: error, of: request)))
         case .unavailable(let failure): fail(failure)
         }
     }
@@ -189,7 +189,7 @@ struct S3Deletion {
 /// DeleteObject.
 final class S3ObjectDelete: ObjectRequest {
     override func run() {
-        guard let target = target(), let s3 else { return }
+        guard let target = target() else { return }
         do throws(S3Error) {
             let version = try s3.version
             guard version == nil || isOwner else { throw S3Error(.accessDenied) }
@@ -242,7 +242,7 @@ final class S3ObjectsDelete: S3DocumentRequest {
             switch result {
             case .failure(let error)
             where (error.kind != .unauthenticated && error.kind != .forbidden)
-                || (facts?.policy == nil && s3?.policies == nil):
+                || (facts?.policy == nil && s3.policies == nil):
                 fail(error)
             case .failure: readBody()
             case .success:
@@ -261,7 +261,7 @@ final class S3ObjectsDelete: S3DocumentRequest {
             guard let key = object.value(of: "Key"), !key.isEmpty else { throw S3Error(.malformedXML) }
             items.append(Item(key: key, version: object.value(of: "VersionId"), condition: try DeleteCondition(object)))
         }
-        s3?.keepAlive = S3KeepAlive(self) { [weak self] in self.map { ($0.headers(), true) } }
+        s3.keepAlive = S3KeepAlive(self) { [weak self] in self.map { ($0.headers(), true) } }
         delete(items, isQuiet: document.child("Quiet")?.trimmedText.equalsIgnoringCase("true") ?? false)
     }
 

@@ -77,7 +77,7 @@ extension GatewayRequest {
 extension ObjectRequest {
     /// The object that the request is about, or the version of it; answers the request when it is not there.
     func place(then: @escaping (ObjectTarget) -> Void) {
-        guard let target = target(), let s3 else { return }
+        guard let target = target() else { return }
         do throws(S3Error) {
             let version = try s3.version
             if case .version(let id)? = version {

@@ -5,8 +5,14 @@ import S3Protocol
 import StorageWire
 
 /// Takes requests of the S3 API to their handlers: what is named, who has signed it, which account the bucket is in, what the sender may do.
-struct S3Entry {
-    let gateway: Gateway
+/// Bound to its event loop.
+final class S3Entry {
+    private let gateway: Gateway
+    private let signers = KnownSigners()
+
+    init(gateway: Gateway) {
+        self.gateway = gateway
+    }
 
     /// Whether a request is one of the S3 API by its signature. Those without one are only known by their path, which is none of the Swift API.
     static func isMeant(by head: RequestHead) -> Bool {
@@ -45,11 +51,9 @@ struct S3Entry {
     ) -> GatewayRequest {
         let transactionID = gateway.transactionID(extra: nil)
         func make(_ handler: GatewayRequest.Type, _ head: RequestHead, _ call: S3Call) -> GatewayRequest {
-            let request = handler.init(
+            handler.init(
                 gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
-                endpoint: .info)
-            request.s3 = call
-            return request
+                endpoint: .info, call: call)
         }
         if ServiceRequest.isMeant(by: received) {
             let request = make(ServiceRequest.self, received, S3Call())
@@ -61,7 +65,7 @@ struct S3Entry {
             let call = try call(received, bucket)
             named = call
             // What a browser asks first is not signed, whatever its URL says.
-            if received.method != .options { try identify(call, received, bucket, loop) }
+            if received.method != .options { try identify(call, received, bucket) }
             let isPresigned = call.signed?.isPresigned ?? false
             if isPresigned, call.signed?.isVersion4 == false, let part = S3Operation.part(call.parameters),
                 !S3Signature.version2Covers(part)
@@ -110,11 +114,10 @@ struct S3Entry {
         let request = S3SiteGet(
             gateway: gateway, loop: loop, head: head, exchange: exchange,
             transactionID: gateway.transactionID(extra: nil),
-            endpoint: .info)
-        request.s3 = S3Call()
+            endpoint: .info, call: S3Call())
         do throws(S3Error) {
             let path = [UInt8(ascii: "/")] + bucket + head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }
-            request.s3?.address = try S3Address(path: path, constraints: gateway.constraints)
+            request.s3.address = try S3Address(path: path, constraints: gateway.constraints)
             request.enterSite(bucket)
         } catch {
             request.fail(error)
@@ -123,9 +126,9 @@ struct S3Entry {
     }
 
     private func identify(
-        _ call: S3Call, _ head: RequestHead, _ bucket: [UInt8]?, _ loop: ProxyLoop
+        _ call: S3Call, _ head: RequestHead, _ bucket: [UInt8]?
     ) throws(S3Error) {
-        guard !loop.signers.identify(call, head, gateway) else { return }
+        guard !signers.identify(call, head, gateway) else { return }
         let request = SignableRequest(head)
         guard let signature = try S3Signature(request, bucketOfHost: bucket, now: gateway.now()) else { return }
         let token =
@@ -133,7 +136,7 @@ struct S3Entry {
             ?? call.parameters.all(from: "x-amz-security-token").first?.value
         let revision = gateway.users.revision(now: gateway.now())
         try call.identify(by: signature, token: token, gateway)
-        loop.signers.remember(call, head, gateway, revision: revision)
+        signers.remember(call, head, gateway, revision: revision)
     }
 }
 
@@ -149,16 +152,16 @@ extension SignableRequest {
 extension GatewayRequest {
     /// Finds the account of the bucket, and runs the request if its sender may do what it wants.
     fileprivate func enter(_ operation: S3Operation) {
-        guard let s3 else { return }
         let bucket = s3.address.bucket ?? []
         switch operation.entry {
         case .home, .newBucket:
             guard let home = s3.home else { return fail(S3Error(.accessDenied)) }
             if case .home = operation.entry {
-                admit(to: .account(home)) { [self] in consultOwnPolicies(operation.action) { authorize(.read) } }
+                admit(to: .account(home)) { [self] in consultOwnPolicies(operation.action) { enterPipeline(for: .read) }
+                }
             } else {
                 admit(to: .container(account: home, container: bucket)) { [self] in
-                    consultOwnPolicies(operation.action) { authorize(.write) }
+                    consultOwnPolicies(operation.action) { enterPipeline(for: .write) }
                 }
             }
         case .bucket, .object, .open, .owner: enter(bucket, operation.action, operation.entry)
@@ -168,7 +171,7 @@ extension GatewayRequest {
     /// - Parameter name: what policies call the operation.
     private func enter(_ bucket: [UInt8], _ name: StaticString?, _ entry: S3Operation.Entry) {
         // Most buckets are the sender's own, and known: no closure has to be made for them.
-        if let home = s3?.home, let facts = knownContainer(account: home, container: bucket) {
+        if let home = s3.home, let facts = knownContainer(account: home, container: bucket) {
             return enter(facts, name, entry)
         }
         locate(bucket) { [self] facts in enter(facts, name, entry) }
@@ -176,7 +179,7 @@ extension GatewayRequest {
 
     private func enter(_ bucket: ContainerFacts, _ name: StaticString?, _ entry: S3Operation.Entry) {
         guard accepts(bucket) else { return }
-        guard bucket.hasVersions, let s3, let key = s3.address.key else { return admit(bucket, name, entry) }
+        guard bucket.hasVersions, let key = s3.address.key else { return admit(bucket, name, entry) }
         resolve(try? s3.version, of: key, in: bucket) { [self] version in
             s3.nullVersion = version ?? .unversioned
             admit(bucket, name, entry)
@@ -186,12 +189,12 @@ extension GatewayRequest {
     private func admit(_ bucket: ContainerFacts, _ name: StaticString?, _ entry: S3Operation.Entry) {
         let (account, container) = (bucket.head.account, bucket.head.container)
         let place: GatewayEndpoint =
-            s3?.address.key.map { .object(account: account, container: container, object: $0) }
+            s3.address.key.map { .object(account: account, container: container, object: $0) }
             ?? .container(account: account, container: container)
         admit(to: place) {
-            guard bucket.policy != nil || s3?.policies != nil else { return begin(entry, account) }
+            guard bucket.policy != nil || s3.policies != nil else { return begin(entry, account) }
             consultPolicy(name) { [self] in
-                guard let s3, name.map({ "\($0)" }) == "PutObject", !s3.parameters.contains("uploadId") else {
+                guard name.map({ "\($0)" }) == "PutObject", !s3.parameters.contains("uploadId") else {
                     return begin(entry, account)
                 }
                 consultPolicyOnRest(of: bucket, key: s3.address.key) { [self] in begin(entry, account) }
@@ -201,21 +204,22 @@ extension GatewayRequest {
 
     private func begin(_ entry: S3Operation.Entry, _ account: [UInt8]) {
         switch entry {
-        case .bucket(let action), .object(let action): return authorize(action)
+        case .bucket(let action), .object(let action): return enterPipeline(for: action)
         case .home, .newBucket, .open, .owner: break
         }
-        isOwner = s3?.isLetIn ?? false || owns(account)
+        isOwner = s3.isLetIn || owns(account)
         if case .owner = entry, !isOwner { return fail(S3Error(.accessDenied)) }
-        proceed()
+        // The handler checks the rights itself, and creates no object that a quota would count.
+        proceed(after: .quota)
     }
 
     /// Finds out which object a website shows, and runs the request if everybody may read that.
     fileprivate func enterSite(_ bucket: [UInt8]) {
         locate(bucket) { [self] facts in
             guard accepts(facts), let key = (self as? S3SiteGet)?.enter(facts) else { return }
-            s3?.address.key = key
+            s3.address.key = key
             admit(to: .object(account: facts.head.account, container: bucket, object: key)) { [self] in
-                consultPolicy("GetObject") { [self] in authorize(.read) }
+                consultPolicy("GetObject") { [self] in enterPipeline(for: .read) }
             }
         }
     }
@@ -230,13 +234,13 @@ extension GatewayRequest {
     private func accepts(_ bucket: ContainerFacts) -> Bool {
         let expected = head.value(of: "x-amz-expected-bucket-owner")
         guard expected == nil || expected == bucket.head.account else {
-            s3?.refusedBucket = bucket
+            s3.refusedBucket = bucket
             fail(S3Error(.accessDenied))
             return false
         }
         // Who has sent a form is known only with its fields.
         guard self is S3FormPost || paysAsWanted(bucket) else {
-            s3?.refusedBucket = bucket
+            s3.refusedBucket = bucket
             fail(Self.unpaid)
             return false
         }
@@ -278,6 +282,6 @@ extension GatewayRequest {
                 }
             }
         }
-        if let home = s3?.home { look(in: home, otherwise: search) } else { search() }
+        if let home = s3.home { look(in: home, otherwise: search) } else { search() }
     }
 }

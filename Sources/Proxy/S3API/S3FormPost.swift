@@ -141,18 +141,18 @@ final class S3FormPost: ObjectRequest {
         let fields = form.fields.filter { !$0.value.isEmpty || $0.name.hasPrefixIgnoringCase("x-amz-meta-") }
             .map { MetadataItem(name: $0.name, value: $0.value) }
         guard (try? fields.checkFields()) != nil else { throw S3Error(.invalidArgument) }
-        s3?.fields = fields
+        s3.fields = fields
         try store(fields)
     }
 
     /// The policy counts if it is signed, and without one whoever may write into the bucket.
     private func identify() throws(S3Error) {
         guard let signature = try form.signature() else { return }
-        try s3?.identify(by: signature, token: form.value(of: "x-amz-security-token"), gateway)
+        try s3.identify(by: signature, token: form.value(of: "x-amz-security-token"), gateway)
         let policy = try form.policy()
-        try policy.check(form, bucket: s3?.address.bucket ?? [], now: gateway.now())
+        try policy.check(form, bucket: s3.address.bucket ?? [], now: gateway.now())
         lengths = policy.lengths
-        identity = s3?.identity
+        identity = s3.identity
     }
 
     private func store(_ fields: [MetadataItem]) throws(S3Error) {
@@ -164,7 +164,7 @@ final class S3FormPost: ObjectRequest {
             if !tags.tags.isEmpty { metadata.items.set(MetadataItem(name: S3Item.tags, value: tags.query)) }
         }
         if let tags = metadata.items.first(where: { $0.name == S3Item.tags }) {
-            s3?.newTags = try TagSet(query: tags.value)
+            s3.newTags = try TagSet(query: tags.value)
         }
         // Its checksum comes as a field.
         var described = SignableRequest(
@@ -205,7 +205,7 @@ final class S3FormPost: ObjectRequest {
     private func consultPolicyOnRest(_ fields: [MetadataItem], then: @escaping ([MetadataItem]) -> Void) {
         guard let facts else { return fail(OperationError(.notFound)) }
         consultPolicy("s3:PutObject", facts, key: key) { [self] verdict in
-            if verdict == .allowed { s3?.isLetIn = true }
+            if verdict == .allowed { s3.isLetIn = true }
             consultPolicyOnRest(of: facts, key: key) { [self] in
                 do throws(S3Error) { then(try grants(fields, in: facts.head.account) + locks(fields)) } catch {
                     fail(error)
@@ -248,7 +248,7 @@ final class S3FormPost: ObjectRequest {
     }
 
     private func answer(_ etag: [UInt8]) {
-        let bucket = s3?.address.bucket ?? []
+        let bucket = s3.address.bucket ?? []
         let location = url(ofBucket: bucket, key: key)
         var headers = headers()
         headers.append("ETag", bytes: Preconditions.quoted(etag))

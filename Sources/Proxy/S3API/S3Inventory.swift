@@ -12,7 +12,7 @@ final class S3InventoryGet: GatewayRequest {
     override func run() {
         guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
-            guard let id = s3?.inventoryID else {
+            guard let id = s3.inventoryID else {
                 var xml = XMLWriter("ListInventoryConfigurationsResult")
                 for inventory in bucket.inventories { xml.add(inventory.document) }
                 xml.add("IsTruncated", false)
@@ -32,7 +32,7 @@ final class S3InventoryPut: S3DocumentRequest {
         guard let account, let container else { throw S3Error(.noSuchBucket) }
         guard isOwner else { throw S3Error(.accessDenied) }
         var inventory = try InventoryConfiguration(document)
-        guard inventory.id == s3?.inventoryID else {
+        guard inventory.id == s3.inventoryID else {
             throw S3Error(.invalidArgument, "The id of the request is not that of the configuration")
         }
         let place = InventoryTable(bucket: container, configuration: inventory).place
@@ -78,7 +78,7 @@ final class S3InventoryDelete: GatewayRequest {
     override func run() {
         guard isOwner else { return fail(S3Error(.accessDenied)) }
         readBucket { [self] bucket in
-            let id = s3?.inventoryID
+            let id = s3.inventoryID
             let rest = bucket.inventories.filter { $0.id != id }
             guard rest.count < bucket.inventories.count else { return fail(S3Error(.noSuchConfiguration)) }
             change(S3Item.inventory, InventoryConfiguration.stored(rest)) { [self] in respond(.noContent, headers()) }

@@ -89,9 +89,10 @@ final class S3ObjectList: GatewayRequest {
     }
 
     override func run() {
-        guard let account, let container, let parameters = s3?.parameters else {
+        guard let account, let container else {
             return fail(OperationError(.notFound))
         }
+        let parameters = s3.parameters
         do throws(S3Error) {
             let query = try S3ListQuery(parameters)
             let isSecond = parameters.value(of: "list-type")?.equals("2") ?? false
@@ -120,9 +121,10 @@ final class S3ObjectList: GatewayRequest {
 
     private func answer(_ state: TableState, _ entries: ByteBuffer, _ page: Page) {
         guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
-        guard state.isLive, let table = state.head, let parameters = s3?.parameters else {
+        guard state.isLive, let table = state.head else {
             return fail(OperationError(.notFound))
         }
+        let parameters = s3.parameters
         let limit = page.query.limit
         let encoding = page.query.encoding
         var rows = 0
@@ -185,9 +187,10 @@ extension XMLWriter {
 /// ListObjectVersions.
 final class S3VersionList: GatewayRequest {
     override func run() {
-        guard let account, let container, let parameters = s3?.parameters else {
+        guard let account, let container else {
             return fail(OperationError(.notFound))
         }
+        let parameters = s3.parameters
         guard isOwner else { return fail(S3Error(.accessDenied)) }
         do throws(S3Error) {
             let query = try S3ListQuery(parameters)
@@ -261,7 +264,8 @@ final class S3VersionList: GatewayRequest {
     }
 
     private func answer(_ state: TableState, _ items: [VersionListing.Item], _ query: S3ListQuery) {
-        guard let table = state.head, let parameters = s3?.parameters else { return fail(OperationError(.notFound)) }
+        guard let table = state.head else { return fail(OperationError(.notFound)) }
+        let parameters = s3.parameters
         let encoding = query.encoding
         let isPartial = items.count > query.limit && query.limit > 0
         var xml = XMLWriter("ListVersionsResult", capacity: 1024 + items.count * 400)

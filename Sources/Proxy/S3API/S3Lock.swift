@@ -44,7 +44,7 @@ extension GatewayRequest {
         guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
         // Who may only write can't keep others from deleting what he has written.
         let rights = (retention == nil ? [] : ["PutObjectRetention"]) + (hold == nil ? [] : ["PutObjectLegalHold"])
-        guard s3?.alsoAllowed.isSuperset(of: rights) ?? false || owns(facts.head.account) else {
+        guard s3.alsoAllowed.isSuperset(of: rights) || owns(facts.head.account) else {
             throw S3Error(.accessDenied)
         }
         guard hold.map({ $0.equals("ON") || $0.equals("OFF") }) ?? true else {
@@ -105,9 +105,9 @@ final class S3RetentionPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         guard let facts, facts.head.lock != nil else { throw Self.lackingLock }
         let retention = try Retention.parse(document, now: seconds)
-        s3?.fields = retention?.fields ?? []
+        s3.fields = retention?.fields ?? []
         consultPolicyAsOwner("PutObjectRetention") { [self] in
-            askToBypassGovernance(facts, key: s3?.address.key) { [self] in set(retention, isBypassing: $0) }
+            askToBypassGovernance(facts, key: s3.address.key) { [self] in set(retention, isBypassing: $0) }
         }
     }
 
@@ -147,7 +147,7 @@ final class S3LegalHoldPut: S3DocumentRequest {
         guard let document, document.has("LegalHold"), status.equals("ON") || status.equals("OFF") else {
             throw S3Error(.malformedXML)
         }
-        s3?.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
+        s3.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
         consultPolicyAsOwner("PutObjectLegalHold") { [self] in
             changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
                 if isFound { respond(.ok, headers()) } else { fail(OperationError(.notFound)) }

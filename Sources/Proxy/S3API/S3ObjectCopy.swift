@@ -48,7 +48,6 @@ class S3ObjectCopy: ObjectCopy {
     }
 
     final func start() {
-        guard let s3 else { return }
         do throws(S3Error) {
             let source = try CopySource(head, constraints: gateway.constraints)
             if !isPart, let range = head.value(of: "range") {
@@ -128,7 +127,7 @@ class S3ObjectCopy: ObjectCopy {
                 let name = ObjectName(
                     account: facts.head.account, container: facts.head.container, object: source.key)
                 resolve(source.version, of: source.key, in: facts) { [self] version in
-                    s3?.sourceVersion = version
+                    s3.sourceVersion = version
                     if !isGone { open(name, to: destinationName) }
                 }
             }
@@ -208,8 +207,6 @@ class S3ObjectCopy: ObjectCopy {
         }
         return Preconditions(conditions).evaluateInOrder(etag: etag, timestamp: timestamp.ticks) == .proceed
     }
-
-    override func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? { nil }
 
     /// Whether the copy is a part of an upload, and no object.
     var isPart: Bool { false }

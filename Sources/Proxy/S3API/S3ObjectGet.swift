@@ -23,7 +23,7 @@ class S3ObjectGet: ObjectGet {
     ]
 
     override func run() {
-        guard let s3, let target = target() else { return }
+        guard let target = target() else { return }
         do throws(S3Error) {
             guard identity != nil || !Self.overrides.contains(where: { s3.parameters.contains($0.parameter) }) else {
                 throw S3Error(
@@ -88,9 +88,9 @@ class S3ObjectGet: ObjectGet {
 
     /// What opens objects may leave the bucket closed, and the other way round.
     private var mayList: Bool {
-        guard isGrantNeeded || s3?.isLetIn ?? false, let facts, !owns(facts.head.account) else { return true }
+        guard isGrantNeeded || s3.isLetIn, let facts, !owns(facts.head.account) else { return true }
         var isAllowed = isGranted(.read, by: facts.head.item(S3Item.accessControlList), in: facts.head)
-        s3?.lookedFor = s3?.address.key
+        s3.lookedFor = s3.address.key
         consultPolicy("s3:ListBucket", facts, key: nil) { verdict in
             if verdict != .silent { isAllowed = verdict == .allowed }
         }
@@ -137,13 +137,13 @@ class S3ObjectGet: ObjectGet {
         }
         guard !isSentAway(object) else { return }
         if let part = view.part, part.range == nil {
-            guard let number = try? s3?.partNumber, number <= part.count else { return declinePart(headers()) }
+            guard let number = try? s3.partNumber, number <= part.count else { return declinePart(headers()) }
             // The part is there, and empty.
             var view = view
             view.part?.range = 0..<0
             return super.answer(view, object, reply)
         }
-        guard let number = s3?.parameters.value(of: "partNumber"), view.part == nil, let size = view.size else {
+        guard let number = s3.parameters.value(of: "partNumber"), view.part == nil, let size = view.size else {
             return super.answer(view, object, reply)
         }
         // An object that was sent as a whole is its own first part.
@@ -159,7 +159,9 @@ class S3ObjectGet: ObjectGet {
     /// Whether the object itself sends the client elsewhere; then that is the answer.
     func isSentAway(_ object: ObjectHead) -> Bool { false }
 
-    override var partCountName: StaticString { "x-amz-mp-parts-count" }
+    override func add(partCount: Int, to headers: inout ResponseHeaders) {
+        headers.append("x-amz-mp-parts-count", partCount)
+    }
 
     override func evaluate(
         _ preconditions: Preconditions, _ etag: [UInt8], _ timestamp: Timestamp
@@ -205,7 +207,7 @@ class S3ObjectGet: ObjectGet {
         // In a bucket that has versions, what is none is called by that name.
         if versionID == nil, facts?.hasVersions ?? false { versionID = Array("null".utf8) }
         var headers = headers(capacity: 640)
-        let parameters = s3?.parameters ?? QueryParameters()
+        let parameters = s3.parameters
         if parameters.isEmpty || !parameters.contains("response-content-type") {
             view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         }
@@ -217,7 +219,7 @@ class S3ObjectGet: ObjectGet {
         if type.policy != nil || type.storageClass != nil {
             headers.append("x-amz-storage-class", bytes: loop.cluster.storageClass(of: type))
         }
-        if choice == nil, let rules = facts?.lifecycle, let key = s3?.address.key, let tags = object.tagSet {
+        if choice == nil, let rules = facts?.lifecycle, let key = s3.address.key, let tags = object.tagSet {
             let item = LifecycleRules.Item(
                 key: key, size: Int64(clamping: view.size ?? 0), modified: timestamp.seconds)
             rules.announce(item, tags: tags, in: &headers)

@@ -117,7 +117,7 @@ class S3ObjectPut: ObjectPut {
         headers.append("ETag", bytes: Preconditions.quoted(ByteText.hex(etag)))
         if let encryption { headers.add(encryption, askedBy: head) }
         shown?.add(to: &headers)
-        if let rules = facts?.lifecycle, let key = s3?.address.key,
+        if let rules = facts?.lifecycle, let key = s3.address.key,
             let tags = try? TagSet(query: head.value(of: "x-amz-tagging") ?? [])
         {
             rules.announce(.init(key: key, size: size, modified: timestamp.seconds), tags: tags, in: &headers)
@@ -177,7 +177,7 @@ class S3DocumentRequest: WholeBodyRequest {
     func received(text: [UInt8]) throws(S3Error) {
         guard !text.isEmpty else { return try received(nil) }
         let document = try XMLElement.parse(text)
-        let subresource = s3.flatMap { S3Operation.part($0.parameters) }.map { "\($0)" } ?? ""
+        let subresource = S3Operation.part(s3.parameters).map { "\($0)" } ?? ""
         try received(try XMLSchema.request(for: subresource)?.validate(document) ?? document)
     }
 

@@ -16,7 +16,7 @@ final class S3Payload {
     init(_ request: GatewayRequest, defaultAlgorithm: ChecksumAlgorithm? = nil, describesBody: Bool = true)
         throws(S3Error)
     {
-        let signed = request.s3?.signed
+        let signed = request.s3.signed
         let payload = signed?.payload ?? .unsigned
         // A body in chunks of HTTP ends where it ends, unless there are others inside.
         isEndless = request.head.isChunked && !payload.isChunked

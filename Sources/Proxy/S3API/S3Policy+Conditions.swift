@@ -14,11 +14,11 @@ extension GatewayRequest {
         case "aws:userid": return caller.map { userID(of: $0) } ?? Array("anonymous".utf8)
         case "aws:principalisawsservice", "aws:viaawsservice": return caller.map { _ in Array("false".utf8) }
         case "aws:requestedregion": return facts?.head.item(S3Item.region) ?? Array("\(S3Region.name)".utf8)
-        case "aws:resourceaccount", "s3:resourceaccount": return s3?.home
+        case "aws:resourceaccount", "s3:resourceaccount": return s3.home
         case "s3:tlsversion":
             return exchange.pipeline.flatMap { WebServerTLS.version(of: $0) }.map { Array($0.utf8) }
         case "s3:signatureage":
-            guard let signed = s3?.signed, signed.isPresigned || self is S3FormPost else { return nil }
+            guard let signed = s3.signed, signed.isPresigned || self is S3FormPost else { return nil }
             return signed.whole.map { Array("\($0.signature.age(now: Int64(clamping: gateway.now())))".utf8) }
         // A form upload ignores these headers, and any other value of If-None-Match lets a write replace an object.
         case "s3:if-match" where self is S3FormPost, "s3:if-none-match" where self is S3FormPost: return nil
@@ -26,7 +26,8 @@ extension GatewayRequest {
         case "s3:if-none-match":
             return head.value(of: "if-none-match").flatMap { $0.elementsEqual("*".utf8) ? $0 : nil }
         case "s3:objectcreationoperation":
-            guard head.method == .put || head.method == .post, let parameters = s3?.parameters else { return nil }
+            guard head.method == .put || head.method == .post else { return nil }
+            let parameters = s3.parameters
             let isPreparation =
                 parameters.contains("uploads") || (head.method == .put && parameters.contains("uploadId"))
             return Array("\(!isPreparation)".utf8)
@@ -41,8 +42,8 @@ extension GatewayRequest {
 
     /// The `UserId` of GetCallerIdentity.
     private func userID(of caller: PolicyCaller) -> [UInt8] {
-        guard let user = s3?.signer?.user else { return caller.user }
-        guard let session = s3?.signer?.session, !session.name.isEmpty else { return user.id }
+        guard let user = s3.signer?.user else { return caller.user }
+        guard let session = s3.signer?.session, !session.name.isEmpty else { return user.id }
         return user.id + [UInt8(ascii: ":")] + session.name
     }
 }

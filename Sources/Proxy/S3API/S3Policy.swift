@@ -8,7 +8,7 @@ import StorageWire
 extension GatewayRequest {
     /// What policies say of the request. Goes on unless they forbid it; what is allowed needs no other right.
     func consultPolicy(_ action: StaticString?, then: @escaping () -> Void) {
-        guard let facts, let action, let s3, facts.policy != nil || s3.policies != nil else { return then() }
+        guard let facts, let action, facts.policy != nil || s3.policies != nil else { return then() }
         let name = s3.versionedAction(action)
         consultPolicy(name, facts, key: s3.address.key) { [self] verdict in
             // Or nobody could mend a policy that shuts everybody out.
@@ -22,7 +22,7 @@ extension GatewayRequest {
     /// The same once its document is read, which conditions may look at: for the owner, and for whom a policy lets in.
     func consultPolicyAsOwner(_ action: StaticString, then: @escaping () -> Void) {
         consultPolicy(action) { [self] in
-            guard isOwner || s3?.isLetIn ?? false else { return fail(S3Error(.accessDenied)) }
+            guard isOwner || s3.isLetIn else { return fail(S3Error(.accessDenied)) }
             isOwner = true
             then()
         }
@@ -35,7 +35,7 @@ extension GatewayRequest {
 
     /// The same of anything else that he does with the bucket of that name.
     func ownVerdict(on action: StaticString) -> PolicyVerdict {
-        guard let s3, let policies = s3.policies else { return .silent }
+        guard let policies = s3.policies else { return .silent }
         let caller = s3.caller
         var question = PolicyQuestion(
             action: "s3:\(action)", resource: s3.address.bucket ?? [], caller: caller,
@@ -46,7 +46,7 @@ extension GatewayRequest {
 
     private func follow(_ verdict: PolicyVerdict, _ then: () -> Void) {
         if verdict == .denied { return fail(S3Error(.accessDenied)) }
-        if verdict == .allowed { s3?.isLetIn = true }
+        if verdict == .allowed { s3.isLetIn = true }
         then()
     }
 
@@ -59,12 +59,12 @@ extension GatewayRequest {
         _ action: String, _ facts: ContainerFacts, key: [UInt8]?, version: VersionChoice? = nil,
         then: @escaping (PolicyVerdict) -> Void
     ) {
-        guard facts.policy != nil || s3?.policies != nil else { return then(.silent) }
+        guard facts.policy != nil || s3.policies != nil else { return then(.silent) }
         func looks(at condition: String) -> Bool {
-            facts.policy?.looks(at: condition) ?? false || s3?.policies?.looks(at: condition) ?? false
+            facts.policy?.looks(at: condition) ?? false || s3.policies?.looks(at: condition) ?? false
         }
         let looksAtTags = looks(at: S3Call.existingTag)
-        let isPart = s3.map { $0.uploadEncryption == nil && $0.parameters.contains("uploadId") } ?? false
+        let isPart = s3.uploadEncryption == nil && s3.parameters.contains("uploadId")
         let looksAtUpload = isPart && looks(at: S3Call.encryption)
         guard let key, looksAtTags || looksAtUpload, let target = facts.target(key, in: loop.cluster) else {
             return then(judge(action, facts, key: key, version: version, tags: nil))
@@ -81,8 +81,8 @@ extension GatewayRequest {
                 if case .found(_, let version) = found { end(version) } else { end(nil) }
             }
         }
-        let named = (try? s3?.version) ?? nil
-        let wanted = action.contains("Version") ? version ?? s3?.sourceVersion ?? named : nil
+        let named = try? s3.version
+        let wanted = action.contains("Version") ? version ?? s3.sourceVersion ?? named : nil
         if case .version(let id)? = wanted { return look(at: id) }
         ObjectRemoval.find(loop, target) { found in
             guard case .found(_, let object) = found else { return end(nil) }
@@ -93,16 +93,16 @@ extension GatewayRequest {
 
     /// Clients say how an object is encrypted when they begin its upload, and not with each part.
     private func findUploadEncryption(_ target: ObjectTarget, then: @escaping () -> Void) {
-        let id = Array(s3?.parameters.value(of: "uploadId") ?? [])
-        s3?.uploadEncryption = [:]
+        let id = Array(s3.parameters.value(of: "uploadId") ?? [])
+        s3.uploadEncryption = [:]
         guard UploadName.isID(id) else { return then() }
         ObjectRemoval.find(loop, target.beside(UploadName.upload(target.object, id))) { [self] found in
             if case .found(_, let upload) = found {
                 switch upload.bodyLock?.method {
-                case .store: s3?.uploadEncryption = [S3Call.encryption: Array("AES256".utf8)]
+                case .store: s3.uploadEncryption = [S3Call.encryption: Array("AES256".utf8)]
                 case .named(let name):
-                    s3?.uploadEncryption = [S3Call.encryption: Array("aws:kms".utf8)]
-                    if name != Encryption.ownKeyName { s3?.uploadEncryption?[S3Call.encryptionKey] = name }
+                    s3.uploadEncryption = [S3Call.encryption: Array("aws:kms".utf8)]
+                    if name != Encryption.ownKeyName { s3.uploadEncryption?[S3Call.encryptionKey] = name }
                 case .customer, nil: break
                 }
             }
@@ -114,7 +114,7 @@ extension GatewayRequest {
     func consultPolicyOnRest(of facts: ContainerFacts, key: [UInt8]?, then: @escaping () -> Void) {
         func isSaid(_ names: StaticString...) -> Bool {
             names.contains { name in
-                s3?.fields.map { fields in fields.contains { $0.name.hasPrefixIgnoringCase(name) } }
+                s3.fields.map { fields in fields.contains { $0.name.hasPrefixIgnoringCase(name) } }
                     ?? head.contains(prefix: name)
             }
         }
@@ -130,9 +130,9 @@ extension GatewayRequest {
         func next(_ rest: ArraySlice<String>) {
             guard let action = rest.first else { return then() }
             consultPolicy("s3:" + action, facts, key: key) { [self] verdict in
-                let isSilent = verdict == .silent && (owns(facts.head.account) || !(s3?.isLetIn ?? false))
+                let isSilent = verdict == .silent && (owns(facts.head.account) || !s3.isLetIn)
                 guard verdict == .allowed || isSilent else { return fail(S3Error(.accessDenied)) }
-                if verdict == .allowed { s3?.alsoAllowed.insert(action) }
+                if verdict == .allowed { s3.alsoAllowed.insert(action) }
                 next(rest.dropFirst())
             }
         }
@@ -154,12 +154,11 @@ extension GatewayRequest {
         of place: ObjectName, _ action: Authorization.Action,
         then: @escaping (Result<ContainerFacts, OperationError>?) -> Void
     ) {
-        guard let s3 else { return then(nil) }
         find(account: place.account, container: place.container) { [self] result in
             guard case .success(let facts?) = result else { return then(nil) }
             let name = action == .write ? "PutObject" : s3.sourceVersion == nil ? "GetObject" : "GetObjectVersion"
             consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : s3.sourceVersion) {
-                verdict in
+                [self] verdict in
                 switch verdict {
                 case .denied: then(.failure(OperationError(.forbidden)))
                 case .allowed:
@@ -174,7 +173,7 @@ extension GatewayRequest {
     private func judge(
         _ action: String, _ facts: ContainerFacts, key: [UInt8]?, version: VersionChoice?, tags: TagSet?
     ) -> PolicyVerdict {
-        var caller = s3?.caller
+        var caller = s3.caller
         let isOwn = caller?.belongs(to: facts.head.account) ?? false
         func question() -> PolicyQuestion {
             var question = PolicyQuestion(
@@ -186,10 +185,10 @@ extension GatewayRequest {
                     if name == "s3:resourceaccount" || name == "aws:resourceaccount" { return [facts.head.account] }
                     return conditionValues(name, caller, tags)
                 })
-            if let s3 { question.budget = s3.matchBudget }
+            question.budget = s3.matchBudget
             return question
         }
-        let own = s3?.policies?.judge(question()) ?? .silent
+        let own = s3.policies?.judge(question()) ?? .silent
         guard own != .denied else { return .denied }
         // What others give to his account he has if that lets him have it.
         if own == .allowed, let home = caller?.home { caller?.accounts.append(home) }
@@ -216,7 +215,7 @@ extension GatewayRequest {
         let permissions: [String: AccessControlList.Permission] = [
             "s3:ListBucket": .read, "s3:PutObject": .write, "s3:DeleteObject": .write, "s3:GetBucketAcl": .readACL,
         ]
-        guard let permission = permissions[action], let user = s3?.signer?.user, !user.roles.contains(.admin),
+        guard let permission = permissions[action], let user = s3.signer?.user, !user.roles.contains(.admin),
             let stored = bucket.item(S3Item.accessControlList), !isGranted(permission, by: stored, in: bucket)
         else { return false }
         let ids = [StorageAccount.name(of: user.account), user.id]
@@ -247,7 +246,7 @@ extension GatewayRequest {
     /// Source: Service Authorization Reference, "Condition keys for Amazon S3"; AWS global condition context keys.
     func conditionValues(_ key: String, _ caller: PolicyCaller?, _ tags: TagSet?) -> [[UInt8]]? {
         func one(_ value: some Sequence<UInt8>) -> [[UInt8]] { [Array(value)] }
-        let parameters = s3?.parameters ?? QueryParameters()
+        let parameters = s3.parameters
         switch key {
         case "aws:sourceip": return exchange.remoteAddress?.ipAddress.map { one($0.utf8) }
         case "aws:referer": return head.value(of: "referer").map { [$0] }
@@ -256,19 +255,19 @@ extension GatewayRequest {
         case "aws:currenttime": return [SwiftTimestamp.s3(timestampNow.ticks)]
         case "aws:epochtime": return one("\(gateway.now())".utf8)
         // With its path and without, as among principals.
-        case "aws:principalarn": return caller.map { [s3?.signer?.user?.arn ?? $0.arn, $0.arn] }
-        case "aws:principalaccount": return caller.map { [s3?.home ?? $0.home] }
+        case "aws:principalarn": return caller.map { [s3.signer?.user?.arn ?? $0.arn, $0.arn] }
+        case "aws:principalaccount": return caller.map { [s3.home ?? $0.home] }
         case "aws:username": return caller.flatMap { $0.isRole ? nil : [$0.name] }
         case "aws:principaltype": return one((caller.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous").utf8)
-        case "s3:prefix": return s3?.lookedFor.map { [$0] } ?? parameters.value(of: "prefix").map { one($0) }
+        case "s3:prefix": return s3.lookedFor.map { [$0] } ?? parameters.value(of: "prefix").map { one($0) }
         case "s3:delimiter": return parameters.value(of: "delimiter").map { one($0) }
         case "s3:max-keys": return parameters.value(of: "max-keys").map { one($0) }
         case "s3:versionid": return parameters.value(of: "versionId").map { one($0) }
         case "s3:authtype":
-            if self is S3FormPost { return s3?.signed.map { _ in one("POST".utf8) } }
-            return s3?.signed.map { one(($0.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER").utf8) }
+            if self is S3FormPost { return s3.signed.map { _ in one("POST".utf8) } }
+            return s3.signed.map { one(($0.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER").utf8) }
         case "s3:signatureversion":
-            return s3?.signed.map { one(($0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS").utf8) }
+            return s3.signed.map { one(($0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS").utf8) }
         case "s3:x-amz-copy-source":
             return head.value(of: "x-amz-copy-source").map { source in
                 let decoded = CopySource.decoded(source)
@@ -286,7 +285,7 @@ extension GatewayRequest {
         }
         if key.hasPrefix(S3Call.existingTag) { return value(in: tags, after: S3Call.existingTag) }
         if key.hasPrefix(S3Call.requestTag) { return value(in: requestedTags, after: S3Call.requestTag) }
-        if key == S3Call.encryption || key == S3Call.encryptionKey, let known = s3?.uploadEncryption {
+        if key == S3Call.encryption || key == S3Call.encryptionKey, let known = s3.uploadEncryption {
             return known[key].map { [$0] }
         }
         if key.hasPrefix("s3:x-amz-") { return header(Array(key.utf8.dropFirst(3))).map { [$0] } }
@@ -295,7 +294,7 @@ extension GatewayRequest {
     }
 
     private func header(_ wanted: [UInt8]) -> [UInt8]? {
-        if let fields = s3?.fields {
+        if let fields = s3.fields {
             let name = wanted.equals("x-amz-acl") ? Array("acl".utf8) : wanted
             return fields.first { $0.name.map(ASCII.lower) == name }?.value
         }
@@ -309,7 +308,7 @@ extension GatewayRequest {
     }
 
     private var requestedTags: TagSet? {
-        s3?.newTags ?? header(Array("x-amz-tagging".utf8)).flatMap { try? TagSet(query: $0) }
+        s3.newTags ?? header(Array("x-amz-tagging".utf8)).flatMap { try? TagSet(query: $0) }
     }
 }
 

@@ -16,7 +16,7 @@ extension S3Error {
 
 extension S3Entry {
     /// The response to a request that the HTTP server refuses after its head; `nil` unless it is an S3 request.
-    func errorResponse(_ refusal: HTTPRequestError, head: RequestHead) -> ErrorResponse? {
+    static func errorResponse(_ refusal: HTTPRequestError, head: RequestHead, _ gateway: Gateway) -> ErrorResponse? {
         guard Self.isMeant(by: head) || Self.isFormUpload(head) || isUnsignedRequest(head) else { return nil }
         let error = S3Error(refusal: refusal.status, reason: refusal.reason.description)
         let requestID = gateway.transactionID(extra: nil)
@@ -31,7 +31,7 @@ extension S3Entry {
         return response
     }
 
-    private func isUnsignedRequest(_ head: RequestHead) -> Bool {
+    private static func isUnsignedRequest(_ head: RequestHead) -> Bool {
         let first = head.pathAndQuery.dropFirst().prefix { $0 != UInt8(ascii: "/") && $0 != UInt8(ascii: "?") }
         return !head.contains(.authToken) && !head.contains(.storageToken) && Self.mayName(head.pathAndQuery)
             && !S3Address.isPage(Array(first))

@@ -47,7 +47,7 @@ final class S3ObjectTagsPut: S3DocumentRequest {
     override func received(_ document: XMLElement?) throws(S3Error) {
         let tags = try TagSet(document, most: TagSet.mostOfObject)
         // Policies may look at them.
-        s3?.newTags = tags
+        s3.newTags = tags
         consultPolicyAsOwner("PutObjectTagging") { [self] in set(tags) }
     }
 

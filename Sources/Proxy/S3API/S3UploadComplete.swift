@@ -62,7 +62,7 @@ final class S3UploadComplete: S3DocumentRequest {
         choice = ByteText.hex(BodyDigest.md5(parts.flatMap { Array(" \($0.number) ".utf8) + $0.etag }))
         let digests = parts.flatMap { ByteText.bytes(hex: $0.etag) ?? [] }
         wantedETag = ByteText.hex(BodyDigest.md5(digests)) + Array("-\(parts.count)".utf8)
-        s3?.keepAlive = S3KeepAlive(self) { [weak self] in
+        s3.keepAlive = S3KeepAlive(self) { [weak self] in
             guard let self else { return nil }
             var early = earlyHeaders(pending: upload?.version)
             early.headers.add(encryption, customerKeyShown)
@@ -321,7 +321,7 @@ final class S3UploadComplete: S3DocumentRequest {
 /// ListMultipartUploads.
 final class S3UploadList: GatewayRequest {
     override func run() {
-        guard let account, let container, let s3 else { return fail(OperationError(.notFound)) }
+        guard let account, let container else { return fail(OperationError(.notFound)) }
         let list = facts?.head.item(S3Item.accessControlList)
         guard isOwner || isGranted(.read, by: list, in: facts?.head) else { return fail(S3Error(.accessDenied)) }
         do throws(S3Error) {

@@ -20,7 +20,7 @@ extension ObjectRequest {
         otherwise: ((_ id: [UInt8], _ target: ObjectTarget) -> Void)? = nil,
         then: @escaping (_ id: [UInt8], _ upload: ObjectHead, _ target: ObjectTarget, _ begun: Timestamp) -> Void
     ) {
-        guard let target = target(), let s3 else { return }
+        guard let target = target() else { return }
         let id = Array(s3.parameters.value(of: "uploadId") ?? [])
         guard UploadName.isID(id) else { return failWithoutUpload(id) }
         ObjectRemoval.find(loop, target.beside(UploadName.upload(target.object, id))) { [self] found in
@@ -36,7 +36,7 @@ extension ObjectRequest {
 
     /// Whether an upload is the sender's, or in a bucket of his: others who may write there have no say in it.
     private func hasBegun(_ upload: ObjectHead) -> Bool {
-        guard !isOwner, let s3 else { return true }
+        guard !isOwner else { return true }
         // Earlier programs have noted the account alone.
         let isInitiator = upload.item(S3Item.initiator).map { $0 == s3.initiator } ?? (s3.home == upload.owner)
         return isInitiator || s3.canonicalIDs?.contains(upload.owner) ?? false
@@ -68,7 +68,7 @@ final class S3UploadCreate: ObjectRequest {
     private var upload: ObjectUpload?
 
     override func run() {
-        guard let target = target(), let s3 else { return }
+        guard let target = target() else { return }
         do throws(S3Error) {
             var metadata = try metadata(of: target)
             metadata.items.set(MetadataItem(name: S3Item.initiator, value: s3.initiator))
@@ -140,7 +140,7 @@ final class S3PartPut: S3ObjectPut {
 
     override func run() {
         do throws(S3Error) {
-            guard let number = try s3?.partNumber else { return }
+            let number = try s3.partNumber
             exchange.pauseBody()
             let given = try givenEncryption(head)
             findUpload { [self] id, upload, target in
@@ -224,7 +224,7 @@ final class S3PartCopy: S3ObjectCopy {
 
     override func run() {
         do throws(S3Error) {
-            guard let number = try s3?.partNumber else { return }
+            let number = try s3.partNumber
             if let text = head.value(of: "x-amz-copy-source-range") { wanted = try Self.range(text) }
             let given = try givenEncryption(head)
             findUpload { [self] id, upload, _ in
@@ -301,7 +301,6 @@ final class S3PartList: ObjectRequest {
     private func answer(
         _ id: [UInt8], _ target: ObjectTarget, _ rows: [TableRow], of upload: ObjectHead, begun: Timestamp
     ) throws(S3Error) {
-        guard let s3 else { return }
         let owner = upload.owner
         let limit = try S3ListQuery(s3.parameters, limitName: "max-parts").limit
         let marker = Int(clamping: s3.parameters.value(of: "part-number-marker")?.decimal ?? 0)

@@ -23,7 +23,7 @@ final class S3SiteGet: S3ObjectGet {
             return nil
         }
         self.site = site
-        wanted = s3?.address.key ?? []
+        wanted = s3.address.key ?? []
         if let redirect = site.redirect(wanted, error: nil) {
             send(to: redirect)
             return nil

@@ -21,24 +21,23 @@ extension GatewayRequest {
     }
 
     private func accessRecord(_ facts: ContainerFacts, _ status: UInt16, _ bytes: Int64, _ now: Int64) -> [UInt8] {
-        let signature = s3?.signed
+        let details = call.accessDetails
         // Whoever reads the log must not get at what a signed URL opens.
-        let isSecret = signature?.isPresigned ?? false || temporaryURL != nil
-        let target = isSecret ? head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") } : head.pathAndQuery
+        let target = details.hidesQuery ? head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") } : head.pathAndQuery
         let elapsed = (NIODeadline.now() - began).nanoseconds / 1_000_000
         var object: [UInt8]?
         if case .object(_, _, let name) = endpoint { object = PercentEncoding.encoded(name) }
         let fields: [[UInt8]?] = [
             facts.head.account, facts.head.container, Self.accessTime(now),
-            exchange.remoteAddress?.ipAddress.map { Array($0.utf8) }, s3?.caller?.arn ?? identity?.user,
-            transactionID, Array(accessOperation.utf8), object,
+            exchange.remoteAddress?.ipAddress.map { Array($0.utf8) }, call.principal ?? identity?.user,
+            transactionID, Array(accessOperation(details.subresource).utf8), object,
             Self.quoted(head.methodBytes + [32] + target + Array(" HTTP/1.\(head.minorVersion)".utf8)),
-            Array("\(status)".utf8), errorCode.map { Array($0.rawValue.utf8) },
+            Array("\(status)".utf8), details.errorCode.map { Array($0.utf8) },
             bytes > 0 ? Array("\(bytes)".utf8) : nil,
             objectSize.map { Array("\($0)".utf8) }, Array("\(elapsed)".utf8), nil,
             head.value(of: "referer").map { Self.quoted($0) }, head.value(of: "user-agent").map { Self.quoted($0) },
-            versionID, nil, signature.map { Array(($0.isVersion4 ? "SigV4" : "SigV2").utf8) }, nil,
-            signature.map { Array(($0.isPresigned ? "QueryString" : "AuthHeader").utf8) }, head.host, nil, nil, nil,
+            versionID, nil, details.signatureVersion.map { Array($0.utf8) }, nil,
+            details.authenticationType.map { Array($0.utf8) }, head.host, nil, nil, nil,
         ]
         return Array(fields.map { $0.flatMap { $0.isEmpty ? nil : $0 } ?? [UInt8(ascii: "-")] }.joined(separator: [32]))
             + [UInt8(ascii: "\n")]
@@ -61,10 +60,9 @@ extension GatewayRequest {
     }
 
     /// `REST.GET.OBJECT`
-    private var accessOperation: String {
+    private func accessOperation(_ part: String?) -> String {
         let method = String(decoding: head.methodBytes, as: UTF8.self)
         let isObject = if case .object = endpoint { true } else { false }
-        let part = s3.flatMap { S3Operation.part($0.parameters) }.map { "\($0)" }
         if isObject, head.method == .put, part == nil, head.first("x-amz-copy-source") != nil {
             return "REST.COPY.OBJECT"
         }

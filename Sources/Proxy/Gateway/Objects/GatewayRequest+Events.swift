@@ -8,10 +8,10 @@ extension GatewayRequest {
     /// The places of an object in a container, and who hears of what this request does with it.
     func target(_ object: [UInt8], in facts: ContainerFacts) -> ObjectTarget? {
         var target = facts.target(object, in: loop.cluster)
-        target?.isSuspended = s3 != nil && facts.hasVersions && facts.versioning == .off
+        target?.isSuspended = call.replacesNullVersion && facts.hasVersions && facts.versioning == .off
         target?.events = facts.events(
             by: EventSource.Origin(
-                principal: s3?.caller?.arn ?? identity?.user ?? Array("Anonymous".utf8),
+                principal: call.principal ?? identity?.user ?? Array("Anonymous".utf8),
                 address: exchange.remoteAddress?.ipAddress ?? "", requestID: transactionID))
         return target
     }

@@ -1,44 +1,18 @@
+import S3Protocol
 import Access
 import HTTPServer
 import NIOCore
-import S3Protocol
 import StorageWire
 
-/// COPY of an object, and PUT with `X-Copy-From`: the bytes go from replicas to replicas through here, never to the client.
-///
-/// Of a large object the copy has the bytes themselves; with `multipart-manifest=get` the manifest is copied, and its segments have to be there in the
-/// account that it goes to. Of a symbolic link the copy has what it leads to; with `symlink=get` it is such a link itself.
+/// Copies an object from replicas to replicas, never through the client. The copy of a large object or a symbolic
+/// link has the bytes that it stands for. Each API's subclass names the two ends, calls `open` and responds.
 class ObjectCopy: ObjectRequest {
-    private var read: ObjectRead?
+    private(set) var read: ObjectRead?
     private(set) var upload: ObjectUpload?
     private var stream: (any BodyStream)?
-    private var store: ManifestStore?
-    private var linkStore: SymlinkStore?
     /// Behind a symbolic link.
     private var linked: LinkedRead?
     private(set) var source: (name: ObjectName, object: ObjectHead, timestamp: Timestamp)?
-    /// What the copy is stored with, which the response shows.
-    private var storedMetadata: ObjectMetadata?
-
-    /// The source comes first: who may not read it, or finds nothing there, learns nothing of the destination.
-    override func run() {
-        guard case .object(let account, let container, let object) = endpoint else {
-            return fail(OperationError(.notFound))
-        }
-        do throws(OperationError) {
-            let here = ObjectName(account: account, container: container, object: object)
-            if head.method == .copy {
-                open(here, to: try ObjectName.destination(head, account: account, constraints: gateway.constraints))
-            } else {
-                guard let from = try ObjectName.source(head, account: account, constraints: gateway.constraints) else {
-                    return fail(OperationError(.invalid))
-                }
-                open(from, to: here)
-            }
-        } catch {
-            fail(error)
-        }
-    }
 
     override func disconnected(_ reason: DisconnectReason) {
         super.disconnected(reason)
@@ -50,10 +24,6 @@ class ObjectCopy: ObjectRequest {
         stream = nil
         upload?.cancel()
         upload = nil
-        store?.cancel()
-        store = nil
-        linkStore?.cancel()
-        linkStore = nil
         linked?.end()
         linked = nil
         read?.end()
@@ -136,50 +106,26 @@ class ObjectCopy: ObjectRequest {
         }
     }
 
-    private func copy(_ link: StoredType.Link, of object: ObjectHead, to destination: ObjectName) {
-        reach(destination, .write, length: 0) { [self] result in
-            do throws(OperationError) {
-                let target = try result.get()
-                let metadata = try metadata(of: object, keepsManifest: false)
-                let account = head.value(of: "x-symlink-target-account").map { PercentEncoding.decoded($0) }
-                let store = SymlinkStore(self, target, metadata, condition: nil) { [self] result in
-                    switch result {
-                    case .failure(let error): fail(error)
-                    case .success(let timestamp): created(timestamp, SymlinkStore.emptyETag)
-                    }
-                    finish()
-                }
-                linkStore = store
-                store.run(LinkRequest(copying: link, to: target, account: account))
-            } catch {
-                stop(error)
-            }
-        }
+    /// Copies a symbolic link itself, which is only reached with `ReadOptions.wantsLink`.
+    func copy(_ link: StoredType.Link, of object: ObjectHead, to destination: ObjectName) {
+        stop(OperationError(.notImplemented))
     }
 
-    private func copy(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
-        let wantsManifest = (try? parameters())?.value(of: "multipart-manifest")?.equals("get") ?? false
-        guard !wantsManifest || StoredType(object.contentType).whole?.upload == nil else {
-            return stop(
-                OperationError(
-                    .conflict, "This object's segments are deleted with it: copy it without multipart-manifest=get"))
-        }
-        if wantsManifest, object.isStaticManifest {
-            return admit(object.size, to: target) { [self] in copyManifest(object, reply, read, target) }
-        }
+    /// Copies the bytes that a reader of the object would get.
+    func copy(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
         view(object, reply, read) { [self] result in
             guard self.read != nil else { return }
             switch result {
             case .failure(let error): stop(error)
             case .success(let view):
                 guard let reply = unlocked(reply, of: object, read) else { return finish() }
-                copy(view, object, reply, target, keepsManifest: wantsManifest)
+                copy(view, object, reply, target, keepsManifest: call.readOptions(of: self).wantsManifest)
             }
         }
     }
 
     /// Goes on if quotas allow it: only now it is known how long the copy gets.
-    private func admit(_ length: Int64, to target: ObjectTarget, then: @escaping () -> Void) {
+    func admit(_ length: Int64, to target: ObjectTarget, then: @escaping () -> Void) {
         let name = ObjectName(account: target.account, container: target.container, object: target.object)
         reach(name, .write, length: length) { [self] result in
             guard read != nil else { return }
@@ -189,11 +135,11 @@ class ObjectCopy: ObjectRequest {
 
     /// The metadata of the copy.
     func metadata(of object: ObjectHead, keepsManifest: Bool) throws(OperationError) -> ObjectMetadata {
-        let metadata = try object.metadata.copied(
-            head, keepsManifest: keepsManifest, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
-        storedMetadata = metadata
-        return metadata
+        ObjectMetadata(contentType: Array(StoredType(object.contentType).visible))
     }
+
+    /// The part of the source to copy; `nil` for all of it.
+    func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? { nil }
 
     /// Is shown the bytes of the copy, in order.
     func note(_ bytes: ByteBuffer) {}
@@ -213,20 +159,6 @@ class ObjectCopy: ObjectRequest {
     /// Whether the source is as the request wants it.
     func allows(_ etag: [UInt8], _ timestamp: Timestamp) -> Bool {
         Preconditions(head).evaluate(etag: etag, timestamp: timestamp.ticks) == .proceed
-    }
-
-    /// What is asked for of the source: `part-number` or `Range`.
-    func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? {
-        if let part = view.part {
-            guard let range = part.range else { throw OperationError(.invalidRange) }
-            return range
-        }
-        guard let size = view.size else { return nil }
-        switch RangeHeader.resolve(head.value(of: "range"), size: size) {
-        case .whole: return nil
-        case .single(let range): return range
-        case .multiple, .unsatisfiable: throw OperationError(.invalidRange)
-        }
     }
 
     private func copy(
@@ -305,36 +237,6 @@ class ObjectCopy: ObjectRequest {
         }
     }
 
-    private func copyManifest(
-        _ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, _ target: ObjectTarget
-    ) {
-        read.gather(reply) { [self] bytes in
-            guard self.read != nil else { return }
-            guard let bytes, let manifest = ManifestRequest(stored: Array(bytes.readableBytesView)) else {
-                return stop(OperationError(.unavailable))
-            }
-            do throws(OperationError) {
-                let metadata = try metadata(of: object, keepsManifest: false)
-                var target = target
-                target.creation = .copy
-                let store = ManifestStore(self, target, metadata, expectedETag: nil, condition: nil) { [self] outcome in
-                    switch outcome {
-                    case .stored(let timestamp, let etag): created(timestamp, Preconditions.quoted(etag))
-                    case .failed(let error): fail(error)
-                    case .problems:
-                        let report = outcome.report.render(.text)
-                        fail(OperationError(.invalid, text: Array(report.readableBytesView)))
-                    }
-                    finish()
-                }
-                self.store = store
-                store.run(manifest)
-            } catch {
-                stop(error)
-            }
-        }
-    }
-
     private func answer(_ outcome: ObjectUpload.Outcome) {
         switch outcome {
         case .conditionFailed, .refused: contradicted()
@@ -345,21 +247,6 @@ class ObjectCopy: ObjectRequest {
         finish()
     }
 
-    /// - Parameter etag: as the header shows it.
-    func created(_ timestamp: Timestamp, _ etag: [UInt8]) {
-        var headers = headers(capacity: 640)
-        headers.append("Content-Type", "text/html; charset=UTF-8")
-        headers.append("Etag", bytes: etag)
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
-        headers.append("X-Timestamp", bytes: SwiftTimestamp.header(timestamp.ticks))
-        if let source {
-            let path = source.name.container + [UInt8(ascii: "/")] + source.name.object
-            headers.append("X-Copied-From", bytes: PercentEncoding.encoded(path))
-            headers.append("X-Copied-From-Account", bytes: PercentEncoding.encoded(source.name.account))
-            headers.append("X-Copied-From-Last-Modified", bytes: SwiftTimestamp.lastModified(source.timestamp.ticks))
-        }
-        for item in storedMetadata?.items ?? [] where !S3Item.isOne(item.name) { headers.append(item) }
-        if let deleteAt = storedMetadata?.deleteAt { headers.append("X-Delete-At", Int64(clamping: deleteAt)) }
-        respond(.created, headers)
-    }
+    /// Responds once the copy is durable.
+    func created(_ timestamp: Timestamp, _ etag: [UInt8]) { respond(.created, headers()) }
 }

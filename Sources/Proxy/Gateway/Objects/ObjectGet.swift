@@ -4,7 +4,7 @@ import HTTPServer
 import NIOCore
 import StorageWire
 
-/// GET and HEAD of an object.
+/// Reads an object and sends it. Each API's subclass renders the headers and the refusals.
 class ObjectGet: ObjectRequest {
     private var read: ObjectRead?
     /// Behind a symbolic link.
@@ -184,24 +184,23 @@ class ObjectGet: ObjectRequest {
     ///
     /// - Parameter size: of the object.
     func decline(_ status: HTTPStatus, _ headers: ResponseHeaders, size: UInt64?) {
-        respond(status, headers, body: ByteBuffer(bytes: SwiftErrorBody.html(Int(status.rawValue))))
+        respond(status, headers)
         finish()
     }
 
     /// There are not so many parts.
-    func declinePart(_ headers: ResponseHeaders) {
-        let text = head.method == .head ? "" : "The requested part number is not satisfiable"
-        respond(.rangeNotSatisfiable, headers, body: ByteBuffer(string: text))
-        finish()
-    }
+    func declinePart(_ headers: ResponseHeaders) { decline(.rangeNotSatisfiable, headers, size: nil) }
 
-    /// Of the header that tells how many parts a large object has.
-    var partCountName: StaticString { "X-Parts-Count" }
+    /// Adds the number of parts of a large object.
+    func add(partCount: Int, to headers: inout ResponseHeaders) {}
+
+    /// The headers that describe the object.
+    func headers(of object: ObjectHead, _ view: ObjectView, timestamp: Timestamp) -> ResponseHeaders { headers() }
 
     private func answer(_ part: ObjectView.Part, _ view: ObjectView, _ reply: ObjectReply, _ headers: ResponseHeaders) {
         var headers = headers
         let size = view.size ?? 0
-        if part.count > 0 { headers.append(partCountName, part.count) }
+        if part.count > 0 { add(partCount: part.count, to: &headers) }
         guard let range = part.range else {
             headers.append("Content-Range", bytes: RangeHeader.unsatisfiedContentRange(size: size))
             return declinePart(headers)

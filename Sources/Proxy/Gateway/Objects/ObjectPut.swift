@@ -4,7 +4,7 @@ import HTTPServer
 import NIOCore
 import StorageWire
 
-/// PUT of an object.
+/// Streams a request body into an object. Each API's subclass parses the headers, calls `begin` and responds.
 class ObjectPut: ObjectRequest {
     private var upload: ObjectUpload?
     private var probe: ObjectRead?
@@ -12,26 +12,6 @@ class ObjectPut: ObjectRequest {
     private var hasEnded = false
     private var early: ByteBuffer?
     private var received: UInt64 = 0
-    private var givenETag: [UInt8]?
-
-    override func run() {
-        guard let target = target() else { return }
-        do throws(OperationError) {
-            let length = try BodyLength(head, constraints: gateway.constraints)
-            let metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
-            if let etag = head.value(of: "etag"), !etag.isEmpty {
-                givenETag = Preconditions.unquoted(etag).map(ASCII.lower)
-            }
-            if signedTime == nil, try Preconditions(head).requiresAbsence() {
-                probe(target, length, metadata) { [self] in $0.flatMap { live($0) } == nil }
-            } else {
-                begin(target, length, metadata, condition: nil)
-            }
-        } catch {
-            fail(error)
-        }
-    }
 
     override func body(_ chunk: ByteBuffer) {
         received += UInt64(chunk.readableBytes)
@@ -81,10 +61,10 @@ class ObjectPut: ObjectRequest {
     }
 
     /// The object is not as it has to be.
-    func contradicted() { fail(contradiction) }
+    func contradicted() { fail(OperationError(.preconditionFailed)) }
 
     /// Whether the body, by its MD5 of 16 bytes, is what was to be sent.
-    func accepts(_ etag: [UInt8]) -> Bool { givenETag.map { $0 == ByteText.hex(etag) } ?? true }
+    func accepts(_ etag: [UInt8]) -> Bool { true }
 
     /// The metadata with what is only known when the body is whole.
     func amended(_ metadata: ObjectMetadata) -> ObjectMetadata { metadata }
@@ -131,14 +111,8 @@ class ObjectPut: ObjectRequest {
     /// `accepts` said no.
     func refused() { fail(OperationError(.checksumMismatch)) }
 
-    func stored(_ timestamp: Timestamp, _ etag: [UInt8], _ size: Int64) {
-        var headers = headers()
-        headers.append("Content-Type", "text/html; charset=UTF-8")
-        headers.append("Etag", bytes: ByteText.hex(etag))
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
-        headers.append("X-Timestamp", bytes: SwiftTimestamp.header(timestamp.ticks))
-        respond(.created, headers)
-    }
+    /// Responds once the object is durable.
+    func stored(_ timestamp: Timestamp, _ etag: [UInt8], _ size: Int64) { respond(.created, headers()) }
 
     /// Gives up, with this error as the answer: nothing of the body becomes visible.
     func giveUp(_ answer: () -> Void) {

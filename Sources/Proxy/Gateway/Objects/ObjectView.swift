@@ -59,14 +59,13 @@ extension ObjectRequest {
         let isStatic = object.isStaticManifest
         guard isStatic || object.dynamicManifest != nil else { return then(.success(ObjectView(object))) }
         do throws(OperationError) {
-            let parameters = try parameters()
-            if parameters.value(of: "multipart-manifest")?.equals("get") ?? false {
+            let options = call.readOptions(of: self)
+            if options.wantsManifest {
                 guard isStatic else { return then(.success(ObjectView(object))) }
-                let isRaw = parameters.value(of: "format")?.equals("raw") ?? false
-                return manifestView(object, reply, read, isRaw: isRaw, then: then)
+                return manifestView(object, reply, read, isRaw: options.isRaw, then: then)
             }
             if isStatic {
-                return staticView(object, reply, read, part: try partNumber(parameters), then: then)
+                return staticView(object, reply, read, part: try partNumber(options), then: then)
             }
             dynamicView(object, then: then)
         } catch {
@@ -74,8 +73,8 @@ extension ObjectRequest {
         }
     }
 
-    private func partNumber(_ parameters: QueryParameters) throws(OperationError) -> Int? {
-        guard let text = parameters.value(of: "part-number") else { return nil }
+    private func partNumber(_ options: ReadOptions) throws(OperationError) -> Int? {
+        guard let text = options.partNumber else { return nil }
         guard let number = text.signedDecimal, number > 0 else {
             throw OperationError(.invalid, "Part number must be an integer greater than 0")
         }
@@ -86,12 +85,12 @@ extension ObjectRequest {
     }
 
     /// Whether a symbolic link itself is meant, and not what it leads to.
-    var wantsLink: Bool { (try? parameters())?.value(of: "symlink")?.equals("get") ?? false }
+    var wantsLink: Bool { call.readOptions(of: self).wantsLink }
 
     /// Whether HEAD needs the body of a manifest too.
     var needsManifest: Bool {
-        guard let parameters = try? parameters() else { return false }
-        return parameters.contains("part-number") || parameters.value(of: "format")?.equals("raw") ?? false
+        let options = call.readOptions(of: self)
+        return options.partNumber != nil || options.isRaw
     }
 
     private static let damagedManifest = StorageFailure(.corrupt, "a manifest can't be read")

@@ -13,7 +13,7 @@ extension GatewayRequest {
         var facts: ContainerFacts?
     }
 
-    /// Runs the request if the caller may do `action` on what the path names.
+    /// Lets the request go on if the caller may do `action` on what the path names.
     func authorize(_ action: Authorization.Action) {
         guard let account else { return run() }
         let target: Authorization.Target =
@@ -22,7 +22,7 @@ extension GatewayRequest {
             case .container: .container
             case .account, .info, .healthcheck, .auth: .account
             }
-        if s3?.isLetIn ?? false { return decided(.allow(owner: true), needsFacts: target == .object) }
+        if call.isAllowedByPolicy { return decided(.allow(owner: true), needsFacts: target == .object) }
         let manages = target == .account && (head.method == .put || head.method == .delete)
         let question = Authorization.Question(
             action: action, target: target, managesAccount: manages, account: account,
@@ -31,8 +31,8 @@ extension GatewayRequest {
             switch result {
             case .failure(let failure): fail(failure)
             case .success(let judgement):
-                // The S3 API has found the bucket of an object already.
-                if judgement.facts != nil || s3 == nil || target != .object { facts = judgement.facts }
+                // The API may have found the container of an object already.
+                if judgement.facts != nil || target != .object { facts = judgement.facts }
                 decided(judgement.decision, needsFacts: target == .object)
             }
         }
@@ -56,7 +56,7 @@ extension GatewayRequest {
                 then(error.map { .failure($0) } ?? target)
             }
         }
-        askPolicy(of: place, action) { [self] result in
+        call.consultPolicies(on: place, action, for: self) { [self] result in
             if let result { return reached(result) }
             let question = Authorization.Question(
                 action: action, target: .object, account: place.account, referrer: head.value(of: "referer"))
@@ -92,29 +92,6 @@ extension GatewayRequest {
                 }
             }
         }
-    }
-
-    func verifiedIdentity() -> Identity? {
-        if let s3 { return s3.identity }
-        let now = gateway.now()
-        func verify(_ header: KnownHeader) -> Identity?? {
-            head.withFirst(header) { bytes in bytes.map { gateway.users.verify($0, now: now) } }
-        }
-        let own = (verify(.authToken) ?? verify(.storageToken)) ?? nil
-        let identity = own ?? Gateway.tokenPair(of: head).flatMap { gateway.users.verify($0.text, now: now) }
-        return identity.flatMap { isAllowed($0) ? $0 : nil }
-    }
-
-    /// Whether somebody may ask for this at all whose credential is good for some requests only. Those that are about more than their path says are none of them.
-    private func isAllowed(_ identity: Identity) -> Bool {
-        guard let rules = identity.allowedRequests else { return true }
-        let parameters = (try? QueryParameters(head)) ?? QueryParameters()
-        let isAboutMore =
-            head.method == .copy || head.contains(.copyFrom) || parameters.contains("bulk-delete")
-            || parameters.contains("extract-archive") || parameters.contains("multipart-manifest")
-        let path = PercentEncoding.decoded(head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") })
-        return !isAboutMore
-            && rules.contains { $0.allows("object-store", method: head.methodBytes, path: path) }
     }
 
     /// Whether the account is one that a service keeps for somebody, and the service is there.
@@ -156,7 +133,7 @@ extension GatewayRequest {
                 if case .allow = byContainer {
                     return then(.success(Judgement(decision: byContainer, facts: facts)))
                 }
-                if isGranted(question, facts) {
+                if call.grants(question, facts, to: self) {
                     return then(.success(Judgement(decision: .allow(owner: false), facts: facts)))
                 }
                 isGrantedByName(question, facts) { [self] result in
@@ -191,21 +168,21 @@ extension GatewayRequest {
     }
 
     private func decided(_ decision: Authorization, needsFacts: Bool) {
-        if decision == .unauthenticated || decision == .forbidden, asksObject() { return proceed() }
+        if decision == .unauthenticated || decision == .forbidden, asksObject() { return proceed(after: .authorize) }
         switch decision {
         case .unauthenticated: fail(OperationError(.unauthenticated))
         case .forbidden: fail(OperationError(.forbidden))
         case .allow(let owner):
             isOwner = owner
             // Whoever may write by the container's access list is bound to quotas as others are.
-            guard let account, let container, facts == nil else { return needsFacts ? admit() : proceed() }
+            guard let account, let container, facts == nil else { return proceed(after: .authorize) }
             guard needsFacts else {
                 return checkAccount(account, mayBeUncertain: mayGoOnUncertain) { [self] result in
                     switch result {
                     case .failure(let failure): fail(failure)
                     case .success(let standing):
                         isAccountUncertain = !standing.isCertain
-                        if standing.isUsable { proceed() } else { fail(OperationError(.notFound)) }
+                        if standing.isUsable { proceed(after: .authorize) } else { fail(OperationError(.notFound)) }
                     }
                 }
             }
@@ -214,16 +191,10 @@ extension GatewayRequest {
                 case .failure(let failure): fail(failure)
                 case .success(let facts):
                     self.facts = facts
-                    admit()
+                    proceed(after: .authorize)
                 }
             }
         }
-    }
-
-    /// Runs the request, unless the client has gone while its rights were looked up: nobody would end what it begins.
-    func proceed() {
-        guard !isGone else { return }
-        if let limits = loop.settings?.rateLimits { runInTurn(limits) } else { run() }
     }
 
     /// What was found out at the beginning of a request counts for so long without another look.
@@ -242,7 +213,7 @@ extension GatewayRequest {
     /// The same for who answers himself.
     func compareFacts(then: @escaping (StorageFailure?) -> Void) {
         guard NIODeadline.now() - began > Self.quickBody else { return then(nil) }
-        if let signer = s3?.signer, !gateway.users.isUnchanged(signer, now: gateway.now()) {
+        if call.hasStaleCredentials(gateway) {
             return then(StorageFailure(.busy, "the key or the rights of the user have changed during the request"))
         }
         guard let known = facts?.head else { return then(nil) }
@@ -343,5 +314,16 @@ extension GatewayRequest {
                 }
             }
         }
+    }
+}
+
+/// What a signature opens, whoever it is shown by.
+struct Pass: Equatable {
+    var account: [UInt8]
+    /// `nil` for all of the account: it was signed with one of the account's keys.
+    var container: [UInt8]?
+
+    func opens(_ account: [UInt8], _ container: [UInt8]?) -> Bool {
+        account == self.account && (self.container == nil || self.container == container)
     }
 }

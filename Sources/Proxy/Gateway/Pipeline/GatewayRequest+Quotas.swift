@@ -7,14 +7,14 @@ import StorageWire
 /// The counts are those of a moment before, and nobody knows how long a chunked body gets: a quota may be passed by what is
 /// under way at the same time, as with OpenStack Swift.
 extension GatewayRequest {
-    /// Runs the request, unless it would make more than the quotas allow.
-    func admit() {
+    /// Lets the request go on, unless it would make more than the quotas allow.
+    func checkQuotas() {
         guard head.method == .put, let facts, facts.hasPreparation, case .object(_, _, let object) = endpoint else {
-            return proceed()
+            return proceed(after: .quota)
         }
         exchange.pauseBody()
         prepare(facts, object: object, length: UInt64(clamping: head.contentLength ?? 0)) { [self] error in
-            if let error { fail(error) } else { proceed() }
+            if let error { fail(error) } else { proceed(after: .quota) }
         }
     }
 
@@ -24,7 +24,7 @@ extension GatewayRequest {
     ) {
         func archive() {
             // A part replaces nothing: the completion of its upload does.
-            guard case .archived(let container, _) = facts.versioning, s3?.parameters.contains("uploadId") != true
+            guard case .archived(let container, _) = facts.versioning, !call.isAboutPart
             else { return then(nil) }
             guard let target = facts.target(object, in: loop.cluster) else { return then(OperationError(.unavailable)) }
             ArchivedVersions(loop, target, container).keep(then: then)

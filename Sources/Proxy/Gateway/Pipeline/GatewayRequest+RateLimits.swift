@@ -5,12 +5,16 @@ import StorageWire
 
 /// Waiting for one's turn where operators limit how often something may be done.
 extension GatewayRequest {
-    /// Runs the request when it is its turn, or answers 498.
-    func runInTurn(_ limits: RateLimits) {
-        guard let subject = limitedSubject else { return run() }
+    /// Lets the request go on when it is its turn, or refuses it.
+    func limitRate() {
+        // The client may have gone while its rights were looked up: nobody would end what the handler begins.
+        guard !isGone else { return }
+        guard let limits = loop.settings?.rateLimits, let subject = limitedSubject else {
+            return proceed(after: .rateLimit)
+        }
         if head.method == .put, case .object = endpoint { exchange.pauseBody() }
         waitForTurn(subject, limits) { [self] error in
-            if let error { fail(error) } else if !isGone { run() }
+            if let error { fail(error) } else if !isGone { proceed(after: .rateLimit) }
         }
     }
 

@@ -29,3 +29,35 @@ extension GatewayRequest {
         return head.value(of: "x-open-expired")?.isTrueValue ?? false
     }
 }
+
+extension ProxySettings {
+    /// Why a request is not even begun; `nil` for nearly all.
+    func refusal(of request: GatewayRequest) -> OperationError? {
+        guard let account = request.writtenAccount else { return nil }
+        if let rateLimits, rateLimits.denies(account) || rateLimits.denies(request.account ?? []) {
+            return RateLimits.denial
+        }
+        if let readOnly, readOnly.refuses(request.head.method, to: account, isBulkDelete: request.deletesInBulk) {
+            return ReadOnlyMode.refusal
+        }
+        return nameCheck.flatMap { check in request.madePath.flatMap { check.refusal(of: $0) } }
+    }
+}
+
+extension GatewayRequest {
+    /// That of the path, or where a COPY goes.
+    fileprivate var writtenAccount: [UInt8]? { copyDestination?.account ?? account }
+
+    /// The path of what a PUT or COPY makes, decoded.
+    fileprivate var madePath: [UInt8]? {
+        if let copyDestination { return copyDestination.path }
+        guard head.method == .put, let account else { return nil }
+        let slash = [UInt8(ascii: "/")]
+        var path = Array("/v1/".utf8) + account
+        if let container { path += slash + container }
+        if case .object(_, _, let object) = endpoint { path += slash + object }
+        return path
+    }
+
+    private var copyDestination: ObjectName? { call.copyDestination(of: self) }
+}

@@ -29,7 +29,6 @@ package final class ProxyLoop {
     let smallDigests: SmallDigests
     /// Brings events of buckets to who wants them.
     let courier: EventCourier
-    let signers = KnownSigners()
     private var containerHashes = ContainerHashes()
 
     package init(

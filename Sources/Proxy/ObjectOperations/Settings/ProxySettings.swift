@@ -1,6 +1,5 @@
 package import AMQP
 package import Access
-import HTTPServer
 
 /// What operators have set, as requests need it. Event loops have none while everything is as by default.
 ///
@@ -87,18 +86,6 @@ package final class ProxySettings: Sendable {
         notifications = try NotificationTargets(values)
     }
 
-    /// Why a request is not even begun; `nil` for nearly all.
-    func refusal(of request: GatewayRequest) -> OperationError? {
-        guard let account = request.writtenAccount else { return nil }
-        if let rateLimits, rateLimits.denies(account) || rateLimits.denies(request.account ?? []) {
-            return RateLimits.denial
-        }
-        if let readOnly, readOnly.refuses(request.head.method, to: account, isBulkDelete: request is BulkDelete) {
-            return ReadOnlyMode.refusal
-        }
-        return nameCheck.flatMap { check in request.madePath.flatMap { check.refusal(of: $0) } }
-    }
-
     /// `/crossdomain.xml`, for browsers' plug-ins.
     var crossDomainPolicy: [UInt8]? {
         guard !crossDomain.isEmpty else { return nil }
@@ -119,26 +106,5 @@ package final class ProxySettings: Sendable {
             readOnly?.isForAll ?? false ? "\"read_only\":{}" : nil, rateLimits?.info, hostNames?.info, nameCheck?.info,
             sync?.info, crossDomain.isEmpty ? nil : "\"crossdomain\":{}",
         ].compactMap { $0 }
-    }
-}
-
-extension GatewayRequest {
-    /// That of the path, or where a COPY goes.
-    fileprivate var writtenAccount: [UInt8]? { copyDestination?.account ?? account }
-
-    /// The path of what a PUT or COPY makes, decoded.
-    fileprivate var madePath: [UInt8]? {
-        if let copyDestination { return copyDestination.path }
-        guard head.method == .put, let account else { return nil }
-        let slash = [UInt8(ascii: "/")]
-        var path = Array("/v1/".utf8) + account
-        if let container { path += slash + container }
-        if case .object(_, _, let object) = endpoint { path += slash + object }
-        return path
-    }
-
-    private var copyDestination: ObjectName? {
-        guard head.method == .copy, let account else { return nil }
-        return try? ObjectName.destination(head, account: account, constraints: gateway.constraints)
     }
 }

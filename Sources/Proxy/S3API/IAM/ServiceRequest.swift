@@ -70,10 +70,10 @@ final class ServiceRequest: WholeBodyRequest {
             let text = Array(body.readableBytesView)
             do throws(S3Error) {
                 let signature = try S3Signature(SignableRequest(head), body: text, now: gateway.now())
-                try s3?.identify(by: signature, token: head.value(of: "x-amz-security-token"), gateway)
+                try s3.identify(by: signature, token: head.value(of: "x-amz-security-token"), gateway)
                 service = signature.scope?.service ?? .iam
             } catch { throw ServiceError(error) }
-            identity = s3?.identity
+            identity = s3.identity
             guard let fields = try? QueryParameters(parsing: text) else { throw .invalid("Too many parameters.") }
             self.fields = fields
             action = self["Action"]
@@ -120,7 +120,7 @@ final class ServiceRequest: WholeBodyRequest {
 
     var signer: Signer {
         get throws(ServiceError) {
-            guard let signer = s3?.signer else { throw .accessDenied }
+            guard let signer = s3.signer else { throw .accessDenied }
             return signer
         }
     }
@@ -146,7 +146,7 @@ final class ServiceRequest: WholeBodyRequest {
 
     /// Refuses what the sender may not do: he owns the account, or a policy allows it.
     func allow(on resource: [UInt8]) throws(ServiceError) {
-        switch s3?.policies?.judge(question(on: resource, by: s3?.caller)) ?? .silent {
+        switch s3.policies?.judge(question(on: resource, by: s3.caller)) ?? .silent {
         case .allowed: return
         case .denied: throw .accessDenied
         case .silent:

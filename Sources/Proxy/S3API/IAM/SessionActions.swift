@@ -94,11 +94,11 @@ extension ServiceRequest {
     }
 
     private func isTrusted(by role: UserFile.User) -> Bool {
-        guard var caller = s3?.caller, let trust = try? TrustPolicy(stored: role.terms?.trust ?? []) else {
+        guard var caller = s3.caller, let trust = try? TrustPolicy(stored: role.terms?.trust ?? []) else {
             return false
         }
         if let problem = trust.problem { UserPolicies.report(problem, of: role.arn, to: gateway.logger) }
-        let own = s3?.policies?.judge(question(on: role.arn, by: caller))
+        let own = s3.policies?.judge(question(on: role.arn, by: caller))
         // Whose account is trusted is so himself if that lets him.
         if own == .allowed { caller.accounts.append(caller.home) }
         return own != .denied && trust.judge(question(on: role.arn, by: caller)) == .allowed

@@ -11,6 +11,8 @@ final class BulkDelete: WholeBodyRequest {
         return min(16 << 20, gateway.constraints.maxDeletesPerRequest * 3 * name)
     }
 
+    override var deletesInBulk: Bool { true }
+
     private var format = ListingFormat.text
 
     override func run() {

@@ -5,13 +5,16 @@ import StorageWire
 
 /// GET and HEAD for browsers: where the container is a website, folders have an index or a listing, and errors have pages.
 ///
-/// Everything else is answered as by `ObjectGet` and `ContainerRead`.
-final class SiteGet: ObjectGet {
+/// Everything else is answered as by `SwiftObjectGet` and `ContainerRead`.
+final class SiteGet: SwiftObjectGet {
     /// Nobody signs in with a browser, and who has a token may ask for the website.
     static func isMeant(by head: RequestHead) -> Bool {
         if !head.contains(.authToken), !head.contains(.storageToken) { return true }
         return head.value(of: "x-web-mode")?[...].isTrueValue ?? false
     }
+
+    /// The path as the client knows it, where its host names the account or the container: that of `head` has them.
+    var requestedPath: [UInt8]?
 
     override var mayGoOnUncertain: Bool { object == nil }
 
@@ -43,7 +46,7 @@ final class SiteGet: ObjectGet {
                     // Signatures are for objects, and for what a website shows of them.
                     guard temporaryURL == nil else { return fail(TemporaryURL.invalid) }
                     self.facts = nil
-                    return authorize(.read)
+                    return enterPipeline(for: .read)
                 }
                 guard path.last != UInt8(ascii: "/") else { return showFolder([]) }
                 // Who may see nothing of it does not hear that it is there.

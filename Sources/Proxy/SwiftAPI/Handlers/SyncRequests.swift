@@ -55,7 +55,7 @@ extension GatewayRequest {
         return switch head.method {
         case .head: SyncedHead.self
         case .put where head.first("x-static-large-object")?.isTrueValue ?? false: SyncedManifestPut.self
-        case .put: head.first("x-symlink-target") == nil ? ObjectPut.self : SymlinkPut.self
+        case .put: head.first("x-symlink-target") == nil ? SwiftObjectPut.self : SymlinkPut.self
         case .post: ObjectPost.self
         case .delete: ObjectDelete.self
         case .get, .copy, .options, .patch, .trace, .connect, .other: GatewayRequest.self
@@ -112,7 +112,7 @@ final class SyncedHead: ObjectRequest {
             case .missing: fail(OperationError(.notFound))
             case .unavailable(let failure): fail(failure)
             case .found(let reply, let object):
-                respond(.ok, headers(of: object, ObjectView(object), timestamp: reply.timestamp))
+                respond(.ok, swiftHeaders(of: object, ObjectView(object), timestamp: reply.timestamp))
             }
         }
     }

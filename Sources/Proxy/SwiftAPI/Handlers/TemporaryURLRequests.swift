@@ -3,17 +3,6 @@ import HTTPServer
 import NIOCore
 import StorageWire
 
-/// What a signature opens, whoever it is shown by.
-struct Pass: Equatable {
-    var account: [UInt8]
-    /// `nil` for all of the account: it was signed with one of the account's keys.
-    var container: [UInt8]?
-
-    func opens(_ account: [UInt8], _ container: [UInt8]?) -> Bool {
-        account == self.account && (self.container == nil || self.container == container)
-    }
-}
-
 /// A key that users have left with their account or a container, to sign with.
 struct SigningKey: Equatable {
     var key: [UInt8]
@@ -31,7 +20,7 @@ extension GatewayRequest {
                 let key = keys.first { url.isSigned(by: $0.key, method: head.method, name) }
                 guard let key else { return fail(TemporaryURL.invalid) }
                 pass = key.pass
-                temporaryURL = url
+                call = SwiftCall(temporaryURL: url)
                 let forbidden = TemporaryURL.forbiddenHeaders.first { head.value(of: $0) != nil }
                 if let forbidden, head.method != .get, head.method != .head {
                     let header = MetadataName.canonical(Array("\(forbidden)".utf8))

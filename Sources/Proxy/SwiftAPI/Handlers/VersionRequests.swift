@@ -4,46 +4,11 @@ import NIOCore
 import StorageWire
 
 extension ObjectRequest {
-    /// What `version-id` names: `nil` without it.
-    private func wantedVersion() throws(OperationError) -> VersionChoice? {
-        guard let text = try parameters().value(of: "version-id"), !text.isEmpty else { return nil }
-        if text.equals("null") { return .unversioned }
-        guard let id = VersionID(parsing: text) else { throw OperationError(.invalid, "Invalid version parameter") }
-        return .version(id)
-    }
-
-    /// The version of an object that the request is about, the object itself when none is named; answers the request when it may not be had.
-    func wantedVersion(of target: ObjectTarget) -> ObjectTarget? {
-        do throws(OperationError) {
-            guard case .version(let id) = try wantedVersion() else { return target }
-            try checkVersions(of: target.account)
-            return target.version(id)
-        } catch {
-            fail(error)
-            return nil
-        }
-    }
-
-    /// Whether only what is no version will do.
-    var wantsUnversioned: Bool { (try? wantedVersion()) == .unversioned }
-
-    /// Versions are the owner's, whoever else may read the current one.
-    private func checkVersions(of account: [UInt8]) throws(OperationError) {
-        let question = Authorization.Question(action: .read, target: .object, account: account)
-        // Of a copy, `isOwner` may be about the destination.
-        let isLetIn =
-            isOwner && account == self.account && s3?.isLetIn != true
-            || s3?.alsoAllowed.contains("GetObjectVersion") ?? false
-        guard isLetIn || Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true) else {
-            throw OperationError(identity == nil ? .unauthenticated : .forbidden)
-        }
-    }
-
     /// For handlers of requests with `version-id`.
     fileprivate func choice() -> (ObjectTarget, VersionChoice)? {
         guard let target = target() else { return nil }
         do throws(OperationError) {
-            let choice = try wantedVersion() ?? .unversioned
+            let choice = try call.sourceVersion(of: self) ?? .unversioned
             if case .version = choice {
                 guard facts?.hasVersions ?? false else {
                     throw OperationError(.invalid, "version-aware operations require that the container is versioned")
@@ -59,7 +24,7 @@ extension ObjectRequest {
 }
 
 /// GET and HEAD with `version-id`.
-final class VersionGet: ObjectGet {
+final class VersionGet: SwiftObjectGet {
     override func run() {
         guard let (target, choice) = choice() else { return }
         switch choice {

@@ -1,0 +1,66 @@
+import Access
+import HTTPServer
+import NIOCore
+import StorageWire
+
+/// POST: new metadata for an object.
+final class ObjectPost: ObjectRequest {
+    override func run() {
+        guard let target = target() else { return }
+        guard head.value(of: "x-symlink-target") == nil else {
+            return fail(OperationError(.invalid, "A PUT request is required to set a symlink target"))
+        }
+        do throws(OperationError) {
+            update(target, try ObjectHeaders(head, now: loop.timestamps.wallTicks(), constraints: gateway.constraints))
+        } catch {
+            fail(error)
+        }
+    }
+
+    private func update(_ target: ObjectTarget, _ given: ObjectHeaders) {
+        var link: StoredType.Link?
+        var version: VersionID?
+        var isLocked = false
+        ObjectChanges.update(
+            loop, target, at: signedTime,
+            change: { [self] reply in
+                guard let object = live(reply) else { return nil }
+                link = object.link
+                version = object.currentVersion
+                // What is locked does not expire.
+                isLocked = given.deleteAt != nil && ObjectRemoval.isLocked(object, target, false, loop)
+                guard !isLocked else { return nil }
+                var metadata = object.metadata.posted(given)
+                if version != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
+                return object.with(metadata)
+            },
+            completion: { [self] outcome in
+                switch outcome {
+                case .missing: fail(isLocked ? ObjectRemoval.locked : OperationError(.notFound))
+                case .unavailable(let failure): fail(failure)
+                case .stored:
+                    if let version {
+                        // The expiry belongs to the name. The version gets the rest, and stays when the name expires.
+                        var lasting = given
+                        lasting.deleteAt = nil
+                        return update(target.version(version), lasting)
+                    }
+                    if let link { return redirect(along: link, from: target.account) }
+                    var headers = headers()
+                    headers.append("Content-Type", "text/html; charset=UTF-8")
+                    respond(.accepted, headers, body: ByteBuffer(bytes: SwiftErrorBody.html(202)))
+                }
+            })
+    }
+
+    /// The link has the metadata now, which may not be what the client wanted.
+    private func redirect(along link: StoredType.Link, from account: [UInt8]) {
+        var headers = headers()
+        headers.append("Content-Type", "text/html; charset=UTF-8")
+        headers.append("Location", bytes: link.location(from: account))
+        if let etag = link.etag { headers.append("X-Symlink-Target-Etag", bytes: etag) }
+        let text =
+            "The requested POST was applied to a symlink. POST directly to the target to apply requested metadata."
+        respond(.temporaryRedirect, headers, body: ByteBuffer(string: text))
+    }
+}
