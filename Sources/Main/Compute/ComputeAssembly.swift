@@ -1,4 +1,5 @@
 import Compute
+import ComputeHost
 import Daemon
 import HostNetwork
 import Hypervisor
@@ -24,9 +25,11 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         var sampler: PeriodicTask?
         do {
             let driver = try HypervisorAssembly.makeDriver(context)
+            let channel = GuestChannel(credentials: try context.directory.open().wireCredentials())
             let configuration = ComputeConfiguration(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
                 address: context.address, driver: driver,
+                channel: { try channel.exchange($0, with: $1, at: $2, seconds: $3) },
                 service: { context.service($0) }, caller: context.caller, bus: { events.bus },
                 publish: events.publish, work: { jobs.submit(for: $0, $1) })
             let compute = try ComputeService(configuration, logger: context.logger)

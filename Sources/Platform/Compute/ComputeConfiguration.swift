@@ -5,6 +5,10 @@ package import PlatformKit
 
 /// What the compute service needs from the node that it runs on.
 package struct ComputeConfiguration: Sendable {
+    /// Sends a request to a guest on the host with this address, and returns the response with the same `id`.
+    package typealias Channel =
+        @Sendable (_ request: JSONValue, _ guest: String, _ address: String, _ seconds: Int) throws -> JSONValue
+
     /// The path or URL of the database.
     let database: String
     let nodeID: String
@@ -13,6 +17,7 @@ package struct ComputeConfiguration: Sendable {
     let address: String
     /// `nil` on a node that runs no guests.
     let driver: (any HypervisorDriver)?
+    let channel: Channel
     /// Another service by name, if it runs.
     let service: @Sendable (_ name: String) -> LocalService?
     let caller: @Sendable (_ token: String) throws -> Caller?
@@ -23,7 +28,7 @@ package struct ComputeConfiguration: Sendable {
 
     package init(
         database: String, nodeID: String, hostName: String, address: String, driver: (any HypervisorDriver)?,
-        service: @escaping @Sendable (_ name: String) -> LocalService?,
+        channel: @escaping Channel, service: @escaping @Sendable (_ name: String) -> LocalService?,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?, bus: @escaping @Sendable () -> any MessageBus,
         publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork
     ) {
@@ -32,6 +37,7 @@ package struct ComputeConfiguration: Sendable {
         self.hostName = hostName
         self.address = address
         self.driver = driver
+        self.channel = channel
         self.service = service
         self.caller = caller
         self.bus = bus

@@ -13,7 +13,7 @@ struct Routes {
             GroupHandlers(context: context).routes, HostHandlers(context: context).routes,
             AggregateHandlers(context: context).routes, QuotaHandlers(context: context).routes,
             UsageReports(context: context).routes, LegacyHostHandlers(context: context).routes,
-            StorageProxies(context: context).routes,
+            StorageProxies(context: context).routes, ChannelHandlers(context: context).routes,
             NetworkProxies(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
         ]

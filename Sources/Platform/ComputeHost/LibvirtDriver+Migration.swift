@@ -122,6 +122,10 @@ extension LibvirtDriver {
             if request.verb == .vnc { return .connected(try domain.openGraphics()) }
             let sockets = try SocketDirectory(directory(guest).path)
             return .path(sockets.path(of: "serial"), in: sockets)
+        case .channel:
+            guard current.phase != .off else { throw HypervisorError.wrongState(.shutOff) }
+            let sockets = try SocketDirectory(directory(guest).path)
+            return .path(sockets.path(of: "channel"), in: sockets)
         case .expect:
             guard arguments.count == 2, let startedAt = Int(arguments[1]), startedAt >= 0 else { break }
             try change(guest) { record, _ in

@@ -10,6 +10,7 @@ struct DomainXML {
         "hw_disk_bus": ["virtio", "scsi", "sata", "ide"], "hw_cdrom_bus": ["scsi", "sata", "ide"],
         "hw_vif_model": ["virtio", "e1000", "e1000e", "rtl8139"], "hw_video_model": ["vga", "virtio", "cirrus"],
         "hw_machine_type": ["pc", "q35"], "hw_firmware_type": ["bios"], "hw_architecture": ["x86_64", "i686"],
+        "hw_guest_channel": ["false", "true"],
     ]
     private static let limitNames = ["total", "read", "write"].flatMap { ["\($0)_bytes_sec", "\($0)_iops_sec"] }
     /// On q35, each device takes a root port, and those for later ones must exist from the start.
@@ -108,7 +109,7 @@ struct DomainXML {
             \(controllers)\(disks)\(interfaces.joined())
             <serial type='unix'><source mode='bind' path='\(path("serial"))'/>
             <log file='\(path("console.log"))' append='on'/></serial>
-            <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>
+            <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>\(channel)
             <graphics type='vnc'><listen type='none'/></graphics>
             <video><model type='\(property("hw_video_model"))'/></video><input type='tablet' bus='virtio'/>
             <controller type='usb' model='none'/><memballoon model='none'/>
@@ -125,6 +126,12 @@ struct DomainXML {
         let arguments = guest.imageProperties["os_command_line"] ?? "root=/dev/vda console=tty0 console=ttyS0"
         return "<kernel>\(path("boot-\(kernel.imageID)"))</kernel><cmdline>\(Self.escaped(arguments))</cmdline>"
             + (guest.ramdisk.map { "<initrd>\(path("boot-\($0.imageID)"))</initrd>" } ?? "")
+    }
+
+    private var channel: String {
+        guard property("hw_guest_channel") == "true" else { return "" }
+        return "<channel type='unix'><source mode='bind' path='\(path("channel"))'/>"
+            + "<target type='virtio' name='org.ringfort.channel.0'/></channel>"
     }
 
     private var processor: String {

@@ -8,7 +8,7 @@ import PlatformKit
 
 /// The files and volume exports of one guest.
 ///
-///     VOLUME.nbd, serial                 sockets
+///     VOLUME.nbd, serial, channel        sockets
 ///     boot-IMAGE, config.iso             kernel, ramdisk and config drive
 ///     console.log, console.log.0         written by virtlogd
 ///     private/guest.json                 the `GuestRecord`

@@ -1,12 +1,13 @@
+import Hypervisor
 import NIOCore
 
 /// The first frame on a connection to a host's tunnel: a line of words, then a body.
 ///
-/// The response is a frame with the reason for a refusal, or an empty one. After that, `vnc`, `serial` and `libvirt`
-/// carry the bytes of that socket.
+/// The response is a frame with the reason for a refusal, or an empty one. After that, `vnc`, `serial`, `channel` and
+/// `libvirt` carry the bytes of that socket.
 struct TunnelRequest: Sendable {
     enum Verb: String {
-        case vnc, serial
+        case vnc, serial, channel
         /// The steps of a live migration, in order.
         case expect, file, libvirt, finish
     }
@@ -18,6 +19,8 @@ struct TunnelRequest: Sendable {
 
     static let maxBodyBytes = 4 << 20
     static let maxFrameBytes = maxBodyBytes + 1024
+    /// The refusal when too many connections are waiting for the socket.
+    static let socketBusy = HypervisorError.failed("The guest's socket is busy.")
     private static let version = "1"
 
     init(_ verb: Verb, _ guest: String, _ arguments: [String] = [], body: ByteBuffer = ByteBuffer()) {

@@ -1,4 +1,5 @@
 import Daemon
+import Glibc
 import Hypervisor
 import NIOCore
 import NIOPosix
@@ -100,6 +101,9 @@ final class TunnelServer: Sendable {
         case .path(let path, let directory):
             channel = bootstrap.connect(unixDomainSocketPath: path).always { _ in withExtendedLifetime(directory) {} }
         }
-        return channel.flatMapThrowing { try Link(on: $0) }
+        return channel.flatMapErrorThrowing {
+            throw ($0 as? IOError)?.errnoCode == EAGAIN ? TunnelRequest.socketBusy : $0
+        }
+        .flatMapThrowing { try Link(on: $0) }
     }
 }
