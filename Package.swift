@@ -144,7 +144,13 @@ let package = Package(
             "Metering", "Platform/Metering",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "HTTPClient", "PlatformKit", "Hypervisor",
-                "CCrypto", nioCore, logging,
+                "PlatformClients", "CCrypto", nioCore, logging,
+            ]),
+        target(
+            "Databases", "Platform/Databases",
+            [
+                "Addressing", "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "PlatformClients",
+                logging,
             ]),
         target(
             "Compute", "Platform/Compute",
@@ -202,6 +208,7 @@ let package = Package(
                 "Compute",
                 "Orchestration",
                 "Metering",
+                "Databases",
                 "Dashboard",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),

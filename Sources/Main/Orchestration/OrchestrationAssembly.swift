@@ -47,8 +47,8 @@ final class OrchestrationAssembly: ServiceAssembly {
 
     /// Makes one request of this node's Swift API, through a loopback listener that lasts as long as the request.
     /// The public listener would not do, because its certificate need not name an address of this machine.
-    private static func callStore(
-        _ method: String, _ path: String, _ headers: [String: String], _ context: ServiceContext
+    static func callStore(
+        _ method: String, _ path: String, _ headers: [String: String], _ context: ServiceContext, body: [UInt8]? = nil
     ) throws -> OrchestrationConfiguration.StoreResponse {
         let listener = try HTTPListener.bind(
             host: "127.0.0.1", port: 0, group: context.group, application: context.proxy.application,
@@ -62,7 +62,8 @@ final class OrchestrationAssembly: ServiceAssembly {
         do {
             let url = "http://127.0.0.1:\(listener.address.port ?? 0)\(path)"
             let response = try client.send(
-                HTTPClientRequest(method, url: url, headers: headers.map { (name: $0, value: $1) }))
+                HTTPClientRequest(method, url: url, headers: headers.map { (name: $0, value: $1) }),
+                body: body.map { .bytes($0) } ?? .none)
             let fields = response.headers.map {
                 (String(decoding: $0.name, as: UTF8.self).lowercased(), String(decoding: $0.value, as: UTF8.self))
             }

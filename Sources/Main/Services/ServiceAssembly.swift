@@ -9,6 +9,7 @@ let serviceAssemblies: [any ServiceAssembly.Type] = [
     NetworkingAssembly.self,
     PlacementAssembly.self,
     ComputeAssembly.self,
+    DatabaseAssembly.self,
     OrchestrationAssembly.self,
     StoreAdministration.self,
 ]

@@ -107,6 +107,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/load-balancers.json", (const unsigned char[]){
 #embed "panels/load-balancers.json" suffix(,)
     0}},
+    {"panels/databases.json", (const unsigned char[]){
+#embed "panels/databases.json" suffix(,)
+    0}},
     {"panels/stacks.json", (const unsigned char[]){
 #embed "panels/stacks.json" suffix(,)
     0}},

@@ -45,7 +45,7 @@ struct Notification: Sendable {
 struct Collector: Sendable {
     private typealias Measure = (name: String, unit: String, value: Double?)
 
-    private static let meteredKinds = ["compute", "volume", "snapshot", "backup", "floatingip", "image"]
+    private static let meteredKinds = ["compute", "volume", "snapshot", "backup", "floatingip", "image", "trove"]
 
     let database: Database
 

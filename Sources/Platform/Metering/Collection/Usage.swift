@@ -1,5 +1,6 @@
 import JSON
 import NIOCore
+import PlatformClients
 import PlatformKit
 import SQL
 
@@ -27,11 +28,23 @@ struct UsageSpan: Record {
         case "snapshot": quantity = subject["volume_size"]?.integer ?? 0
         case "backup": quantity = subject["size"]?.integer ?? 0
         case "floatingip": (item, isCounted) = ("floating_ip", true)
+        case "trove" where event.type.hasPrefix("trove.backup."):
+            (item, quantity) = ("database_backup", subject["size"]?.integer ?? 0)
+        case "trove":
+            (item, variant) = ("database", subject.field("instance_type").plainText)
+            let volume = UsageSpan(
+                id: UUIDText.make(), resourceID: "\(resourceID)/volume", projectID: event.project,
+                item: "database_volume", variant: "", quantity: subject["volume_size"]?.integer ?? 0,
+                startedAt: event.time)
+            try volume.replaceOpen(isCounted: !event.isDeletion, in: rows)
         default: return
         }
+        // The servers, volumes and backups behind databases are counted as those databases, for their owner.
+        let owner = DatabaseProject.owner(of: event.project)
+        guard owner == nil || event.kind == "floatingip" else { return }
         let span = UsageSpan(
-            id: UUIDText.make(), resourceID: resourceID, projectID: event.project, item: item, variant: variant,
-            quantity: quantity, startedAt: event.time)
+            id: UUIDText.make(), resourceID: resourceID, projectID: owner ?? event.project, item: item,
+            variant: variant, quantity: quantity, startedAt: event.time)
         try span.replaceOpen(isCounted: isCounted && !event.isDeletion, in: rows)
     }
 
@@ -60,6 +73,7 @@ struct UsageReport: Sendable {
         throws
     {
         guard bytes > 0 else { return }
+        let project = DatabaseProject.owner(of: project) ?? project
         let key: [SQLValue] = [.text(project), .int(Time.floor(time, to: 3600)), .text(direction)]
         try rows.run("INSERT OR IGNORE INTO traffic VALUES (?, ?, ?, 0)", key)
         try rows.run(
@@ -104,7 +118,7 @@ struct UsageReport: Sendable {
         var totals: [[String]: Double] = [:]
         for span in spans {
             let seconds = min(stop, span.endedAt ?? stop) / Time.second - max(start, span.startedAt) / Time.second
-            let unit = ["server", "floating_ip"].contains(span.item) ? "hours" : "GiB-hours"
+            let unit = ["server", "floating_ip", "database"].contains(span.item) ? "hours" : "GiB-hours"
             totals[[span.projectID, span.item, span.variant, unit], default: 0] +=
                 Double(seconds) * Double(span.quantity) / (span.item == "objects" ? 0x1p30 : 1)
         }

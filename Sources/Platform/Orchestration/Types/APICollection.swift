@@ -46,6 +46,8 @@ struct APICollection: Sendable {
 
     static let alarms = APICollection("alarming", "v2/alarms", "alarm", idField: "alarm_id")
 
+    static let databaseInstances = APICollection("database", "v1.0/instances", "instance", filters: false)
+
     static let domains = APICollection("identity", "v3/domains", "domain")
     static let projects = APICollection("identity", "v3/projects", "project")
     static let users = APICollection("identity", "v3/users", "user")

@@ -10,6 +10,7 @@ struct ResourceType: Sendable {
 
     static let all: [String: ResourceType] = {
         let families = [
+            [databaseInstance],
             basics, configs, signals, groups, volumes, networks, loadBalancers, servers, identity, alarms, [container],
         ]
         return Dictionary(families.joined().map { ($0.name, $0) }) { $1 }

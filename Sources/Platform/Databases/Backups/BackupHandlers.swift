@@ -1,0 +1,103 @@
+import JSON
+import PlatformKit
+import SQL
+
+struct BackupHandlers: Sendable {
+    let context: Context
+
+    var routes: [Route] {
+        [
+            Route("GET", "/backups", .reader("backup:index"), list),
+            Route("GET", "/instances/{id}/backups", .reader("instance:backups")) { call in
+                try context.read { rows in
+                    try page(Page.Filter("instance_id", is: call.find(Instance.self, in: rows).id), call, rows)
+                }
+            },
+            Route("POST", "/backups", .member("backup:create"), create),
+            Route("GET", "/backups/{id}", .reader("backup:show")) { call in
+                try context.read { rows in
+                    let backup = try call.find(Backup.self, in: rows)
+                    return Reply(200, ["backup": backup.view(of: try .require(backup.versionID, in: rows))])
+                }
+            },
+            Route("DELETE", "/backups/{id}", .member("backup:delete"), delete),
+        ]
+    }
+
+    private func list(_ call: Call) throws -> Reply {
+        let project = call.query("project_id") ?? (call.isWanted("all_projects") ? nil : call.projectID)
+        guard call.isAdmin || project == call.projectID else { throw Fault.forbidden("backup:index:all_projects") }
+        return try context.read { rows in
+            var filter = Page.Filter("project_id", is: project)
+            if let id = call.query("instance_id") { filter.add("instance_id = ?", [.text(id)]) }
+            if let name = call.query("datastore") {
+                guard let store = try Datastore.named(name, in: rows) else { throw Fault.notFound("Datastore", name) }
+                filter.add("version_id IN (SELECT id FROM datastore_version WHERE datastore_id = ?)", [.text(store.id)])
+            }
+            return try page(filter, call, rows)
+        }
+    }
+
+    private func page(_ filter: Page.Filter, _ call: Call, _ rows: SQLConnection) throws -> Reply {
+        try call.page("backups", where: filter, in: rows) { (backup: Backup) in
+            backup.view(of: try .require(backup.versionID, in: rows))
+        }
+    }
+
+    private func create(_ call: Call) throws -> Reply {
+        enum Driver: String, Decodable { case cinder }
+        struct Request: Decodable {
+            let name, instance: String
+            let description, parentID: String?
+            let incremental: Bool?
+            let storageDriver: Driver?
+        }
+        let request: Request = try call.decode("backup")
+        var view = JSONValue.null
+        try context.start { rows in
+            var instance = try call.find(Instance.self, request.instance, in: rows)
+            let version = try instance.version(in: rows)
+            try version.engine.require(.backup, for: "create_backup")
+            try instance.requireIdle(healthy: true)
+            try Usage.require(["backups": 1], in: instance.projectID, rows)
+            let earlier = try Backup.all(
+                where: "project_id = ? AND instance_id = ? AND status = 'completed' ORDER BY created_at DESC",
+                [.text(instance.projectID), .text(instance.id)], in: rows)
+            if let id = request.parentID, !earlier.contains(where: { $0.id == id }) {
+                throw Fault.invalid("The parent must be a completed backup of the same instance.")
+            }
+            let backup = Backup(
+                id: UUIDText.make(), projectID: instance.projectID, userID: call.userID,
+                name: try Validation.name(request.name), description: try Validation.description(request.description),
+                instanceID: instance.id, versionID: version.id,
+                parentID: request.parentID ?? (request.incremental == true ? earlier.first?.id : nil),
+                volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0)
+            var job = Job(.backup, for: instance, call.id)
+            job.backupID = backup.id
+            try backup.insert(in: rows)
+            try instance.begin(job, as: .backup, in: rows)
+            view = backup.view(of: version)
+            return [job]
+        }
+        return Reply(202, ["backup": view])
+    }
+
+    private func delete(_ call: Call) throws -> Reply {
+        try context.start { rows in
+            var backup = try call.find(Backup.self, in: rows)
+            guard backup.status != .deleting else { return [] }
+            guard backup.status != .new, backup.status != .saving else {
+                throw Fault(422, "Backup \(backup.id) cannot be deleted because it is running.")
+            }
+            guard try Instance.count(where: "backup_id = ?", [.text(backup.id)], in: rows) == 0 else {
+                throw Fault(422, "Backup \(backup.id) cannot be deleted because it is being restored.")
+            }
+            (backup.status, backup.updatedAt) = (.deleting, Time.now)
+            try backup.update(in: rows)
+            var job = Job(.deleteBackup, instance: backup.instanceID, project: backup.projectID, call.id)
+            job.backupID = backup.id
+            return [job]
+        }
+        return .accepted
+    }
+}

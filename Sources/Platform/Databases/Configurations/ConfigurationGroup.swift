@@ -1,0 +1,77 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// Settings of an engine that several instances can share.
+struct ConfigurationGroup: Owned {
+    static let table = "configuration_group"
+    static let kind = "Configuration group"
+
+    let id, projectID: String
+    var name: String
+    var description: String?
+    let versionID: String
+    var settings: JSONValue
+    let createdAt: Int
+    var updatedAt: Int
+
+    /// Returns the id if an instance can use that group.
+    static func usable(_ id: String, by instance: Instance, _ rows: SQLConnection) throws -> String {
+        guard let group = try find(id, in: rows), group.projectID == instance.projectID else {
+            throw Fault.notFound(kind, id)
+        }
+        guard group.versionID == instance.versionID else {
+            throw Fault.invalid("The configuration group is for another datastore version than the instance.")
+        }
+        return group.id
+    }
+
+    func instances(in rows: SQLConnection) throws -> [Instance] {
+        try Instance.all(where: "project_id = ? AND configuration_id = ?", [.text(projectID), .text(id)], in: rows)
+    }
+
+    func view(in rows: SQLConnection) throws -> JSONValue {
+        let version = try DatastoreVersion.require(versionID, in: rows)
+        var view: JSONValue = [
+            "id": id.stored, "name": name.stored, "description": description.stored, "values": settings,
+            "created": Time.view(createdAt), "updated": Time.view(updatedAt),
+            "instance_count": try instances(in: rows).count.stored,
+        ]
+        view += [
+            "datastore_name": version.datastoreName.stored, "datastore_version_id": version.id.stored,
+            "datastore_version_name": version.name.stored, "datastore_version_number": version.number.stored,
+        ]
+        return view
+    }
+}
+
+extension Context {
+    /// Gives a guest the settings that its row calls for, unless it has them.
+    ///
+    /// Returns the engine's refusal, which is also noted on the instance. After any other failure the monitor tries again.
+    @discardableResult
+    func applySettings(to id: String, _ requestID: String) throws -> Fault? {
+        try exclusively("settings \(id)") {
+            let (instance, settings) = try read { rows in
+                let instance = try Instance.require(id, in: rows)
+                return (instance, try instance.settings(in: rows))
+            }
+            guard instance.appliedSettings != settings.text else { return nil }
+            if instance.appliedSettings != nil { try update(id) { $0.appliedSettings = nil } }
+            do {
+                let result = try Guest(instance, self, requestID).send("configure", ["settings": settings])
+                try update(id) {
+                    ($0.appliedSettings, $0.health.needsRestart) = (settings.text, result["restart_required"] == true)
+                }
+                return nil
+            } catch {
+                guard let refusal = error as? Fault, refusal.status == 400 else { throw error }
+                try update(id) {
+                    $0.appliedSettings = settings.text
+                    $0.note(fault: "The database has refused the settings: \(refusal.message)")
+                }
+                return refusal
+            }
+        }
+    }
+}

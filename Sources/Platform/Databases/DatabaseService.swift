@@ -1,0 +1,95 @@
+package import Cryptography
+package import JSON
+package import Logging
+package import PlatformKit
+import SQL
+
+/// What the database service needs from the node that it runs on.
+package struct DatabaseServiceConfiguration: Sendable {
+    /// Makes a request of the Swift API.
+    package typealias ObjectStore =
+        @Sendable (_ method: String, _ path: String, _ headers: [String: String], _ body: [UInt8]?) throws -> (
+            status: Int, body: [UInt8]
+        )
+
+    /// The path or URL of the service's own tables.
+    let database: String
+    let nodeID, hostName: String
+    let clusterKey: ClusterKey
+    /// Another service by name, if it runs.
+    let service: @Sendable (_ name: String) -> LocalService?
+    let caller: @Sendable (_ token: String) throws -> Caller?
+    /// Returns whether the notification was delivered.
+    let publish: @Sendable (JSONValue) -> Bool
+    let objectStore: ObjectStore
+
+    package init(
+        database: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
+        service: @escaping @Sendable (_ name: String) -> LocalService?,
+        caller: @escaping @Sendable (_ token: String) throws -> Caller?,
+        publish: @escaping @Sendable (JSONValue) -> Bool, objectStore: @escaping ObjectStore
+    ) {
+        (self.database, self.nodeID, self.hostName, self.clusterKey) = (database, nodeID, hostName, clusterKey)
+        (self.service, self.caller, self.publish, self.objectStore) = (service, caller, publish, objectStore)
+    }
+}
+
+/// OpenStack's database API (Trove 1.0).
+package final class DatabaseService: Sendable {
+    private let context: Context
+
+    /// Opens the tables.
+    package init(_ configuration: DatabaseServiceConfiguration, logger: Logger) throws {
+        context = try Context(configuration, logger: logger)
+    }
+
+    /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
+    package static func move(from path: String, to address: String) throws {
+        try Database.move(from: path, to: address, migrations: Schema.migrations)
+    }
+
+    /// The routes and how errors look.
+    package var service: Service {
+        var service = Service(
+            name: "database", routes: Routes(context: context).all, caller: context.configuration.caller,
+            challenge: { _ in "Keystone" }
+        ) { fault, _ in
+            let error: JSONValue = ["code": .integer(Int(fault.status)), "message": .string(fault.message)]
+            return [Self.faultNames[fault.status] ?? "instanceFault": error]
+        }
+        service.path = { Routes.resolve($0) }
+        return service
+    }
+
+    /// Starts the background work. The caller stops the tasks before it closes the service.
+    package func startTasks() throws -> [PeriodicTask] {
+        let work: [(name: String, run: @Sendable (Context) throws -> Void)] = [
+            ("database-jobs", { try JobRunner.resumeAll($0) }),
+            ("database-monitor", { try Monitor(context: $0).probeAllDue() }),
+            (
+                "database-events",
+                { try Outbox.deliver(from: $0.database, leases: $0.leases, publish: $0.configuration.publish) }
+            ),
+        ]
+        var started: [PeriodicTask] = []
+        do {
+            for (name, run) in work {
+                started.append(
+                    try PeriodicTask(name, everySeconds: 1, logger: context.logger) { [context] _ in try run(context) })
+            }
+        } catch {
+            for task in started { task.stop() }
+            throw error
+        }
+        return started
+    }
+
+    /// Guests keep running. Jobs stop after their current step, and go on after the next start or on another node.
+    package func close() { context.close() }
+
+    private static let faultNames: [UInt16: String] = [
+        400: "badRequest", 401: "unauthorized", 403: "forbidden", 404: "itemNotFound", 405: "badMethod",
+        409: "conflict", 413: "overLimit", 422: "unprocessableEntity", 429: "rateLimit", 501: "notImplemented",
+        503: "serviceUnavailable",
+    ]
+}

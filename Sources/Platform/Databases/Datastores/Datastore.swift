@@ -1,0 +1,97 @@
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// A family of versions of one engine.
+struct Datastore: Record {
+    static let table = "datastore"
+
+    let id, name: String
+    var defaultVersionID: String?
+
+    /// By id or by name.
+    static func named(_ name: String, in rows: SQLConnection) throws -> Datastore? {
+        try find(name, in: rows) ?? all(where: "name = ?", [.text(name)], in: rows).first
+    }
+
+    func versions(in rows: SQLConnection) throws -> [DatastoreVersion] {
+        try DatastoreVersion.all(where: "datastore_id = ? ORDER BY name, number", [.text(id)], in: rows)
+    }
+}
+
+/// An image that instances can be made of.
+struct DatastoreVersion: Record {
+    /// How requests choose one.
+    struct Choice: Decodable {
+        var type, version, versionNumber: String?
+    }
+
+    static let table = "datastore_version"
+
+    let id, datastoreID, datastoreName: String
+    var name: String
+    let number: String
+    var manager: String
+    var imageID: String?
+    /// Without an `imageID`, the newest image with all of these is used.
+    var imageTags: JSONValue
+    var isActive: Bool
+    var engine: Engine
+
+    /// The active version that a request names. What it leaves out must be the default, or the only one there is.
+    static func chosen(_ choice: Choice?, in rows: SQLConnection) throws -> DatastoreVersion {
+        let stores =
+            try choice?.type.map { try Datastore.named($0, in: rows).map { [$0] } ?? [] } ?? Datastore.all(in: rows)
+        guard let store = stores.first, stores.count == 1 else {
+            throw Fault.invalid(
+                choice?.type.map { "Datastore '\($0.prefix(255))' cannot be found." } ?? "Please specify datastore.")
+        }
+        var found = try store.versions(in: rows).filter { choice?.versionNumber ?? $0.number == $0.number }
+        if let name = choice?.version {
+            found = found.filter { [$0.id, $0.name].contains(name) }
+        } else {
+            found = found.first { $0.id == store.defaultVersionID }.map { [$0] } ?? found.filter(\.isActive)
+        }
+        guard let version = found.first else { throw Fault.invalid("The datastore version cannot be found.") }
+        guard found.count == 1 else { throw Fault.invalid("Several datastore versions match. Please specify its id.") }
+        guard version.isActive else { throw Fault.invalid("Datastore version '\(version.name)' is not active.") }
+        return version
+    }
+
+    /// `cloud` must be able to see private images.
+    static func image(_ id: String?, tags: JSONValue, _ cloud: Cloud) throws -> ImageClient.Image {
+        let found: ImageClient.Image?
+        if let id {
+            found = UUIDText.isOne(id) ? try cloud.images.find(id) : nil
+        } else {
+            guard !tags.strings.isEmpty else { throw Fault.invalid("Either image or image_tags is required.") }
+            // Anyone can tag their own images, but only administrators can make one public.
+            let filters = tags.strings.map { (name: "tag", value: $0) }
+            found = try cloud.images.list(filters + [("status", "active"), ("visibility", "public")]).first
+        }
+        guard let found, found.status == "active" else {
+            throw Fault.invalid(id == nil ? "No public image has the tags." : "The image is missing or not active.")
+        }
+        return found
+    }
+
+    /// How other resources name it.
+    var reference: JSONValue {
+        [
+            "type": datastoreName.stored, "version": name.stored, "version_number": number.stored,
+            "version_id": id.stored,
+        ]
+    }
+
+    func view(_ call: Call) -> JSONValue {
+        var view: JSONValue = [
+            "id": id.stored, "name": name.stored, "version": number.stored, "datastore": datastoreID.stored,
+            "links": call.links("datastores/versions", id), "capabilities": engine.stored["capabilities"] ?? [],
+        ]
+        if call.isAdmin {
+            view += ["active": isActive.stored, "packages": "", "image": imageID.stored, "image_tags": imageTags]
+        }
+        return view
+    }
+}

@@ -1,0 +1,179 @@
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// The operations on an instance that start a job.
+struct InstanceActions: Sendable {
+    private typealias Action = @Sendable (Call) throws -> Void
+
+    let context: Context
+
+    var routes: [Route] {
+        let ofUsers: [String: Action] = [
+            "restart": { try start(.restart, as: .reboot, $0) }, "resize": resize, "reset_status": resetStatus,
+            "promote_to_replica_source": promote, "eject_replica_source": eject,
+        ]
+        let ofAdministrators: [String: Action] = [
+            "stop": { try start(.stop, as: .reboot, $0) }, "reboot": { try start(.reboot, as: .reboot, $0) },
+            "rebuild": rebuild, "reset-task-status": resetStatus,
+        ]
+        return [
+            Route("POST", "/instances/{id}/action", .member("instance:action")) { try dispatch(ofUsers, $0) },
+            Route("POST", "/mgmt/instances/{id}/action", .admin("instance:manage")) {
+                try dispatch(ofAdministrators, $0)
+            },
+        ]
+    }
+
+    private func dispatch(_ actions: [String: Action], _ call: Call) throws -> Reply {
+        guard let members = call.body.members, members.count == 1, let action = actions[members[0].name] else {
+            throw Fault.invalid("The body must name one of: \(actions.keys.sorted().joined(separator: ", ")).")
+        }
+        try action(call)
+        return .accepted
+    }
+
+    private func start(
+        _ kind: Job.Kind, as task: Instance.Task, _ call: Call,
+        prepare: (inout Instance, inout Job, SQLConnection) throws -> Void = { _, _, _ in }
+    ) throws {
+        try context.start { rows in
+            var instance = try call.find(Instance.self, in: rows)
+            try instance.requireIdle()
+            var job = Job(kind, for: instance, call.id)
+            try prepare(&instance, &job, rows)
+            try instance.begin(job, as: task, in: rows)
+            return [job]
+        }
+    }
+
+    /// Gives up a build, or forgets the fault of the last job. Other jobs end by their own timeouts.
+    private func resetStatus(_ call: Call) throws {
+        try context.write { rows in
+            var instance = try call.find(Instance.self, in: rows)
+            instance.isCancelled = instance.task == .build
+            if instance.launchedAt != nil { instance.fault = nil }
+            try instance.save(in: rows)
+        }
+    }
+
+    // MARK: Sizes and images
+
+    private func resize(_ call: Call) throws {
+        struct Volume: Decodable { let size: Int }
+        struct Request: Decodable {
+            let flavorRef: JSONValue?
+            let volume: Volume?
+        }
+        let request: Request = try call.decode("resize")
+        guard call.body["resize"]?.withoutNulls.members?.count == 1 else {
+            throw Fault.invalid("resize", "It must have either flavorRef or volume.")
+        }
+        if let size = request.volume?.size { return try resizeVolume(to: size, call) }
+        let engine = try context.read { try call.find(Instance.self, in: $0).version(in: $0).engine }
+        let flavor = try Flavor(request.flavorRef.stored, for: engine, context.cloud(call))
+        try start(.resizeFlavor, as: .resize, call) { instance, job, rows in
+            guard flavor.id != instance.flavor.id else { throw Fault.invalid("The instance already has this flavor.") }
+            guard flavor.ephemeral >= instance.flavor.ephemeral else {
+                throw Fault.invalid("The new flavor's ephemeral disk is smaller.")
+            }
+            try Usage.require(["ram": flavor.ram - instance.flavor.ram], in: instance.projectID, rows)
+            (job.flavor, instance.reservedRAM) = (flavor, flavor.ram)
+        }
+    }
+
+    /// Replicas must hold what their primary holds, so they grow with it.
+    private func resizeVolume(to size: Int, _ call: Call) throws {
+        _ = try Validation.number(size, "volume size", in: 1...Limits.volumeSize)
+        try context.start { rows in
+            let subject = try call.find(Instance.self, in: rows)
+            guard size > subject.size else {
+                throw Fault.invalid("The new volume size must be larger than the current size of \(subject.size) GiB.")
+            }
+            return try ([subject] + subject.replicas(in: rows)).filter { $0.size < size }.map { member in
+                var (instance, job) = (member, Job(.resizeVolume, for: member, call.id))
+                try instance.requireIdle()
+                try Usage.require(["volumes": size - instance.size], in: instance.projectID, rows)
+                (job.size, instance.reservedSize) = (size, size)
+                try instance.begin(job, as: .resize, in: rows)
+                return job
+            }
+        }
+    }
+
+    private func rebuild(_ call: Call) throws {
+        struct Request: Decodable { let imageID: String }
+        let request: Request = try call.decode("rebuild")
+        try replaceImage(DatastoreVersion.image(request.imageID, tags: [], context.cloud(call)), version: nil, call)
+    }
+
+    /// Moves an instance to the present image of a version that reads the same data.
+    func upgrade(_ instance: Instance, to name: String, _ call: Call) throws {
+        let version = try context.read { rows in
+            let choice = DatastoreVersion.Choice(type: try instance.version(in: rows).datastoreID, version: name)
+            return try DatastoreVersion.chosen(choice, in: rows)
+        }
+        let cloud = context.cloud(for: instance.projectID, call.id)
+        try replaceImage(
+            DatastoreVersion.image(version.imageID, tags: version.imageTags, cloud), version: version, call)
+    }
+
+    private func replaceImage(_ image: ImageClient.Image, version: DatastoreVersion?, _ call: Call) throws {
+        let engine = try Engine(of: image)
+        try start(.rebuild, as: .upgrade, call) { instance, job, rows in
+            try engine.requireData(of: instance.version(in: rows).engine)
+            _ = try engine.settings(instance.settings(in: rows))
+            (job.imageID, job.versionID) = (image.id, version?.id)
+        }
+    }
+
+    // MARK: Replication
+
+    func detach(_ call: Call) throws {
+        try start(.assumeRole, as: .detach, call) { instance, job, _ in
+            guard instance.replicaOf != nil else { throw Fault.invalid("Instance \(instance.id) is not a replica.") }
+            (job.formerPrimary, instance.replicaOf, instance.needsRole) = (instance.replicaOf, nil, true)
+        }
+    }
+
+    private func promote(_ call: Call) throws {
+        try context.start { rows in
+            let subject = try call.find(Instance.self, in: rows)
+            guard subject.replicaOf != nil else { throw Fault.invalid("Instance \(subject.id) is not a replica.") }
+            var job = Job(.promote, for: subject, call.id)
+            job.formerPrimary = subject.replicaOf
+            for var member in try subject.replicaSet(in: rows) {
+                try member.requireIdle(healthy: true)
+                // Whatever becomes of the job, the primary must not stay read-only.
+                member.needsRole = member.id == job.formerPrimary
+                try member.begin(job, as: .promote, in: rows)
+            }
+            return [job]
+        }
+    }
+
+    private func eject(_ call: Call) throws {
+        let (known, replicas) = try context.read { rows in
+            let instance = try call.find(Instance.self, in: rows)
+            return (instance, try instance.replicas(in: rows))
+        }
+        guard !replicas.isEmpty else { throw Fault.invalid("Instance \(known.id) is not a replica source.") }
+        let state = try context.waitingForGuest(call) { try? Guest(known, context, call.id).status().state }
+        guard state != .running else {
+            throw Fault.invalid("Replica source \(known.id) cannot be ejected, because it still answers queries.")
+        }
+        try context.start { rows in
+            let subject = try call.find(Instance.self, in: rows)
+            guard subject.replicaOf == nil else { throw subject.notReady }
+            var job = Job(.eject, for: subject, call.id)
+            job.formerPrimary = subject.id
+            for var member in try subject.replicaSet(in: rows) {
+                try member.requireIdle()
+                if member.id == subject.id, member.health.state == .healthy { member.health.state = .unreachable }
+                try member.begin(job, as: .eject, in: rows)
+            }
+            return [job]
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import JSON
+import Logging
+import PlatformKit
+import SQL
+import Synchronization
+
+/// Asks guests how they are, and gives them the settings and roles that they have missed. Any node may do so.
+struct Monitor: Sendable {
+    /// In milliseconds: between two probes, the same while a client is watching, and between two repairs of a role.
+    private static let (interval, watchedInterval, repairInterval) = (10_000, 2000, 60_000)
+
+    let context: Context
+
+    func probeAllDue() throws {
+        let due = try context.read {
+            try $0.rows(
+                """
+                SELECT id, project_id FROM instance
+                WHERE probed_at < ? AND launched_at IS NOT NULL AND (task IS NULL OR task = 'backup')
+                """, [.integer(Int64(Time.now - Self.interval))])
+        }
+        for row in due { submit(row.text("id") ?? "", of: row.text("project_id") ?? "") }
+    }
+
+    /// Has an instance probed soon, because a client is looking at it.
+    func refresh(_ instance: Instance) {
+        guard instance.isServing, Time.now - instance.probedAt > Self.watchedInterval else { return }
+        submit(instance.id, of: instance.projectID)
+    }
+
+    private func submit(_ id: String, of project: String) {
+        guard context.probing.withLock({ $0.insert(id).inserted }) else { return }
+        context.probes.submit(for: project) { _ in
+            defer { context.probing.withLock { _ = $0.remove(id) } }
+            do { try probe(id) } catch {
+                context.logger.debug("Failed to probe an instance", metadata: ["id": "\(id)", "reason": "\(error)"])
+            }
+        }
+    }
+
+    private func probe(_ id: String) throws {
+        guard let known = try context.read({ try Instance.find(id, in: $0) }), known.isServing else { return }
+        let requestID = "req-\(UUIDText.make())"
+        let status = try? Guest(known, context, requestID).status()
+        let isAwake = status?.state == .running || status?.state == .failed
+        var needsSettings = false
+        try context.start { rows in
+            // After any other change the response may be out of date.
+            guard var instance = try Instance.find(id, in: rows), instance.updatedAt == known.updatedAt else {
+                return []
+            }
+            instance.health.observe(status)
+            instance.probedAt = Time.now
+            try instance.update(in: rows)
+            needsSettings = try instance.settings(in: rows).text != instance.appliedSettings
+            guard isAwake, instance.needsRole, instance.task == nil, Time.now - instance.faultAt > Self.repairInterval
+            else { return [] }
+            let job = Job(.assumeRole, for: instance, requestID)
+            try instance.begin(job, as: .update, in: rows)
+            return [job]
+        }
+        if isAwake, needsSettings { try context.applySettings(to: id, requestID) }
+    }
+}
+
+extension Health {
+    init(_ status: Guest.Status) {
+        switch status.state {
+        case .running: state = .healthy
+        case .waiting, .busy: state = .starting
+        case .stopped: (state, message) = (.down, "The database has been stopped.")
+        case .failed: (state, message) = (.down, status.problem)
+        }
+        if status.isFull { (state, message) = (.full, "The data volume is full. Resize it.") }
+        (usedBytes, needsRestart, isConnected) = (status.usedBytes, status.needsRestart, status.isConnected)
+        reportedAt = Time.now
+    }
+
+    /// A busy guest can miss one probe, so it takes two to end a healthy state.
+    fileprivate mutating func observe(_ status: Guest.Status?) {
+        if state == .healthy, !isSuspect, status.map({ $0.state == .failed && !$0.isFull }) ?? true {
+            isSuspect = true
+        } else if let status {
+            self = Health(status)
+        } else {
+            (state, message, isConnected) = (.unreachable, "The guest does not respond.", false)
+        }
+    }
+}

@@ -1,0 +1,54 @@
+import JSON
+import PlatformKit
+
+/// The whole API.
+struct Routes {
+    let context: Context
+
+    /// Stands for the token's project in a path that names none.
+    private static let ownProject = "-"
+    private static let collections = [
+        "instances", "backups", "configurations", "datastores", "flavors", "limits", "mgmt",
+    ]
+
+    /// Lets clients leave the project out of a path.
+    static func resolve(_ path: [String]) -> [String] {
+        path.count > 1 && collections.contains(path[1]) ? [path[0], ownProject] + path.dropFirst() : path
+    }
+
+    var all: [Route] {
+        let groups: [[Route]] = [
+            InstanceHandlers(context: context).routes, InstanceActions(context: context).routes,
+            ContentHandlers(context: context).routes, LogHandlers(context: context).routes,
+            BackupHandlers(context: context).routes, ConfigurationHandlers(context: context).routes,
+            DatastoreHandlers(context: context).routes, DatastoreRegistration(context: context).routes,
+            QuotaHandlers(context: context).routes,
+        ]
+        let scoped = groups.joined().map { route in
+            var route = route.prefixed("/v1.0/{project}", route.handler)
+            route.rule.accepts = { caller, call in
+                caller.project.map { [$0.id, Self.ownProject].contains(call["project"]) } ?? false
+            }
+            return route
+        }
+        return scoped + [
+            Route("GET", "/", .open) { Reply(200, ["versions": [Self.version($0)]]) },
+            Route("GET", "/v1.0", .open) { Reply(200, ["version": Self.version($0)]) },
+        ]
+    }
+
+    private static func version(_ call: Call) -> JSONValue {
+        let link: JSONValue = ["rel": "self", "href": .string("\(call.base)/v1.0/")]
+        return ["id": "v1.0", "status": "CURRENT", "updated": "2012-08-01T00:00:00Z", "links": [link]]
+    }
+}
+
+extension Rule {
+    /// Anyone with a role that may look at the project.
+    static func reader(_ action: String) -> Rule {
+        Rule(action) { caller, _ in !caller.roles.isDisjoint(with: ["reader", "member", "manager"]) }
+    }
+
+    /// Administrators of the cloud.
+    static func admin(_ action: String) -> Rule { Rule(action) }
+}

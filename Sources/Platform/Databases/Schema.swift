@@ -1,0 +1,55 @@
+import PlatformKit
+
+/// The tables of the service. Released migrations never change; add new ones at the end.
+enum Schema {
+    /// Times are milliseconds since 1970. Columns whose property is a struct, a list or a dictionary hold JSON.
+    static let migrations = [
+        Workflows.migration, Leases.migration, Quotas.migration, Outbox.migration,
+        """
+        CREATE TABLE datastore (id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, default_version_id TEXT);
+        CREATE TABLE datastore_version (
+            id TEXT PRIMARY KEY, datastore_id TEXT NOT NULL REFERENCES datastore (id), datastore_name TEXT NOT NULL,
+            name TEXT NOT NULL, number TEXT NOT NULL, manager TEXT NOT NULL, image_id TEXT, image_tags TEXT NOT NULL,
+            is_active INTEGER NOT NULL, engine TEXT NOT NULL);
+        CREATE TABLE configuration_group (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, name TEXT NOT NULL, description TEXT,
+            version_id TEXT NOT NULL REFERENCES datastore_version (id), settings TEXT NOT NULL,
+            created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL);
+        CREATE INDEX configuration_group_by_project ON configuration_group (project_id, created_at);
+        CREATE TABLE instance (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT NOT NULL,
+            version_id TEXT NOT NULL REFERENCES datastore_version (id), image_id TEXT NOT NULL, flavor TEXT NOT NULL,
+            size INTEGER NOT NULL, volume_type TEXT, nic TEXT NOT NULL, access TEXT NOT NULL, zone TEXT,
+            locality TEXT, server_group TEXT, replica_of TEXT, configuration_id TEXT, backup_id TEXT,
+            volume_id TEXT NOT NULL, server_id TEXT, addresses TEXT NOT NULL, public_address TEXT,
+            reserved_ram INTEGER NOT NULL, reserved_size INTEGER NOT NULL, task TEXT, job_id TEXT,
+            is_cancelled INTEGER NOT NULL, needs_role INTEGER NOT NULL, applied_settings TEXT, health TEXT NOT NULL,
+            published_logs TEXT NOT NULL, fault TEXT, fault_at INTEGER NOT NULL, probed_at INTEGER NOT NULL,
+            launched_at INTEGER, created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL);
+        CREATE INDEX instance_by_project ON instance (project_id, created_at);
+        CREATE INDEX instance_by_primary ON instance (replica_of);
+        CREATE INDEX instance_by_job ON instance (job_id);
+        CREATE TABLE backup (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT NOT NULL, description TEXT,
+            instance_id TEXT NOT NULL, version_id TEXT NOT NULL REFERENCES datastore_version (id), parent_id TEXT,
+            volume_size INTEGER NOT NULL, used_bytes INTEGER NOT NULL, status TEXT NOT NULL, volume_backup_id TEXT,
+            fault TEXT, created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL);
+        CREATE INDEX backup_by_project ON backup (project_id, created_at);
+        """,
+    ]
+}
+
+/// The limits that Documentation/databases.md lists.
+enum Limits {
+    static let page = 1000
+    /// Databases, users or grants in one request, and address ranges of one instance.
+    static let listItems = 100
+    static let guestPage = 200
+    static let replicas = 10
+    static let volumeSize = 16384
+    static let configurationGroups = 100
+    static let failedInstances = 100
+    /// Requests of one project that wait for guests at the same time, on one node.
+    static let guestRequests = 6
+    static let publishedLogBytes = 1 << 20
+}
