@@ -167,6 +167,19 @@ bench-compute: release
 	.venv/bin/python benchmarks/Compute/api.py
 	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
 
+# Builds the images of the database engines and registers them in the cloud of the OS_* variables. `make database-images ENGINES=redis`.
+ENGINES ?=
+.PHONY: database-images bench-databases
+database-images:
+	scripts/install-dependencies demo
+	scripts/database-images/build .build/databases $(ENGINES)
+	.venv/bin/python scripts/database-images/register .build/databases $(ENGINES)
+
+# The first query, the pause for a backup and new replicas, as root. `make bench-databases ARGS="--engine mariadb --mebibytes 10 100"`.
+bench-databases: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Databases/bench.py $(ARGS)
+
 # Measures taken, read and stored. `make bench-metering ARGS="--metrics 20"`.
 .PHONY: bench-metering
 bench-metering: release

@@ -1,0 +1,1 @@
+"""The agent in a database guest. Its protocol is in Documentation/formats/database-agent.md."""
