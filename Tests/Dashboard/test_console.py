@@ -62,6 +62,6 @@ class ConsoleTests(test_browser.BrowserTestCase):
         browser.click("Servers")
         browser.click(None, "td .more")
         browser.click("Delete")
-        browser.see("root disk", "dialog")
+        browser.see("own disks", "dialog")
         browser.click("Delete")
         browser.see("No servers")

@@ -8,7 +8,7 @@ from ringfort import call, free_port
 from test_join import eventually
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"
-ENTER = "\ue007"
+ENTER, TAB, ESCAPE, DOWN, END = "\ue007", "\ue004", "\ue00c", "\ue015", "\ue010"
 FLAGS = [
     "--headless",
     "--no-sandbox",
@@ -86,6 +86,18 @@ class Browser:
 
     def type(self, selector, text):
         self.command(self.find(selector) + "/value", text=str(text))
+
+    def press(self, keys):
+        """Sends keys to whatever has the focus, and returns the name of what has it afterwards."""
+        strokes = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
+        self.command("/actions", actions=[{"type": "key", "id": "keyboard", "actions": strokes}])
+        return self.focused()
+
+    def focused(self):
+        return self.run("const node = document.activeElement; return node.ariaLabel || node.name || node.innerText")
+
+    def tab_to(self, name):
+        assert any(self.press(TAB) == name for _ in range(100)), f"the Tab key does not reach {name!r}"
 
     def fill(self, **fields):
         for name, text in fields.items():

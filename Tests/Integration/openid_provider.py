@@ -103,6 +103,11 @@ class Provider:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
+                if self.path.startswith("/realm/authorize?"):
+                    # A browser is taken for the first user.
+                    self.send_response(302)
+                    self.send_header("Location", provider.sign_in(self.path, next(iter(provider.users))))
+                    return self.end_headers()
                 length = int(self.headers.get("Content-Length") or 0)
                 form = dict(urllib.parse.parse_qsl(self.rfile.read(length).decode()))
                 said = self.headers.get("Authorization", "").removeprefix("Basic ")

@@ -144,13 +144,13 @@ class AlarmTests(MeteringTestCase):
 class DashboardTests(MeteringTestCase):
     def test_usage_and_alarms(self):
         visitor = Cloud.visitor(self.store)
-        server = self.api.boot(self.api.public_image())
+        self.api.boot(self.api.public_image())
         eventually(lambda: visitor.get("usage").row("m1.tiny"), "the server's hours are shown")
-        visitor.do(visitor.get("alarms"), "Create alarm", name=MARKUP, resource_id=server, threshold="90")
+        visitor.do(visitor.get("alarms"), "Create alarm", name=MARKUP, threshold="90")
         (alarm,) = self.api("GET", ALARMS)
         self.assertEqual((alarm["name"], alarm["gnocchi_resources_threshold_rule"]["threshold"]), (MARKUP, 90))
         page = visitor.get("alarms", id=alarm["alarm_id"])
-        self.assertIn("creation", page.main.text)
+        self.assertIn("Creation", page.main.text)
         visitor.do(page.main, "Delete")
         self.assertEqual(self.api("GET", ALARMS), [])
 

@@ -5,13 +5,14 @@ import csv
 import io
 import json
 import random
+import socket
 import subprocess
 import unittest
 import urllib.parse
 
 from dashboard_client import MARKUP, Cloud, Visitor, check_pages
 from mode import full_only
-from ringfort import call, ringfort_json
+from ringfort import call, ringfort, ringfort_json
 from test_join import eventually
 from volume_api import VolumeAPI
 
@@ -38,6 +39,11 @@ class DashboardTestCase(unittest.TestCase):
         name = name or f"{role}-{self.name}"
         self.admin.do(self.admin.get("users"), "Create user", name=name, password="pw", project=self.name, role=role)
         return CLOUD.visitor(name, "pw")
+
+    def api(self):
+        api = VolumeAPI(CLOUD, CLOUD.cloud_port, f"member-{self.name}", "pw", self.name)
+        api.project = self.project_page.url.rsplit("=", 1)[1]
+        return api
 
     def make_bucket(self, **fields):
         return self.user.do(self.user.get("buckets"), "Create bucket", name=self.name, **fields)
@@ -151,6 +157,37 @@ class ObjectTests(DashboardTestCase):
         self.assertEqual([name.text for name in confirmation.main.all("li")], ["docs", "empty"])
         self.user.submit(confirmation)
         self.assertIn("No buckets", self.user.do(self.user.get("buckets"), "Delete").text)
+
+    def test_a_script_deletes_folders_in_steps(self):
+        user, script = self.user, {"X-Requested-With": "test"}
+        bucket = self.make_bucket()
+        api = self.api()
+        for name in ["a", "kept", "z", *(f"many/{number}" for number in range(201))]:
+            call(CLOUD.port, "PUT", f"/v1/AUTH_{api.project}/{self.name}/{name}", b"", {"X-Auth-Token": api.token})
+        form = user.get("objects", action="delete", id=[f"{self.name}/{name}" for name in ("a", "many/", "z")])
+        first = user.send("POST", form.form["action"], f"csrf={user.csrf}", script)
+        self.assertEqual((first.status, json.loads(first.body)["deleted"]), (202, 200))
+        self.assertEqual(user.send("POST", json.loads(first.body)["next"], f"csrf={user.csrf}", script).status, 204)
+        page = user.get(bucket.url)
+        self.assertEqual([row["data-key"] for row in page.all("tr")], [None, f"{self.name}/kept"])
+        self.assertEqual(page.message, "Deleted 3 items.")
+
+    @full_only
+    def test_the_storage_policy(self):
+        ringfort("policy", "add", "--data", CLOUD.data, "scratch", "--replicas", "2")
+        eventually(lambda: "scratch" in self.user.get("buckets", action="create").text, "the policy is offered", 60)
+        settings = self.user.click(self.make_bucket(policy="scratch"), "Bucket settings")
+        self.assertIn("Storage policy scratch", settings.text)
+
+    def test_settings(self):
+        user, bucket = self.user, self.make_bucket()
+        for name in "abc":
+            user.upload(f"{self.name}/{name}", b"")
+        user.do(bucket, "Settings", rows="2", times="In UTC")
+        page = user.get(bucket.url)
+        self.assertEqual((page.row("c"), user.click(page, "Next page").row("b")), (None, None))
+        self.assertRegex(page.row("b").text, r"\d{4}-\d\d-\d\d \d\d:\d\d UTC")
+        self.assertEqual(user.submit(user.click(page, "Settings"), rows="201").status, 400)
 
     def test_paging_and_search(self):
         bucket = self.make_bucket()
@@ -267,6 +304,65 @@ class ProjectTests(DashboardTestCase):
         user.do(user.get("images").row("disk"), "Edit", name="renamed", protected="on")
         self.assertIsNone(user.get("images").row("renamed").control("Delete"))
 
+    def test_a_cancelled_upload_leaves_no_image(self):
+        user = self.user
+
+        def create(name):
+            form = {"csrf": user.csrf, "file": "file", "name": name, "disk_format": "raw", "visibility": "shared"}
+            return user.send("POST", "images?action=create", urllib.parse.urlencode(form)).headers["X-Upload"]
+
+        kept = create("kept")
+        user.put(kept, b"\1" * 512)
+        self.assertEqual(user.put(kept, b"\2" * 512).status, 409)
+        cookies = "; ".join(f"{name}={value}" for name, value in user.cookies.items())
+        head = f"PUT {create('cancelled')} HTTP/1.1\r\nHost: 127.0.0.1\r\nCookie: {cookies}\r\n"
+        with socket.create_connection(("127.0.0.1", CLOUD.cloud_port)) as connection:
+            connection.sendall(f"{head}X-CSRF-Token: {user.csrf}\r\nContent-Length: 9999\r\n\r\nsome".encode())
+            self.wait_for("images", "cancelled", "Saving")
+        eventually(lambda: not user.get("images").row("cancelled"), "the image is gone", 120)
+        self.assertIn("Active", user.get("images").row("kept").text)
+
+    @full_only
+    def test_kernels_and_ramdisks(self):
+        user = self.user
+        for name, kind in (("linux", "Kernel"), ("initrd", "Ramdisk")):
+            user.do(user.get("images"), "Upload image", name=name, disk_format=kind, file=b"\1" * 512)
+        boot = {"kernel_id": "linux", "ramdisk_id": "initrd", "description": "two\r\nlines", "visibility": "Only"}
+        user.do(user.get("images"), "Upload image", name="disk", disk_format="raw", file=b"\1" * 512, **boot)
+        page = user.do(user.click(user.get("images"), "disk"), "Edit", min_disk="3")
+        self.assertRegex(page.main.text, "two lines Visibility Private .* disk 3 GiB .* Kernel linux Ramdisk initrd")
+        self.assertNotRegex(user.do(page, "Edit", ramdisk_id="None", description="").main.text, "initrd|two lines")
+        self.assertIsNone(user.get("images", visibility="private").row("linux"))
+
+    @full_only
+    def test_backing_up_a_snapshot_and_repairs(self):
+        user, admin = self.user, self.admin
+        user.do(user.get("volumes"), "Create volume", name="stuck", size="1")
+        user.do(self.wait_for("volumes", "stuck", "Available"), "Edit", bootable="on")
+        user.do(self.wait_for("volumes", "stuck", "Yes"), "Create snapshot", name="frozen")
+        user.do(self.wait_for("snapshots", "frozen", "Available"), "Create backup", name="thawed")
+        self.assertIn("Snapshot frozen", user.click(self.wait_for("backups", "thawed", "Available"), "thawed").text)
+        for panel, name in (("backups", "thawed"), ("snapshots", "frozen"), ("volumes", "stuck")):
+            key = self.wait_for(panel, name, "Available")["data-key"]
+            admin.do(admin.get(panel, id=key).with_class("heading")[0], "Reset status", status="Error")
+            self.assertIsNone(user.get(panel, status="available").row(name))
+            self.assertIsNotNone(user.get(panel, status="error").row(name))
+            with CLOUD.database("volumes") as database:
+                database.execute(f"UPDATE {panel[:-1]} SET status = 'creating' WHERE id = ?", [key])
+            self.assertIsNone(user.get(panel).row(name).control("Force delete"))
+            admin.do(admin.get(panel, id=key).with_class("heading")[0], "Force delete")
+            eventually(lambda: user.get(panel, id=key).status == 404, f"{name} is gone", 120)  # noqa: B023
+
+    def test_a_restricted_application_credential(self):
+        form = self.user.click(self.user.get("account"), "Create credential")
+        self.assertEqual(self.user.submit(form, name="ci", access_rules="image GET").status, 400)
+        reader = next(next(label.all("input"))["value"] for label in form.all("label") if label.text == "reader")
+        page = self.user.submit(form, name="ci", roles=[reader], access_rules="\r\nimage  GET /v2/images\r\n")
+        secret = page.result.split("SECRET=")[1].strip()
+        self.assertIn(f'application_credential_secret: "{secret}"', page.text)
+        self.assertIn(" reader image GET /v2/images ", self.user.get("account").row("ci").text)
+        self.assertNotIn("member", self.user.get("account").row("ci").text)
+
     def test_metadata_types_and_transfers(self):
         user, admin = self.user, self.admin
         user.do(user.get("images"), "Upload image", name="disk", disk_format="raw", file=b"\1" * 512)
@@ -293,8 +389,9 @@ class ProjectTests(DashboardTestCase):
         self.assertIn("Error", admin.do(row, "Reset status", status="Error").row("gift").text)
 
     def test_an_error_stands_beside_its_field(self):
-        self.admin.do(self.project_page, "Edit volume quotas", volumes="0")
         form = self.user.click(self.user.get("volumes"), "Create volume")
+        self.admin.do(self.project_page, "Edit volume quotas", volumes="0")
+        self.assertIn("disabled", self.user.get("volumes").control("Create volume (quota reached)").attributes)
         refused = self.user.submit(form, name=MARKUP, size="1.5")
         inputs = {field["name"]: field for field in refused.form.all("input")}
         self.assertEqual((inputs["name"]["value"], inputs["size"]["value"]), (MARKUP, "1.5"))
@@ -334,9 +431,11 @@ class ProjectTests(DashboardTestCase):
         self.assertIn(f"AWS_ENDPOINT_URL=http://127.0.0.1:{CLOUD.port}\n", settings)
         self.assertIn(user.do(user.get("account"), "Show secret key").result, settings)
         self.assertRegex(user.do(page, "Create credential", name="ci").result, r"SECRET=\S{20}")
-        wrong = user.submit(user.click(page, "Change password"), original_password="no", password="new")
+        wrong = user.submit(user.click(page, "Change password"), original_password="no", password="new", repeated="new")
         self.assertEqual(wrong.status, 403)
-        user.do(page, "Change password", original_password="pw", password="new")
+        mistyped = user.submit(wrong, original_password="pw", password="new", repeated="now")
+        self.assertEqual(mistyped.errors, ["The two entries differ."])
+        user.do(page, "Change password", original_password="pw", password="new", repeated="new")
         self.assertEqual(CLOUD.visitor("o'hara $(x)", "new").get("").url, "/dashboard/")
 
 
@@ -378,14 +477,34 @@ class AdministratorTests(DashboardTestCase):
         admin = self.admin
         admin.do(admin.get("qos-specs"), "Create QoS spec", name="slow")
         self.assertIn("front-end a=1", admin.do(admin.get("qos-specs"), "Set limits", qos_specs="a=1").row("slow").text)
-        admin.do(admin.get("volume-types"), "Create volume type", name="plain")
-        page = admin.do(admin.click(admin.get("volume-types"), "plain"), "Edit", name="limited")
+        admin.do(admin.get("qos-specs"), "Set limits", qos_specs="b=2")
+        self.assertIn("front-end b=2", admin.do(admin.get("qos-specs"), "Remove limits", keys=["a"]).row("slow").text)
+        private = {"os-volume-type-access:is_public": []}
+        admin.do(admin.get("volume-types"), "Create volume type", name="plain", **private)
+        page = admin.do(admin.click(admin.get("volume-types"), "plain"), "Add project", project=self.name)
+        self.assertIn("plain", self.user.get("volumes", action="create").text)
+        admin.do(page.table("volume-type-access"), "Remove")
+        self.assertNotIn("plain", self.user.get("volumes", action="create").text)
+        page = admin.do(admin.click(admin.get("volume-types"), "plain"), "Edit", name="limited", is_public="on")
+        self.assertIn("limited", self.user.get("volumes", action="create").text)
         page = admin.do(page, "Add extra specs", extra_specs="note=old")
         self.assertIn("No extra specs", admin.do(page.row("note"), "Remove").text)
         page = admin.do(page, "Add QoS spec")
         self.assertRegex(page.main.text, "limited .*QoS spec slow")
         admin.do(page, "Remove QoS spec")
         self.assertIsNone(admin.do(admin.get("qos-specs"), "Delete").row("slow"))
+
+    @full_only
+    def test_editing_roles_and_users(self):
+        admin, name = self.admin, f"member-{self.name}"
+        admin.do(admin.get("roles"), "Create role", name="watcher")
+        self.assertIsNotNone(admin.do(admin.get("roles").row("watcher"), "Edit", name="observer").row("observer"))
+        page = admin.do(admin.click(admin.get("users"), name), "Edit", description="On leave", lock_password="on")
+        self.assertRegex(page.main.text, f"On leave .* Default project {self.name}")
+        change = {"original_password": "pw", "password": "new", "repeated": "new"}
+        self.assertEqual(self.user.submit(self.user.get("account", action="password"), **change).status, 403)
+        self.assertNotIn("Default project", admin.do(page, "Edit", default_project_id="None").main.text)
+        self.assertIsNone(admin.get("users", domain="other").row(name))
 
     def test_the_store(self):
         page = self.admin.get("store")
@@ -400,16 +519,33 @@ class AdministratorTests(DashboardTestCase):
         self.admin.do(self.admin.get("workers").row("auditor"), "Pause")
         eventually(lambda: (auditor()["state"], auditor()["pace"]) == ("paused", 12345), "the auditor pauses", 60)
         self.assertEqual(self.user.get("workers").status, 403)
-        token = self.token_of(f"member-{self.name}")
+        token = self.api().token
         for method, path in (("GET", "status"), ("GET", "traffic"), ("PUT", "workers/any/auditor")):
             for headers, status in (({}, 401), ({"X-Auth-Token": token}, 403)):
                 self.assertEqual(call(CLOUD.cloud_port, method, f"/store/v1/{path}", None, headers).status, status)
 
-    def token_of(self, user):
-        return VolumeAPI(CLOUD, CLOUD.cloud_port, user, "pw", self.name).token
-
 
 class DeploymentTests(unittest.TestCase):
+    @full_only
+    def test_an_expired_password_is_changed_at_sign_in(self):
+        cloud = Cloud()
+        self.addCleanup(cloud.remove)
+        admin, user = cloud.start().visitor(), Visitor(cloud.cloud_port)
+        admin.do(admin.get("users"), "Create user", name="new", password="first", project="admin")
+        ringfort("identity", "passwords", "--data", cloud.data, "--change-first", "--match", ".{6}")
+        self.assertNotIn("new password", user.submit(user.get("volumes"), user="new", password="wrong").text)
+        form = user.submit(user.get("volumes"), user="new", password="first")
+        self.assertEqual((form.errors, "choose a new password" in form.text), ([], True))
+        for current, new, repeated in (
+            ("first", "second", "typo"),
+            ("first", "tiny", "tiny"),
+            ("no", "a" * 6, "a" * 6),
+        ):
+            form = user.submit(form, password=current, new=new, repeated=repeated)
+            self.assertEqual(len(form.errors), 1)
+        self.assertEqual(user.submit(form, password="first", new="second", repeated="second").url, "/dashboard/volumes")
+        self.assertEqual(cloud.visitor("new", "second").get("").url, "/dashboard/")
+
     def test_public_addresses_and_restarts(self):
         cloud = Cloud("--public-url", "https://s3.example.com:443", "--cloud-public-url", "https://cloud.example.com")
         self.addCleanup(cloud.remove)

@@ -1,6 +1,7 @@
 """The dashboard's panels for servers, networks and stacks, with libvirt's test driver as the hypervisor."""
 
 import csv
+import functools
 import io
 import unittest
 
@@ -93,8 +94,10 @@ class ServerTests(unittest.TestCase):
         failed = self.wait(self.user.do(self.user.get("servers"), "Launch server", flavorRef="custom"), "Error")
         self.assertIn("No valid host", failed.text)
         admin.do(admin.get("hosts"), "Enable")
+        form = self.user.click(self.user.get("servers"), "Launch server")
         admin.do(self.project_page, "Edit compute quotas", instances="0")
-        refused = self.user.submit(self.user.click(self.user.get("servers"), "Launch server"), name="kept")
+        self.assertIsNotNone(self.user.get("servers").control("Launch server (quota reached)"))
+        refused = self.user.submit(form, name="kept")
         self.assertRegex(refused.errors[0], "(?i)quota")
         self.assertIn("kept", [field["value"] for field in refused.all("input")])
 
@@ -134,6 +137,8 @@ class ServerTests(unittest.TestCase):
         user.do(group, "Allow a service", service="Ping")
         page = user.do(group, "Add rule", protocol="UDP", port_range_min="53", remote_group_id="web")
         self.assertIn("udp 53–53 web", page.row("udp").text)
+        page = user.do(page.row("udp"), "Edit", port_range_max="54")
+        self.assertEqual((page.row("53–53"), "udp 53–54 web" in page.text), (None, True))
         self.assertIsNone(user.do(page.row("22–22"), "Delete").row("tcp"))
         user.do(user.get("networks"), "Create network", name="private")
         chosen = [group.url.rsplit("=", 1)[1]]
@@ -167,6 +172,7 @@ class ServerTests(unittest.TestCase):
         aggregate = admin.do(admin.get("aggregates"), "Create aggregate", name="rack", availability_zone="west")
         admin.do(aggregate, "Add host")
         self.assertIn("true", admin.do(aggregate, "Set metadata", metadata="ssd=true").row("ssd").text)
+        self.assertIn("No metadata", admin.do(admin.get(aggregate.url).row("ssd"), "Remove").text)
         user.do(user.get("server-groups"), "Create server group", name="near", policy="The same host")
         page = self.launch(name="web", group="near", availability_zone="west", config_drive="on", metadata="a=1")
         self.assertIn("Zone west", page.text)
@@ -174,7 +180,7 @@ class ServerTests(unittest.TestCase):
         page = user.do(user.do(user.get(page.url), "Set metadata", metadata="b: c=2").row("b: c"), "Remove")
         self.assertEqual([row["data-key"] for row in page.table("server-metadata").all("tr")], [None, "a"])
         user.do(page, "Delete")
-        self.wait_for_row("usage", "web", "terminated")
+        self.wait_for_row("server-usage", "web", "Terminated")
         self.assertIn("No server groups", user.do(user.get("server-groups"), "Delete").text)
         self.assertNotIn("west", admin.do(aggregate, "Edit", availability_zone="").main.text)
         page = admin.do(admin.get(aggregate.url).table("aggregate-hosts"), "Remove")
@@ -183,7 +189,7 @@ class ServerTests(unittest.TestCase):
 
     def check_usage(self):
         user, admin = self.user, self.admin
-        key = user.get("usage").row("web")["data-key"]
+        key = user.get("server-usage").row("web")["data-key"]
         # More servers than one page of the API's report holds, each for the first two hours of 2020.
         with self.cloud.database("compute") as database:
             names = [column[1] for column in database.execute("PRAGMA table_info(server)")]
@@ -204,12 +210,12 @@ class ServerTests(unittest.TestCase):
         (row,) = csv.DictReader(io.StringIO(admin.click(report, "CSV").body.decode()))
         self.assertEqual((row["Server hours"], row["Disk GiB hours"]), ("2,002", "40,040"))
         servers = admin.get(next(report.row("40,040").all("a"))["href"])
-        self.assertIn("web terminated 2 m1.small", admin.click(servers, "Next page").row("web").text)
-        self.assertIn("No usage", user.get("usage", **{"from": "2020-01-02", "to": "2020-12-31"}).text)
+        self.assertIn("web Terminated 2 m1.small", admin.click(servers, "Next page").row("web").text)
+        self.assertIn("No server usage", user.get("server-usage", **{"from": "2020-01-02", "to": "2020-12-31"}).text)
         for query in ({"from": "2020-01-02", "to": "2020-01-01"}, {"to": "soon"}):
             self.assertEqual(user.get("usage", **query).status, 400)
         self.assertEqual(user.get("project-usage").status, 403)
-        self.assertEqual(user.get("usage", parent="projects/" + row["ID"]).status, 403)
+        self.assertEqual(user.get("server-usage", parent="projects/" + row["ID"]).status, 403)
 
     @full_only
     def test_static_routes_subnets_and_ports(self):
@@ -232,6 +238,64 @@ class ServerTests(unittest.TestCase):
         server = self.launch()
         user.do(server, "Attach port", port_id="192.168.10.77")
         self.wait_for_row(server.url, "192.168.10.77")
+
+    @full_only
+    def test_ports_hints_passwords_and_filters(self):
+        user = self.user
+        network = user.click(user.do(user.get("networks"), "Create network", name="private"), "private")
+        port = user.do(network, "Create port", ip_address="192.168.10.77").row("192.168.10.77")["data-key"]
+        user.do(user.get("key-pairs"), "Create key pair", name="mine")
+        first = self.launch(name="first", networks=[], ports=[port], adminPass="secret", flavorRef="m1.tiny")
+        self.assertIn("Addresses 192.168.10.77 Image", first.text)
+        with self.cloud.database("compute") as database:
+            database.execute("UPDATE server SET posted_password = 'c2VjcmV0' WHERE name = 'first'")
+            stored = database.execute("SELECT admin_pass FROM server WHERE id = ?", [first.url[-36:]]).fetchall()
+        self.assertEqual((stored, user.do(first, "Retrieve password").result), ([("secret",)], "c2VjcmV0"))
+        self.assertIsNotNone(user.do(first.main, "Change password", adminPass="a", repeated="a").row("changePassword"))
+        self.launch(name="second", same_host="first")
+        third = self.wait(user.do(user.get("servers"), "Launch server", name="third", different_host="first"), "Error")
+        self.assertIn("different_host", third.text)
+        for query, names in (
+            ({"status": "ERROR"}, ["third"]),
+            ({"flavor": "1"}, ["first"]),
+            ({"ip": ".*77"}, ["first"]),
+        ):
+            page = user.get("servers", **query)
+            self.assertEqual([name for name in ("first", "second", "third") if page.row(name)], names)
+            self.assertEqual(len(user.click(page, "CSV").body.splitlines()), 2)
+        self.wait(self.admin.do(self.admin.get(third.url), "Reset status", state="Error"), "Error")
+
+        page = user.click(user.get(first.url), "192.168.10.77")
+        page = user.do(
+            page, "Edit allowed address pairs", allowed_address_pairs="10.0.0.9\n10.1.0.0/24 02:00:00:00:00:01"
+        )
+        self.assertIn("10.1.0.0/24 02:00:00:00:00:01", user.click(page, "Edit allowed address pairs").result)
+        self.assertNotIn("10.0.0.9", user.do(page, "Edit allowed address pairs", allowed_address_pairs="").text)
+        self.assertIn(
+            "Port security No", user.do(page, "Edit security", port_security_enabled=[], security_groups=[]).text
+        )
+
+    @full_only
+    def test_disabling_and_addresses_for_another_project(self):
+        user, admin, name = self.user, self.admin, self.id().rsplit(".", 1)[1]
+        router = user.do(user.get("routers"), "Create router", name="edge")
+        network = user.click(user.do(user.get("networks"), "Create network", name="private", router="edge"), "private")
+        for page in (router, network):
+            for state, text in (([], "Enabled No"), ("on", "Enabled Yes")):
+                self.assertIn(text, user.do(user.get(page.url), "Edit", admin_state_up=state).text)
+        self.assertIn("Shared Yes", admin.do(admin.get(network.url), "Edit", shared="on").text)
+        self.assertIn("Shared No", admin.do(admin.get(network.url), "Edit", shared=[]).text)
+        pools = {"allocation_pools": "10.3.0.50 10.3.0.60", "host_routes": "10.9.0.0/16 10.3.0.2"}
+        subnet = user.do(user.get(network.url), "Create subnet", cidr="10.3.0.0/24", **pools).row("10.3.0.0/24")
+        self.assertEqual([area.text for area in user.click(subnet, "Edit").all("textarea")], list(pools.values()))
+        admin.do(admin.get("networks"), "Create network", name="granted", cidr="10.4.0.0/24", project_id=name)
+        self.assertIn("10.4.0.0/24", user.get("networks").row("granted").text)
+        admin.do(admin.get("floating-ips"), "Allocate floating IP", project_id=name, floating_ip_address="203.0.113.99")
+        server = self.launch(networks=[network.url[-36:]])
+        self.assertIn("now has 203.0.113.99", user.do(server, "Add floating IP").message)
+        eventually(lambda: user.get(server.url).control("Remove floating IP"), "it is shown", DEADLINE_SECONDS)
+        user.do(user.get(server.url), "Remove floating IP")
+        self.assertIsNotNone(user.get("floating-ips").row("203.0.113.99").control("Associate"))
 
     @full_only
     def test_provider_networks(self):
@@ -257,6 +321,9 @@ class ServerTests(unittest.TestCase):
         self.assertEqual(system.errors, [])
         self.assertIn("nova-compute", system.table("compute-services").text)
         self.assertIn("cinder-volume", system.table("volume-services").text)
+        self.assertIn("nova Yes", system.table("zones").text)
+        (provider,) = admin.get("resource-providers").table("resource-providers").with_class("part")[:1]
+        self.assertRegex(admin.get(provider["href"]).row("VCPU").text, r"^VCPU \d+ 64 0 4")
         self.assertIn("Network agents", system.table("network-agents").text)
 
     @full_only
@@ -295,13 +362,18 @@ class EvacuationTests(unittest.TestCase):
         self.addCleanup(cloud.remove)
         admin = cloud.start().visitor()
         admin.do(admin.get("images"), "Upload image", name="base", disk_format="raw", file=b"boot" * 1024)
-        url = admin.do(admin.get("servers"), "Launch server").url
+        url, *urls = [admin.do(admin.get("servers"), "Launch server").url for _ in range(3)]
 
-        def is_active_on(host):
+        def is_active_on(host, url=url):
             page = admin.get(url)
             return page.with_class("title")[0].text.endswith("Active") and f"Host {host}" in page.text
 
-        eventually(lambda: is_active_on("old"), "the server runs", DEADLINE_SECONDS, pause=0.3)
+        eventually(
+            lambda: all(is_active_on("old", one) for one in (url, *urls)),
+            "the servers run",
+            DEADLINE_SECONDS,
+            pause=0.3,
+        )
         self.assertIsNone(admin.get(url).control("Evacuate"))
         # Under another name the node is a second host, and the first one is gone.
         self.assertEqual(cloud.stop(), 0)
@@ -315,4 +387,11 @@ class EvacuationTests(unittest.TestCase):
         admin.do(service("old"), "Mark as down")
         admin.do(admin.get(url), "Evacuate", host="new")
         eventually(lambda: is_active_on("new"), "the server has moved", DEADLINE_SECONDS, pause=0.3)
+        admin.do(admin.get("hosts").row("old"), "Evacuate all servers")
+        for url in urls:
+            eventually(functools.partial(is_active_on, "new", url), "it has moved", DEADLINE_SECONDS, pause=0.3)
         self.assertIn("Mark as down", admin.do(service("old"), "Mark as repaired").row("old").text)
+        admin.do(admin.get("hosts").row("new"), "Disable")
+        admin.do(admin.get(urls[0]), "Suspend")
+        refused = admin.submit(admin.click(admin.get("hosts").row("new"), "Migrate all servers"))
+        self.assertRegex(refused.errors[0], r"This failed for \d of 3: server-")

@@ -8,7 +8,7 @@ import PlatformKit
 
 /// Calls this node's public APIs with the user's token, for one request to the dashboard.
 ///
-/// Paths below `/v1/` are the Swift API, those that begin with `s3:` the S3 API, and all others the cloud port's.
+/// `/info` and paths below `/v1/` are the Swift API, those that begin with `s3:` the S3 API, and others the cloud's.
 final class APIClient {
     typealias Headers = [(name: String, value: String)]
 
@@ -16,6 +16,8 @@ final class APIClient {
     var token: String?
     /// Whether this request had to create an access key for the user.
     private(set) var hasCreatedKey = false
+    /// The last response that was not a success.
+    private(set) var refusal: HTTPClientResponse?
     private let site: Site
     private let request: WebRequest
     /// Responses to GETs, until something is changed.
@@ -118,7 +120,8 @@ final class APIClient {
 
     private func prepare(_ method: String, _ path: String, _ headers: Headers) throws -> HTTPClientRequest {
         let isS3 = path.hasPrefix("s3:")
-        var headers = headers + site.loopback.headers(for: request, toStore: isS3 || path.hasPrefix("/v1/"))
+        let isForStore = isS3 || path.hasPrefix("/v1/") || path == "/info"
+        var headers = headers + site.loopback.headers(for: request, toStore: isForStore)
         if !isS3 {
             headers.append(("Accept", "application/json"))
             if let token { headers.append(("X-Auth-Token", token)) }
@@ -159,6 +162,7 @@ final class APIClient {
             throw Fault(503, "The service did not respond: \(error.description).")
         }
         guard !response.isSuccess else { return response }
+        refusal = response
         let status = UInt16(clamping: response.status)
         throw Fault(status, Self.message(in: response.body) ?? Self.message(for: status))
     }
@@ -166,8 +170,9 @@ final class APIClient {
     /// Each API has its own error format.
     private static func message(in body: [UInt8]) -> String? {
         if let json = try? JSONValue(parsing: body) {
-            let holders = [json] + (json.members ?? []).map(\.value)
-            return holders.compactMap { ($0["message"] ?? $0["faultstring"])?.string }.first
+            let holders = [json] + (json.members ?? []).flatMap(\.value.elements)
+            let names = ["message", "faultstring", "detail", "description"]
+            return names.flatMap { name in holders.compactMap { $0[name]?.string } }.first
         }
         let text = String(decoding: body.prefix(4096), as: UTF8.self)
         return text.hasPrefix("<") ? xmlText(of: "Message", in: text) : text.isEmpty ? nil : text

@@ -82,7 +82,7 @@ package final class Dashboard: HTTPApplication {
                 }
                 do {
                     guard case .active = activity else { throw Fault.ending }
-                    send(try Visit(request, site: try site(), dashboard: self).respond())
+                    send(try Visit(request, site: try site(for: request), dashboard: self).respond())
                 } catch {
                     send(.text(fault(of: error)))
                 }
@@ -108,14 +108,16 @@ package final class Dashboard: HTTPApplication {
         return Fault(500, "Something went wrong. The server's log has the details.")
     }
 
-    private func site() throws -> Site {
+    private func site(for request: WebRequest) throws -> Site {
         try state.withLock { state in
             guard !state.isClosed else { throw Fault.ending }
-            if let site = state.site { return site }
+            let reloads = configuration.assetDirectory != nil && request.head.string("cache-control") == "no-cache"
+            if let site = state.site, !reloads { return site }
             let assets = try Assets(directory: configuration.assetDirectory)
             let site = Site(
                 assets: assets, panels: try Panels(assets.panelFiles),
-                loopback: try Loopback(cloud: cloud, store: store, configuration.http, group: group, logger: logger))
+                loopback: try state.site?.loopback
+                    ?? Loopback(cloud: cloud, store: store, configuration.http, group: group, logger: logger))
             state.site = site
             return site
         }

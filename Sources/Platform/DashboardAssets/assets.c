@@ -95,6 +95,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/compute.json", (const unsigned char[]){
 #embed "panels/compute.json" suffix(,)
     0}},
+    {"panels/hosts.json", (const unsigned char[]){
+#embed "panels/hosts.json" suffix(,)
+    0}},
     {"panels/images.json", (const unsigned char[]){
 #embed "panels/images.json" suffix(,)
     0}},

@@ -7,6 +7,13 @@ struct Action: Sendable {
     enum Handler: String {
         case deleteObjects = "delete-objects"
         case shareObject = "share-object"
+        case saveSettings = "save-settings"
+    }
+
+    /// How much of a quota is used, and its limit, in the response to a call.
+    struct Quota {
+        let call: APICall
+        let used, limit: Template
     }
 
     let id: String
@@ -24,19 +31,21 @@ struct Action: Sendable {
     let audience: Condition
     let condition: Condition
     let link: Template?
+    /// While it is used up, the button is disabled.
+    let quota: Quota?
     /// Its response is `$loaded` for the form's defaults.
     let load: APICall?
     let fields: [Field]
     let calls: [APICall]
     let handler: Handler?
-    /// Where the form's file goes afterwards, with `$id` for the resource.
+    /// Where the form's file goes afterwards, with `$id` for the resource. Its `undo` follows a failure.
     let upload: APICall?
     let message: Template
     /// The page to open afterwards.
     let destination: Template?
-    /// Values that are shown once afterwards, and the name under which the last one can be saved.
+    /// Values that are shown once afterwards, and the names under which they can be saved.
     let results: [Labeled]
-    let fileName: Template?
+    let fileNames: [Template]
 
     init(_ definition: Definition, service: String?) throws {
         id = try definition.required("id")
@@ -58,7 +67,13 @@ struct Action: Sendable {
         message = try definition.template("done", or: removes ? "Deleted {$name}." : "Saved {$name}.")
         destination = try definition.template("then")
         results = try definition.labeled("results")
-        fileName = try definition.template("file")
+        fileNames = try (definition["file"]?.elements ?? []).map { try Template($0.plain) }
+        quota = try definition["quota"].map { json in
+            let parts = json.elements.map(\.plain)
+            guard parts.count == 3 else { throw DefinitionError("a quota is a request, the use and the limit") }
+            return Quota(
+                call: try APICall(.string(parts[0])), used: try Template(parts[1]), limit: try Template(parts[2]))
+        }
         guard link != nil || handler != nil || upload != nil || !calls.isEmpty else {
             throw DefinitionError("the action does nothing")
         }
@@ -76,9 +91,10 @@ struct Field: Sendable {
         case pairs
     }
 
-    /// Choices that come from an API.
+    /// Choices that come from an API, or from a list that the page has.
     struct Source {
-        let call: APICall
+        let call: APICall?
+        let list: Template?
         let key, label: Template
         let filter: Condition
         /// Which are chosen at first.
@@ -102,6 +118,8 @@ struct Field: Sendable {
     let range: ClosedRange<Int>
     /// ASCII characters that the value must not contain.
     let refused: String
+    /// The field that it must equal. It is not part of `$form`.
+    let confirmed: String?
     let choices: [Labeled]
     let source: Source?
     /// The label of choosing nothing; for a required field, what to do if there are no choices.
@@ -111,9 +129,12 @@ struct Field: Sendable {
         name = try definition.required("name")
         label = try definition.required("label")
         choices = try definition.labeled("choices")
-        source = try definition.call("from").map { call in
-            Source(
-                call: call, key: try definition.template("key", or: "{id}"),
+        let (call, list) = (try definition.call("from"), try definition.template("among"))
+        if call == nil, list == nil {
+            source = nil
+        } else {
+            source = Source(
+                call: call, list: list, key: try definition.template("key", or: "{id}"),
                 label: try definition.template("option", or: "{name??id}"), filter: try definition.condition("where"),
                 preset: try definition.string("preset").map(Condition.init), order: try definition.template("order"))
         }
@@ -132,6 +153,7 @@ struct Field: Sendable {
         range = (definition["min"]?.integer ?? 0)...(definition["max"]?.integer ?? Int(Int32.max))
         noneLabel = definition.string("none")
         refused = definition.string("refuse") ?? ""
+        confirmed = definition.string("confirms")
     }
 
     /// The value of what was entered; null if nothing was. Throws with a message for the user.

@@ -27,6 +27,28 @@ final class Definition {
         }
     }
 
+    /// Replaces each member named `@` with the members of the fragment that it names. In an array, an object with
+    /// that member can stand for the elements of a fragment.
+    static func expanded(_ json: JSONValue, fragments: JSONValue) throws -> JSONValue {
+        func fragment(_ name: JSONValue) throws -> JSONValue {
+            guard let found = fragments[name.plain] else { throw DefinitionError("unknown fragment \(name.plain)") }
+            return found
+        }
+        if let elements = json.array {
+            return .array(
+                try elements.flatMap { element -> [JSONValue] in
+                    if let name = element["@"], let list = try fragment(name).array { return list }
+                    return [try expanded(element, fragments: fragments)]
+                })
+        }
+        guard let members = json.members else { return json }
+        return .object(
+            try members.flatMap { member -> [JSONMember] in
+                if member.name == "@" { return try fragment(member.value).members ?? [] }
+                return [JSONMember(member.name, try expanded(member.value, fragments: fragments))]
+            })
+    }
+
     subscript(name: String) -> JSONValue? {
         used.insert(name)
         return json[name]
@@ -80,6 +102,8 @@ struct APICall: Sendable {
     var conflict: String?
     /// Made if a later call of the same action fails.
     var undo: [APICall] = []
+    /// The call is made for each element of this list, which is `$each`.
+    var each: Template?
 
     /// The request line alone, or an object that has it as `request`.
     init(_ json: JSONValue) throws {
@@ -94,6 +118,7 @@ struct APICall: Sendable {
                 call.ignoredMessage = definition.string("ignore_if") ?? ""
                 call.conflict = definition.string("conflict")
                 call.undo = try definition.call("undo").map { [$0] } ?? []
+                call.each = try definition.template("each")
                 return call
             }
             return

@@ -19,9 +19,9 @@ struct Scope {
 struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
-        case `where`, get, integer, or, words, encoded, pointer
+        case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer
         // These leave the value alone and say how it is shown, or put into a URL.
-        case status, time, code, link, meter, path
+        case status, time, code, link, meter, unit, prose, path
     }
 
     private enum Source {
@@ -49,16 +49,17 @@ struct Expression: Sendable {
         var value = JSONValue.null
         for source in sources where value.isEmpty {
             switch source {
+            case .path(let path) where path.first?.first == "*": value = scope.item.at(path[...])
             case .path(let path): value = scope[path.first ?? ""].at(path.dropFirst())
             case .literal(let text): value = .string(text)
             }
         }
-        return filters.reduce(value) { Self.apply($1.filter, $1.argument, to: $0) }
+        return filters.reduce(value) { Self.apply($1.filter, $1.argument, to: $0, in: scope) }
     }
 
-    private static func apply(_ filter: Filter, _ argument: String, to value: JSONValue) -> JSONValue {
+    private static func apply(_ filter: Filter, _ argument: String, to value: JSONValue, in scope: Scope) -> JSONValue {
         switch filter {
-        case .status, .time, .code, .link, .meter, .path: return value
+        case .status, .time, .code, .link, .meter, .unit, .prose, .path: return value
         case .text: return .string(value.plain)
         case .first: return value.elements.first ?? .null
         case .count: return .integer(value.elements.count)
@@ -74,6 +75,18 @@ struct Expression: Sendable {
         case .xml: return value.isEmpty ? .null : .string(Format.indented(xml: value.plain))
         case .json: return value.isEmpty ? .null : .string(Format.indented(value))
         case .get: return value.at([argument])
+        case .at: return value[scope[argument].plain] ?? .null
+        case .named: return scope[argument].elements.first { $0["id"] == value }?["name"] ?? value
+        case .sentence: return value.isEmpty ? .null : .string(Format.sentence(value.plain))
+        case .parse: return (try? JSONValue(parsing: Array(value.plain.utf8), depthLimit: 32)) ?? JSONValue.null
+        case .map:
+            let pair = argument.split(separator: ",").first { $0.hasPrefix(value.plain + "=") || $0.hasPrefix("*=") }
+            return pair.map { JSONValue.string(String($0.drop { $0 != "=" }.dropFirst())) } ?? value
+        case .rows: return rows(of: value.plain, names: argument.split(separator: ",").map(String.init))
+        case .lines:
+            let names = argument.split(separator: ",").map(String.init)
+            let lines = value.elements.map { row in names.compactMap { row[$0]?.string }.joined(separator: " ") }
+            return .string(lines.joined(separator: "\n"))
         case .integer: return Int(value.plain).map { .integer($0) } ?? .null
         case .or: return value.isEmpty ? .string(argument) : value
         case .words: return .array(value.plain.split { $0 == "," || $0.isWhitespace }.map { .string(String($0)) })
@@ -85,15 +98,31 @@ struct Expression: Sendable {
             return .array(value.elements.filter { $0[String(name)]?.plain == wanted })
         }
     }
+
+    /// An object for each line that is not blank. The last name gets the rest of the line.
+    private static func rows(of text: String, names: [String]) -> JSONValue {
+        let lines = text.split(whereSeparator: \.isNewline).map { $0.split(whereSeparator: \.isWhitespace) }
+        return .array(
+            lines.filter { !$0.isEmpty }.map { words -> JSONValue in
+                let members = names.prefix(words.count).enumerated().map { index, name -> JSONMember in
+                    let word = index == names.count - 1 ? words[index...].joined(separator: " ") : String(words[index])
+                    return JSONMember(name, .string(word))
+                }
+                return .object(members)
+            })
+    }
 }
 
 extension JSONValue {
     /// Follows a path. A name applies to each element of an array, and `*` gives the values of an object.
-    /// `**` gives its members, each with `key` and `value`.
+    /// `**` gives its members, each with `key` and `value`, and `*_rule` the member whose name ends so.
     func at(_ path: ArraySlice<String>) -> JSONValue {
         guard let name = path.first else { return self }
         if let array { return .array(array.flatMap { $0.at(path).elements }) }
         if name == "**" { return .array((members ?? []).map { ["key": .string($0.name), "value": $0.value] }) }
+        if name.count > 1, name.hasPrefix("*") {
+            return (members?.first { $0.name.hasSuffix(name.dropFirst()) }?.value ?? .null).at(path.dropFirst())
+        }
         let next = name == "*" ? .array((members ?? []).flatMap(\.value.elements)) : self[name] ?? .null
         return next.at(path.dropFirst())
     }

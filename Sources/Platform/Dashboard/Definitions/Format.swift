@@ -21,6 +21,28 @@ enum Format {
         return "\(number(value)) PiB"
     }
 
+    /// With its unit. Bytes get the prefix that suits them.
+    static func amount(_ value: Double, unit: String) -> String {
+        if let size = bytes(in: unit) { return bytes(value * size) + (unit == "B/s" ? "/s" : "") }
+        return number(value) + (unit.first?.isLetter == true ? " " : "") + unit
+    }
+
+    /// `nil` for a unit that is not one of size.
+    static func bytes(in unit: String) -> Double? {
+        switch unit {
+        case "B", "B/s", "bytes": 1
+        case "MiB": 0x1p20
+        case "GiB": 0x1p30
+        default: nil
+        }
+    }
+
+    /// `CREATE_COMPLETE` becomes "Create complete".
+    static func sentence(_ name: String) -> String {
+        let words = String(name.lowercased().map { $0 == "_" || $0 == "-" ? " " : $0 })
+        return words == "ok" ? "OK" : words.prefix(1).uppercased() + words.dropFirst()
+    }
+
     static func duration(_ seconds: Double) -> String {
         let units: [(seconds: Double, name: String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
         let unit = units.first { seconds >= $0.seconds } ?? (1, "s")

@@ -13,7 +13,10 @@ struct Panels: Sendable {
         var additions: [(Panel) -> Panel] = []
         for file in files {
             do {
-                try Definition.read(try JSONValue(parsing: Array(file.text.utf8), depthLimit: 24)) { definition in
+                let json = try JSONValue(parsing: Array(file.text.utf8), depthLimit: 24)
+                let rest = JSONValue.object((json.members ?? []).filter { $0.name != "fragments" })
+                try Definition.read(try Definition.expanded(rest, fragments: json["fragments"] ?? .null)) {
+                    definition in
                     let service = definition.string("service")
                     for member in definition["versions"]?.members ?? [] { versions[member.name] = member.value.plain }
                     groups += (definition["groups"]?.elements ?? []).map(\.plain)
@@ -24,6 +27,9 @@ struct Panels: Sendable {
         }
         if let panel = all.first(where: { $0.group.map { !groups.contains($0) } ?? false }) {
             throw DefinitionError("\(panel.id): unknown group")
+        }
+        if let panel = all.first(where: { panel in all.count { $0.id == panel.id } > 1 }) {
+            throw DefinitionError("\(panel.id): two panels have this id")
         }
         all = all.map { panel in additions.reduce(panel) { $1($0) } }
     }
@@ -60,6 +66,12 @@ struct Panel: Sendable {
     let service: String?
     let condition: Condition
     let list, show: APICall?
+    /// Its response is `$loaded` for the columns.
+    let load: APICall?
+    /// Inputs above the list, whose values are `$filter`.
+    let filters: [Field]
+    /// What is shown above the list.
+    let summary: [Section]
     /// Whether the API takes `limit` and `marker`.
     let isPaged: Bool
     /// Whether the list is for days that the user chooses.
@@ -67,6 +79,8 @@ struct Panel: Sendable {
     /// Whether the API's pages hold partial sums, so that rows with the same key have to be added up.
     let isSummed: Bool
     let filter: Condition
+    /// What the rows of a list that is not paged are sorted by.
+    let order: Template?
     let key, name: Template
     /// Where a row leads, if not to its detail page.
     let link: Template?
@@ -76,6 +90,8 @@ struct Panel: Sendable {
     /// The label and address of the page above a detail page, if that is not the list.
     let up: [Template]
     let columns, facts: [Labeled]
+    /// The columns of an export, if they differ.
+    let exported: [Labeled]
     let isLive: Bool
     var actions, shortcuts: [Action]
     var sections: [Section]
@@ -91,10 +107,15 @@ struct Panel: Sendable {
         condition = try definition.condition("when", or: "$project")
         list = try definition.call("list")
         show = try definition.call("show")
+        load = try definition.call("load")
+        filters = try definition.list("filters", Field.init)
+        summary = try definition.list("summary") { try Section($0, service: nil) }
+        exported = try definition.labeled("export")
         isPaged = definition.flag("paged")
         hasPeriod = definition.flag("period")
         isSummed = definition.flag("summed")
         filter = try definition.condition("where")
+        order = try definition.template("order")
         key = try definition.template("key", or: "{id}")
         name = try definition.template("name", or: "{name??id}")
         link = try definition.template("link")
@@ -120,7 +141,8 @@ struct Section: Sendable {
         case meters([Meter])
         case text(Template)
         case facts([Labeled])
-        case plots([(title: String, unit: String, series: [Labeled])])
+        case plots([PlotDefinition])
+        case bars(BarsDefinition)
         case custom(CustomView)
     }
 
@@ -163,10 +185,9 @@ struct Section: Sendable {
         } else if let view = definition.string("view").flatMap(CustomView.init) {
             content = .custom(view)
         } else if definition["plots"] != nil {
-            content = .plots(
-                try definition.list("plots") {
-                    (title: try $0.required("title"), unit: try $0.required("unit"), series: try $0.labeled("series"))
-                })
+            content = .plots(try definition.list("plots", PlotDefinition.init))
+        } else if let bars = definition["bars"] {
+            content = .bars(try Definition.read(bars, BarsDefinition.init))
         } else {
             throw DefinitionError("the section has no content")
         }

@@ -13,7 +13,7 @@ struct Template: Sendable {
     init(_ source: String) throws {
         var (rest, text) = (source[...], "")
         while let character = rest.popFirst() {
-            guard character == "{", let next = rest.first, next.isLetter || next == "$" || next == "'" else {
+            guard character == "{", let next = rest.first, next.isLetter || "$'*".contains(next) else {
                 text.append(character)
                 continue
             }
@@ -107,7 +107,11 @@ indirect enum BodyTemplate: Sendable {
     case constant(JSONValue)
     case template(Template)
     case array([BodyTemplate])
-    case object([(name: String, value: BodyTemplate)])
+    case object([(name: Template, value: BodyTemplate)])
+    /// An object with the member `$first`: the first of its elements that is not left out.
+    case first([BodyTemplate])
+    /// An object with the member `$base`, which supplies the members that it does not name.
+    case based(Template, names: [String], BodyTemplate)
     /// An object with the member `$when`.
     case conditional(Condition, BodyTemplate)
 
@@ -118,8 +122,14 @@ indirect enum BodyTemplate: Sendable {
         case .object(let members) where members.contains(where: { $0.name == "$when" }):
             let rest = try BodyTemplate(.object(members.filter { $0.name != "$when" }))
             self = .conditional(try Condition(json["$when"]?.string ?? ""), rest)
+        case .object(let members) where members.first?.name == "$first":
+            self = .first(try members[0].value.elements.map(BodyTemplate.init))
+        case .object(let members) where members.first?.name == "$base":
+            let rest = Array(members.dropFirst())
+            self = .based(
+                try Template(members[0].value.plain), names: rest.map(\.name), try BodyTemplate(.object(rest)))
         case .object(let members) where !members.isEmpty:
-            self = .object(try members.map { (name: $0.name, value: try BodyTemplate($0.value)) })
+            self = .object(try members.map { (name: try Template($0.name), value: try BodyTemplate($0.value)) })
         default: self = .constant(json)
         }
     }
@@ -131,15 +141,24 @@ indirect enum BodyTemplate: Sendable {
         case .conditional(let condition, let body):
             guard condition.holds(in: scope) else { return .none }
             return body.value(in: scope, depth: depth)
+        case .first(let choices): return choices.compactMap { $0.value(in: scope, depth: depth) }.first
+        case .based(let base, let names, let body):
+            let kept = (base.value(in: scope).members ?? []).filter { !names.contains($0.name) }
+            return JSONValue.object(kept + (body.value(in: scope, depth: depth)?.members ?? []))
         case .template(let template):
             let value = template.value(in: scope)
             return value == .null || value == .array([]) ? .none : value
         case .array(let elements):
-            let values = elements.compactMap { $0.value(in: scope, depth: depth + 1) }
+            let values = elements.flatMap { element -> [JSONValue] in
+                guard let value = element.value(in: scope, depth: depth + 1) else { return [] }
+                // A list that an expression gives is spliced in.
+                if case .template = element, let list = value.array { return list }
+                return [value]
+            }
             return values.isEmpty ? .none : .array(values)
         case .object(let members):
             let values = members.compactMap { name, value in
-                value.value(in: scope, depth: depth + 1).map { JSONMember(name, $0) }
+                value.value(in: scope, depth: depth + 1).map { JSONMember(name.text(in: scope), $0) }
             }
             return values.isEmpty && depth > 1 ? .none : .object(values)
         }

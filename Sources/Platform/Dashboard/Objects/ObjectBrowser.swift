@@ -8,6 +8,11 @@ import PlatformKit
 struct ObjectBrowser {
     let page: Page
 
+    /// A request has deleted as many objects as it may.
+    struct Unfinished: Error {
+        let lastKey: String?
+    }
+
     static let panel = "objects"
     /// Types that a browser shows without running anything. SVG is not one of them.
     static let mediaTypes: Set = [
@@ -15,8 +20,8 @@ struct ObjectBrowser {
         "audio/ogg", "audio/wav",
     ]
     private static let maxPreviewBytes = 64 << 10
-    /// In one request.
-    private static let maxDeleted = 10_000
+    /// In one request. The page's script repeats its requests, and shows the progress between them.
+    private static let (maxDeleted, maxDeletedByScript) = (10_000, 200)
     private static let maxKeyBytes = 1024
     private static let slash = UInt8(ascii: "/")
 
@@ -81,7 +86,7 @@ struct ObjectBrowser {
     func folder(_ item: JSONValue) throws -> View {
         let (id, query) = (item["id"]?.plain ?? "", page.request.query)
         let (bucket, prefix) = id.splitAtFirstSlash
-        let (search, size) = (query["q"], Resources.pageSize)
+        let (search, size) = (query["q"], page.pageSize)
         let listing = try list(
             bucket, prefix: prefix + (search ?? ""), "delimiter=/&limit=\(size + 2)", after: query["marker"])
         let all = listing.compactMap { row -> JSONValue? in
@@ -91,7 +96,7 @@ struct ObjectBrowser {
         }
         let kept = [("id", id), ("q", search)]
         let resources = Resources(page: page, panel: try page.panel(Self.panel), scope: page.scope)
-        var table = resources.table(Array(all.prefix(size)))
+        var table = try resources.table(Array(all.prefix(size)))
         let filter: View = ["text": search, "id": id, "hint": "Search by prefix"]
         table.set("search", all.isEmpty && search == nil ? nil : filter)
         table.set("isSearch", search != nil)
@@ -132,24 +137,23 @@ struct ObjectBrowser {
         ]
     }
 
-    /// Deletes an object, or a folder with everything in it.
-    func delete(_ item: JSONValue) throws {
+    /// Deletes an object, or what follows `marker` in a folder.
+    func delete(_ item: JSONValue, after marker: String?) throws {
+        let allowed = (page.request.isScripted ? Self.maxDeletedByScript : Self.maxDeleted) - page.deletedObjects
+        guard allowed > 0 else { throw Unfinished(lastKey: marker) }
         let (bucket, key) = (item["id"]?.plain ?? "").splitAtFirstSlash
         var keys = [key]
         if item["is_folder"] == true {
-            keys = try list(bucket, prefix: key, "limit=\(Self.maxDeleted)", after: nil).compactMap {
+            keys = try list(bucket, prefix: key, "limit=\(allowed)", after: marker).compactMap {
                 $0["name"]?.string
             }
         }
-        let allowed = Self.maxDeleted - page.deletedObjects
-        page.deletedObjects += min(keys.count, allowed)
-        for key in keys.prefix(allowed) {
+        page.deletedObjects += keys.count
+        for key in keys {
             do { try page.api.json("DELETE", try path(bucket, key)) } catch let fault as Fault where fault.status == 404
             {}
         }
-        guard keys.count < allowed else {
-            throw Fault.conflict("The first 10,000 objects were deleted. Repeat this to delete the rest.")
-        }
+        if item["is_folder"] == true, keys.count >= allowed { throw Unfinished(lastKey: keys.last) }
     }
 
     /// A temporary URL, signed with the bucket's key, which the first link creates.

@@ -28,15 +28,28 @@ struct ActionPages {
         for field in action.fields where field.condition.holds(in: targets[0]) {
             do throws(Fault) {
                 let value = try field.value(of: request.form.values(field.name))
-                if value != .null { values.append(JSONMember(field.name, value)) }
+                if let other = field.confirmed {
+                    if request.form[field.name] != request.form[other] {
+                        errors[field.name] = "The two entries differ."
+                    }
+                } else if value != .null {
+                    values.append(JSONMember(field.name, value))
+                }
             } catch { errors[field.name] = error.message }
         }
         guard errors.isEmpty else { return try form(targets, errors: errors, status: 400) }
         var (done, failed): ([Scope], [(scope: Scope, fault: Fault)]) = ([], [])
-        for var scope in targets {
+        for (index, var scope) in targets.enumerated() {
             scope["$form"] = .object(values)
             if action.isForList { scope["$name"] = scope["$form"]["name"] ?? .null }
-            do { done.append(try perform(in: scope)) } catch let fault as Fault { failed.append((scope, fault)) }
+            do {
+                done.append(try perform(in: scope, after: index == 0 ? request.query["after"] : nil))
+            } catch let fault as Fault {
+                failed.append((scope, fault))
+            } catch let rest as ObjectBrowser.Unfinished {
+                if request.isScripted, failed.isEmpty { return continuation(targets, from: index, rest) }
+                failed.append((scope, Fault.conflict("Not everything has been deleted yet. Repeat this for the rest.")))
+            }
         }
         guard let fault = failed.first?.fault else { return try finish(done) }
         guard action.hasForm else { throw fault }
@@ -45,6 +58,19 @@ struct ActionPages {
         let refusal = [culprit(of: fault.message, among: values): (note + text).joined(separator: "\n")]
         return try form(failed.map(\.scope), errors: refusal, status: fault.status == 401 ? 403 : fault.status)
     }
+
+    /// Tells the page's script how many objects are gone, and where to send the form for the others.
+    private func continuation(_ targets: [Scope], from index: Int, _ rest: ObjectBrowser.Unfinished) -> WebResponse {
+        let ids: [(String, String?)] = targets[index...].map { ("id", $0["$id"].string) }
+        let place: [(String, String?)] = [("after", rest.lastKey), ("done", "\(doneEarlier + index)")]
+        let address = Address.of(panel.id, [("action", action.id)] + ids + place)
+        var response = WebResponse.json(["next": .string(address), "deleted": .integer(page.deletedObjects)])
+        response.status = 202
+        return response
+    }
+
+    /// How many of the chosen rows the requests before a continuation have finished.
+    private var doneEarlier: Int { Int(UInt8(request.query["done"] ?? "") ?? 0) }
 
     /// The scope of each resource that the action applies to; never none.
     private func targets() throws -> [Scope] {
@@ -68,16 +94,18 @@ struct ActionPages {
     }
 
     /// Makes the calls. If one fails, those before it are undone.
-    private func perform(in scope: Scope) throws -> Scope {
+    private func perform(in scope: Scope, after marker: String?) throws -> Scope {
         var (scope, undo): (Scope, [(call: APICall, scope: Scope)]) = (scope, [])
         switch action.handler {
-        case .deleteObjects: try ObjectBrowser(page: page).delete(scope.item)
+        case .deleteObjects: try ObjectBrowser(page: page).delete(scope.item, after: marker)
         case .shareObject:
             scope["$result"] = try ObjectBrowser(page: page).share(scope.item, seconds: scope["$form"]["seconds"])
+        case .saveSettings:
+            page.headers.append(try page.visit.dashboard.cookies.header(.settings, scope["$form"].text, for: request))
         case nil: break
         }
         for call in action.calls where call.condition?.holds(in: scope) ?? true {
-            do { scope[call.variable] = try page.api.perform(call, in: scope) } catch {
+            do { scope[call.variable] = try make(call, in: scope) } catch {
                 for step in undo.reversed() { _ = try? page.api.perform(step.call, in: step.scope) }
                 throw error
             }
@@ -86,9 +114,25 @@ struct ActionPages {
         return scope
     }
 
+    /// A call for each element of a list goes on after a failure, and names all that failed at the end.
+    private func make(_ call: APICall, in scope: Scope) throws -> JSONValue {
+        guard let elements = call.each?.value(in: scope).elements else { return try page.api.perform(call, in: scope) }
+        var (scope, failures): (Scope, [String]) = (scope, [])
+        for element in elements {
+            scope["$each"] = element
+            do { _ = try page.api.perform(call, in: scope) } catch let fault as Fault {
+                failures.append("\((element["name"] ?? element["id"])?.plain ?? ""): \(fault.message)")
+            }
+        }
+        guard !failures.isEmpty else { return .array(elements) }
+        let summary = "This failed for \(failures.count) of \(elements.count):"
+        throw Fault.conflict(([summary] + failures.prefix(20)).joined(separator: "\n"))
+    }
+
     private func finish(_ done: [Scope]) throws -> WebResponse {
         var scope = done[0]
-        if done.count > 1 { scope["$name"] = .string("\(done.count) items") }
+        let count = doneEarlier + done.count
+        if count > 1 { scope["$name"] = .string("\(count) items") }
         let message = action.message.text(in: scope) + keyNote
         guard action.results.isEmpty else { return try results(in: scope, message: message) }
         var address = try action.destination?.url(in: scope) ?? back
@@ -111,8 +155,18 @@ struct ActionPages {
         guard let call = action.upload else { throw Fault(405, "This action takes no file.") }
         var scope = resources.scope
         scope["$id"] = JSONValue(request.query["id"])
-        _ = try page.api.upload(
-            to: try call.path.url(in: scope), headers: [("Content-Type", "application/octet-stream")])
+        do {
+            _ = try page.api.upload(
+                to: try call.path.url(in: scope), headers: [("Content-Type", "application/octet-stream")])
+        } catch let fault as Fault {
+            // A conflict means that the resource has data from another request.
+            if fault.status != 409, let item = try? resources.item(scope["$id"].plain) {
+                for undo in call.undo where undo.condition?.holds(in: scope.with(item)) ?? true {
+                    _ = try? page.api.perform(undo, in: scope)
+                }
+            }
+            throw fault
+        }
         return try page.visit.proceed(to: back, message: "The file has been uploaded.")
     }
 
@@ -171,11 +225,13 @@ struct ActionPages {
     }
 
     private func results(in scope: Scope, message: String) throws -> WebResponse {
+        // The names are those of the last results.
+        let unsaved = max(action.results.count - action.fileNames.count, 0)
         let results = action.results.enumerated().map { index, result -> View in
             let text = result.template.text(in: scope)
             return [
                 "label": result.label, "text": text, "isLong": text.contains("\n"),
-                "file": index == action.results.count - 1 ? action.fileName?.text(in: scope) : nil,
+                "file": index < unsaved ? nil : action.fileNames[index - unsaved].text(in: scope),
             ]
         }
         let view: View = [

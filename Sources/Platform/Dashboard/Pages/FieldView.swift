@@ -6,6 +6,8 @@ struct FieldView {
     let field: Field
     let page: Page
     let scope: Scope
+    /// A list's filter takes its value from the query.
+    var isFilter = false
 
     private typealias Choice = (value: String, label: String, isPreset: Bool)
 
@@ -13,7 +15,7 @@ struct FieldView {
         let request = page.request
         if field.kind == .password { return [] }
         if request.method == "POST" { return request.form.values(field.name) }
-        let given = field.isLinkable ? request.query.values(field.name) : []
+        let given = field.isLinkable || isFilter ? request.query.values(field.name) : []
         guard given.isEmpty, let initial = field.initial?.value(in: scope) else { return given }
         return field.kind == .checkbox && !initial.isTrue ? [] : initial.elements.map(\.plain)
     }
@@ -62,7 +64,8 @@ struct FieldView {
         guard let source = field.source else {
             return field.choices.map { ($0.label, $0.template.text(in: scope), false) }
         }
-        var scopes = try page.api.perform(source.call, in: scope).elements.map(scope.with).filter(source.filter.holds)
+        let list = try source.call.map { try page.api.perform($0, in: scope) } ?? source.list?.value(in: scope)
+        var scopes = (list?.elements ?? []).map(scope.with).filter(source.filter.holds)
         if let order = source.order {
             scopes.sort { order.value(in: $0).quantity ?? 0 < order.value(in: $1).quantity ?? 0 }
         }

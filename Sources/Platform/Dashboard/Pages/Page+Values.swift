@@ -8,7 +8,7 @@ extension Page {
         "active", "available", "in-use", "online", "up", "ok", "enabled", "running", "healthy",
     ]
     private static let badStates: Set = [
-        "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded",
+        "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded", "alarm",
     ]
     private static let busyStates: Set = [
         "build", "reboot", "hard_reboot", "resize", "revert_resize", "rebuild", "backing-up", "restoring-backup",
@@ -18,24 +18,29 @@ extension Page {
     /// The pieces of a table cell or a fact: one for each element of an array.
     func parts(of template: Template, in scope: Scope) -> [View] {
         let display = template.only?.filters.last
-        return template.value(in: scope).elements.map { value in
+        return template.value(in: scope).elements.compactMap { value -> View? in
             let text = value.plain
             switch display?.filter {
-            case .status: return badge(value.bool.map { $0 ? "enabled" : "disabled" } ?? text)
+            case .status:
+                let state = value.bool.map { $0 ? "enabled" : "disabled" } ?? text
+                return ["text": Format.sentence(state), "class": "badge " + tone(of: state)]
+            case .prose:
+                let pieces = text.split(separator: "`", omittingEmptySubsequences: false).enumerated()
+                return [
+                    "pieces": pieces.map { index, piece -> View in ["text": String(piece), "isCode": index % 2 == 1] }
+                ]
             case .code: return ["text": text, "class": "code"]
             case .link: return link(to: text, in: display?.argument ?? "")
             case .time:
                 guard let seconds = value.integer.map(Int64.init) ?? Moment.seconds(text), 0..<1 << 37 ~= seconds else {
                     break
                 }
-                let age = Double(WallClock.system.seconds - seconds)
-                let span = Format.duration(abs(age))
-                return [
-                    "text": abs(age) < 60 ? "just now" : age > 0 ? "\(span) ago" : "in \(span)",
-                    "hint": Moment.text(seconds),
-                ]
+                return time(seconds)
+            case .unit:
+                guard let amount = value.quantity else { break }
+                return ["text": Format.amount(amount, unit: scope[display?.argument ?? ""].plain)]
             case .meter:
-                guard let limit = scope[display?.argument ?? ""].quantity, limit > 0 else { return ["text": ""] }
+                guard let limit = scope[display?.argument ?? ""].quantity, limit > 0 else { return nil }
                 let percent = (min(max((value.quantity ?? 0) / limit, 0), 1) * 100).rounded()
                 return ["text": "\(Int(percent))%", "percent": "\(Int(percent))"]
             default: break
@@ -44,23 +49,26 @@ extension Page {
         }
     }
 
+    /// As the user's settings say. The page's script knows the browser's time zone.
+    private func time(_ seconds: Int64) -> View {
+        let (style, exact) = (scope["$settings"]["times"]?.string ?? "relative", Moment.text(seconds))
+        let age = Double(WallClock.system.seconds - seconds)
+        let span = Format.duration(abs(age))
+        let relative = abs(age) < 60 ? "just now" : age > 0 ? "\(span) ago" : "in \(span)"
+        let utc = String(exact.prefix(16)).replacing("T", with: " ") + " UTC"
+        return ["text": style == "relative" ? relative : utc, "time": exact, "isLocal": style == "local"]
+    }
+
     func tone(of state: String) -> String {
         let state = state.lowercased()
         if state.hasPrefix("error") || state.hasSuffix("failed") || Self.badStates.contains(state) { return "bad" }
         if state.hasSuffix("complete") || Self.goodStates.contains(state) { return "good" }
+        if state == "warning" { return "warning" }
         if state == "awaiting-transfer" { return "neutral" }
         let isPassing = state.hasPrefix("pending") || state.hasSuffix("progress") || state.contains("ing")
         guard isPassing || Self.busyStates.contains(state) else { return "neutral" }
         isBusy = true
         return "busy"
-    }
-
-    private func badge(_ state: String) -> View {
-        let words = String(state.lowercased().map { $0 == "_" || $0 == "-" ? " " : $0 })
-        return [
-            "text": words == "ok" ? "OK" : words.prefix(1).uppercased() + words.dropFirst(),
-            "class": "badge " + tone(of: state),
-        ]
     }
 
     /// The name of another resource, linked to its page if the user can see it.
@@ -83,7 +91,9 @@ extension Page {
     func facts(_ facts: [Labeled], in scope: Scope) -> [View] {
         facts.compactMap { fact in
             let parts = parts(of: fact.template, in: scope)
-            return parts.isEmpty ? nil : ["label": fact.label, "parts": parts]
+            let isLong =
+                fact.template.only?.filters.last?.filter != .time && fact.template.text(in: scope).utf8.count > 36
+            return parts.isEmpty ? nil : ["label": fact.label, "parts": parts, "isLong": isLong]
         }
     }
 
@@ -95,6 +105,12 @@ extension Page {
     func view(of action: Action, _ panel: Panel, in scope: Scope, query: [(String, String?)], style: String = "")
         -> View
     {
+        if let quota = action.quota, let response = try? api.perform(quota.call, in: scope),
+            let used = quota.used.value(in: scope.with(response)).quantity,
+            let limit = quota.limit.value(in: scope.with(response)).quantity, limit >= 0, used >= limit
+        {
+            return ["title": "\(action.title) (quota reached)", "class": style, "isDisabled": true]
+        }
         let link = try? action.link?.url(in: scope)
         return [
             "title": action.title, "icon": action.icon, "class": action.removes ? style + " danger" : style,

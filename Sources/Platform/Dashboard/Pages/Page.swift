@@ -12,16 +12,22 @@ final class Page {
     /// The names of linked resources by panel and id; `nil` for one that the user cannot see.
     var linkedNames: [[String]: String?] = [:]
     var deletedObjects = 0
+    /// Cookies for the response.
+    var headers: APIClient.Headers = []
     private var menuCount = 0
 
     var request: WebRequest { visit.request }
     var api: APIClient { visit.api }
+    var pageSize: Int { min(max(Int(scope["$settings"]["rows"]?.plain ?? "") ?? 50, 1), 200) }
     var csrfToken: String { visit.dashboard.cookies.csrfToken(for: session.token) }
 
     init(visit: Visit, session: Session) {
         self.visit = visit
         self.session = session
-        scope = session.scope
+        var scope = session.scope
+        let settings = visit.dashboard.cookies.read(.settings, in: visit.request)
+        scope["$settings"] = (try? JSONValue(parsing: Array((settings ?? "").utf8))) ?? JSONValue.null
+        self.scope = scope
     }
 
     func has(_ service: String?) -> Bool { service.map { scope["$has"][$0] != nil } ?? true }

@@ -20,31 +20,49 @@ struct PanelPages {
         if all != nil { (resources.scope["$all"], resources.scope["$own"]) = (true, .null) }
         let period = try panel.hasPeriod ? Period(query) : nil
         if let period { resources.scope["$period"] = period.value }
+        let filters = panel.filters.filter { $0.condition.holds(in: resources.scope) }
+        let chosen = filters.compactMap { field in query[field.name].map { JSONMember(field.name, .string($0)) } }
+        resources.scope["$filter"] = .object(chosen)
         if query["format"] == "csv" { return try resources.csv(search: search) }
         let (items, next) = try resources.list(after: query["marker"], search: search)
-        let kept = [
-            ("q", search), ("all", all), ("parent", resources.parent), ("from", period?.from), ("to", period?.to),
-        ]
-        var table = resources.table(items)
-        let filter: View = ["text": search, "all": all, "parent": resources.parent, "hint": "Search by name"]
-        table.set("search", period != nil || items.isEmpty && search == nil && !canListAll ? nil : filter)
-        if let period {
-            let days: View = ["from": period.from, "to": period.to, "parent": resources.parent]
-            table.set("period", days)
+        let days: [(String, String?)] = [("from", period?.from), ("to", period?.to)]
+        var kept: [(String, String?)] = [("q", search), ("all", all), ("parent", resources.parent)] + days
+        kept += chosen.map { ($0.name, $0.value.string) }
+        let isSearch = search != nil || !chosen.isEmpty
+        var table = try resources.table(items)
+        if period == nil, !items.isEmpty || isSearch || canListAll {
+            let inputs = filters.map {
+                FieldView(field: $0, page: page, scope: resources.scope, isFilter: true).view(error: nil)
+            }
+            let form: View = [
+                "text": search, "all": all, "parent": resources.parent, "hint": "Search by name", "filters": inputs,
+            ]
+            table.set("search", form)
         }
         table.set("export", items.isEmpty ? nil : Address.of(panel.id, kept + [("format", "csv")]))
         table.set("first", query["marker"] == nil ? nil : Address.of(panel.id, kept))
         table.set("next", next.map { Address.of(panel.id, kept + [("marker", $0)]) })
-        table.set("isSearch", search != nil)
+        table.set("isSearch", isSearch)
         if canListAll {
             let toggle: View = [
-                "own": Address.of(panel.id), "all": Address.of(panel.id, [("all", "1")]), "isAll": all != nil,
+                "own": Address.of(panel.id, days), "all": Address.of(panel.id, days + [("all", "1")]),
+                "isAll": all != nil,
             ]
             table.set("projects", toggle)
         }
         let title = resources.scope["$parent"]["name"]?.string.map { "\(panel.title): \($0)" } ?? panel.title
-        let heading: View = ["title": title, "help": panel.help, "toolbar": resources.toolbar(isPrimary: true)]
-        return try page.render(heading, [table], panel: panel, isLive: panel.isLive)
+        var heading: View = [
+            "title": title, "help": panel.help, "toolbar": resources.toolbar(isPrimary: period == nil),
+        ]
+        if let period {
+            let form: View = ["from": period.from, "to": period.to, "parent": resources.parent, "all": all]
+            heading.set("period", form)
+        }
+        if panel.group == nil {
+            heading.set("crumbs", views(of: crumbs(in: resources.scope, id: "").filter { $0.title != panel.title }))
+        }
+        let summary = try blocks(of: panel.summary, in: try resources.loadedScope(), id: "")
+        return try page.render(heading, summary + [table], panel: panel, isLive: panel.isLive)
     }
 
     private func details(_ resources: Resources) throws -> WebResponse {
@@ -60,26 +78,34 @@ struct PanelPages {
         if !shortcuts.isEmpty { blocks.append(["template": "shortcuts", "shortcuts": shortcuts]) }
         let facts = page.facts(panel.facts, in: scope)
         if !facts.isEmpty { blocks.append(["template": "facts", "facts": facts]) }
-        for section in panel.sections where page.has(section.service) && section.condition.holds(in: scope) {
+        blocks += try self.blocks(of: panel.sections, in: scope, id: id)
+        let actions = page.offered(panel.actions.filter { !$0.isForList }, in: scope)
+        let name = resources.name(of: item)
+        let heading: View = [
+            "title": name.isEmpty ? panel.title : name, "help": id.isEmpty ? panel.help : nil,
+            "parts": panel.status.map { page.parts(of: $0, in: scope) },
+            "crumbs": views(of: crumbs(in: scope, id: id)),
+            "toolbar": page.toolbar(
+                buttons: actions.filter(\.isProminent), menu: actions.filter { !$0.isProminent }, panel, in: scope,
+                query: [("id", query["id"])]),
+        ]
+        return try page.render(heading, blocks, panel: panel, isLive: panel.isLive)
+    }
+
+    private func blocks(of sections: [Section], in scope: Scope, id: String) throws -> [View] {
+        try sections.filter { page.has($0.service) && $0.condition.holds(in: scope) }.compactMap { section in
             var block: View?
             // One service that fails does not take the page with it.
             do { block = try view(of: section, in: scope, id: id) } catch let fault as Fault {
                 block = ["template": "notice", "text": fault.message]
             }
             block?.set("title", section.title)
-            if let block { blocks.append(block) }
+            return block
         }
-        let actions = page.offered(panel.actions.filter { !$0.isForList }, in: scope)
-        let name = resources.name(of: item)
-        let heading: View = [
-            "title": name.isEmpty ? panel.title : name, "help": id.isEmpty ? panel.help : nil,
-            "parts": panel.status.map { page.parts(of: $0, in: scope) },
-            "crumbs": crumbs(in: scope, id: id).map { crumb -> View in ["title": crumb.title, "href": crumb.href] },
-            "toolbar": page.toolbar(
-                buttons: actions.filter(\.isProminent), menu: actions.filter { !$0.isProminent }, panel, in: scope,
-                query: [("id", query["id"])]),
-        ]
-        return try page.render(heading, blocks, panel: panel, isLive: panel.isLive)
+    }
+
+    private func views(of crumbs: [(title: String, href: String)]) -> [View] {
+        crumbs.map { ["title": $0.title, "href": $0.href] }
     }
 
     /// The pages above a detail page.
@@ -99,7 +125,7 @@ struct PanelPages {
             var resources = Resources(page: page, panel: panel, scope: page.scope)
             if !id.isEmpty { resources.belong(to: scope.item, "\(self.panel.id)/\(id)") }
             let (items, next) = try resources.list()
-            var table = resources.table(items)
+            var table = try resources.table(items)
             table.set("toolbar", resources.toolbar(isPrimary: false))
             table.set("isCompact", true)
             table.set("next", next.map { Address.of(name, [("parent", resources.parent), ("marker", $0)]) })
@@ -108,9 +134,8 @@ struct PanelPages {
         case .text(let template): return ["template": "text", "text": Self.printable(template.text(in: scope))]
         case .meters(let meters):
             return ["template": "meters", "meters": meters.compactMap { view(of: $0, in: scope) }]
-        case .plots(let plots):
-            let views = plots.map { Plot(title: $0.title, unit: $0.unit, $0.series, in: scope).view }
-            return ["template": "plots", "plots": views]
+        case .plots(let plots): return try LinePlots(page: page, scope: scope).view(plots, at: panel, id: id)
+        case .bars(let bars): return try BarPlots(bars, over: try Period(query), api: page.api, in: scope).view
         case .custom(.folder): return try ObjectBrowser(page: page).folder(scope.item)
         case .custom(.preview): return try ObjectBrowser(page: page).preview(scope.item)
         case .custom(.topology): return try Topology(page: page).view
@@ -123,8 +148,7 @@ struct PanelPages {
         guard let used = meter.used.value(in: scope).quantity else { return nil }
         let limit = meter.limit.value(in: scope).quantity ?? -1
         func amount(_ value: Double) -> String {
-            let scale: Double? = ["B": 1, "MiB": 0x1p20, "GiB": 0x1p30][meter.unit]
-            return scale.map { Format.bytes(value * $0) } ?? Format.number(value)
+            Format.amount(value, unit: meter.unit)
         }
         let percent = limit > 0 ? Int((min(max(used / limit, 0), 1) * 100).rounded(.up)) : limit == 0 ? 100 : 0
         return [

@@ -10,6 +10,15 @@ extension Resources {
         return panel.columns + [Labeled(label: "Project", template: owner)]
     }
 
+    /// With the response of the panel's `load`.
+    func loadedScope() throws -> Scope {
+        var scope = scope
+        if let load = panel.load, load.condition?.holds(in: scope) ?? true {
+            scope["$loaded"] = try page.api.perform(load, in: scope)
+        }
+        return scope
+    }
+
     /// The buttons for the list as a whole.
     func toolbar(isPrimary: Bool) -> View {
         page.toolbar(
@@ -17,9 +26,15 @@ extension Resources {
             query: [("parent", parent)], isPrimary: isPrimary)
     }
 
-    func table(_ items: [JSONValue]) -> View {
+    func table(_ items: [JSONValue]) throws -> View {
+        let scope = try loadedScope()
         let (columns, actions) = (columns, panel.actions.filter { !$0.isForList })
-        let removal = actions.first { $0.removes && $0.audience.holds(in: scope) }
+        let removal = actions.first(where: \.removes).flatMap { action in
+            items.contains { !page.offered([action], in: scope.with($0)).isEmpty } ? action : nil
+        }
+        // An abbreviation keeps its capitals.
+        let isAbbreviation = panel.title.prefix { $0 != " " }.dropFirst().contains(where: \.isUppercase)
+        let noun = isAbbreviation ? panel.title : panel.title.prefix(1).lowercased() + panel.title.dropFirst()
         let rows = items.map { item -> View in
             let (scope, key) = (scope.with(item), key(of: item))
             let offered = page.offered(actions, in: scope)
@@ -43,7 +58,7 @@ extension Resources {
             "removal": removal.map { action -> View in
                 ["title": action.title, "action": action.id, "href": Address.of(panel.id), "parent": parent]
             },
-            "emptyTitle": "No \(panel.title.prefix(1).lowercased() + panel.title.dropFirst())",
+            "emptyTitle": "No \(noun)",
             "emptyHelp": panel.emptyHelp,
         ]
     }
@@ -60,6 +75,7 @@ extension Resources {
         }
         let (items, next) = try list(search: search, limit: Self.maxExportedRows)
         guard next == nil else { throw Fault(413, "An export has at most 10,000 rows. Narrow it with a search.") }
+        let (scope, columns) = (try loadedScope(), panel.exported.isEmpty ? columns : panel.exported)
         let rows = items.map { item in line([key(of: item)] + columns.map { $0.template.text(in: scope.with(item)) }) }
         let text = line(["ID"] + columns.map(\.label)) + rows.joined()
         return .attachment("\(panel.id).csv", type: "text/csv; charset=utf-8", body: Array(text.utf8))

@@ -9,7 +9,6 @@ struct Resources {
     /// The panel and id of the resource that these belong to, as addresses carry it: `routers/ID`.
     private(set) var parent: String?
 
-    static let pageSize = 50
     /// A search looks at so many resources in one request.
     private static let maxScanned = 5000
     private static let scanSize = 1000
@@ -55,11 +54,11 @@ struct Resources {
     }
 
     /// Up to `limit` resources after `marker` whose name contains `search` or whose id is it, and the next marker.
-    func list(after marker: String? = nil, search: String? = nil, limit: Int = pageSize) throws -> (
+    func list(after marker: String? = nil, search: String? = nil, limit: Int? = nil) throws -> (
         items: [JSONValue], next: String?
     ) {
         guard let call = panel.list else { return ([], nil) }
-        let wanted = search?.lowercased()
+        let (wanted, limit) = (search?.lowercased(), limit ?? page.pageSize)
         func matches(_ item: JSONValue) -> Bool {
             panel.filter.holds(in: scope.with(item))
                 && wanted.map { name(of: item).lowercased().contains($0) || key(of: item) == search } ?? true
@@ -67,7 +66,10 @@ struct Resources {
         var (found, marker, scanned): ([JSONValue], String?, Int) = ([], marker, 0)
         if !panel.isPaged {
             let rows = try panel.isSummed ? sums(call) : page.api.perform(call, in: scope).elements
-            let all = rows.filter(matches)
+            var all = rows.filter(matches)
+            if let order = panel.order {
+                all = all.map { (order.text(in: scope.with($0)).lowercased(), $0) }.sorted { $0.0 < $1.0 }.map { $0.1 }
+            }
             found = Array(all.dropFirst(all.firstIndex { marker != nil && key(of: $0) == marker }.map { $0 + 1 } ?? 0))
         }
         while panel.isPaged, found.count <= limit {

@@ -6,13 +6,18 @@ import PlatformKit
 struct SignIn {
     let visit: Visit
 
+    private static let expiryMessage = "The password is expired and needs to be changed for user: "
+    private static let receiptHeader = "openstack-auth-receipt"
     private static let tokens = "/identity/v3/auth/tokens"
     private var request: WebRequest { visit.request }
     private var api: APIClient { visit.api }
 
     /// The session of the request's cookie, if its token is still valid.
     func resume() throws -> Session? {
-        guard let token = visit.dashboard.cookies.credentials(in: request)?.token else { return nil }
+        try visit.dashboard.cookies.credentials(in: request).flatMap { try session(of: $0.token) }
+    }
+
+    private func session(of token: String) throws -> Session? {
         api.token = token
         do {
             let response = try api.json("GET", Self.tokens, headers: [("X-Subject-Token", token)])
@@ -52,34 +57,74 @@ struct SignIn {
         return try begin(try exchange(session, kind, JSONValue(request.query[kind])), at: Address.root)
     }
 
+    /// Asks for the password, for a new one if that has expired, or for the code if a second factor is needed.
     private func form(_ fault: Fault?) throws -> WebResponse {
-        let isWrong = fault?.message == Fault.unauthorized.message
+        let issued = api.refusal?.header(Self.receiptHeader)
+        let receipt = issued ?? request.form["receipt"]
+        let isExpired = fault?.message.hasPrefix(Self.expiryMessage) ?? false
+        var error = fault?.message
+        if error == Fault.unauthorized.message {
+            error = receipt == nil ? "The user name or password is wrong." : "The code is wrong, or it came too late."
+        }
+        let isNextStep = isExpired || issued != nil && request.form["receipt"] == nil
         let view: View = [
-            "title": "Sign in", "error": isWrong ? "The user name or password is wrong." : fault?.message,
+            "title": "Sign in", "error": isNextStep ? nil : error, "receipt": receipt,
+            "isExpired": receipt == nil && (isExpired || request.form["new"] != nil),
             "user": request.form["user"], "domain": request.form["domain"] ?? "Default",
             "next": Address.local(request.form["next"] ?? request.query["next"]),
-            "isOpen": (request.form["domain"] ?? "Default") != "Default" || request.form["code"] != nil
-                || fault != nil && !isWrong,
+            "provider": providerAddress(),
+            "isOpen": (request.form["domain"] ?? "Default") != "Default",
         ]
         return try visit.site.assets.render(
             "sign-in", view, status: fault.map { $0.status == 401 ? 403 : $0.status } ?? 200)
     }
 
-    private func signIn() throws -> WebResponse {
-        guard let name = request.form["user"], let password = request.form["password"] else {
-            throw Fault.invalid("Enter your user name and password.")
+    /// Where sign-in at an identity provider begins: the one that the query names, or else the only one.
+    private func providerAddress() -> String? {
+        let named = request.query["provider"].map {
+            "identity_providers/\(RequestTarget.encoded($0))/protocols/openid/websso"
         }
+        let path = "/identity/v3/auth/OS-FEDERATION/" + (named ?? "websso/openid")
+        // Without an origin the service asks no provider, and answers 400 only if there is one.
+        guard (try? api.send("GET", path)) == nil, api.refusal?.status == 400 else { return nil }
+        return path + "?origin=" + RequestTarget.encoded(request.origin + Address.of("sign-in"))
+    }
+
+    private func authenticate() throws -> Session {
+        // The identity service's page sends this after a provider has identified the user.
+        if let token = request.form["token"] {
+            guard let session = try session(of: token) else { throw Fault(401, "The sign-in has expired. Try again.") }
+            return session
+        }
+        guard let name = request.form["user"] else { throw Fault.invalid("Enter your user name and password.") }
         let user: JSONValue = ["name": .string(name), "domain": ["name": .string(request.form["domain"] ?? "Default")]]
-        var methods = [JSONMember("password", ["user": user.with([JSONMember("password", .string(password))])])]
-        if let code = request.form["code"] {
-            methods.append(JSONMember("totp", ["user": user.with([JSONMember("passcode", .string(code))])]))
+        func method(_ method: String, _ field: String, _ secret: String) -> [JSONMember] {
+            [JSONMember(method, ["user": user.with([JSONMember(field, .string(secret))])])]
         }
-        var session = try issue(methods, scope: nil)
+        let code = request.form["code"].map { method("totp", "passcode", $0.filter { $0 != " " }) } ?? []
+        if let receipt = request.form["receipt"] {
+            guard !code.isEmpty else { throw Fault.invalid("Enter the code.") }
+            return try issue(code, scope: nil, headers: [(Self.receiptHeader, receipt)])
+        }
+        guard let password = request.form["password"] else { throw Fault.invalid("Enter your password.") }
+        guard request.form["new"] == request.form["repeated"] else { throw Fault.invalid("The new passwords differ.") }
+        do { return try issue(method("password", "password", password) + code, scope: nil) } catch let fault as Fault {
+            guard fault.message.hasPrefix(Self.expiryMessage), let new = request.form["new"] else { throw fault }
+            // Only this message tells a user without a token their id.
+            let id = RequestTarget.encoded(String(fault.message.dropFirst(Self.expiryMessage.count).dropLast()))
+            let change: JSONValue = ["original_password": .string(password), "password": .string(new)]
+            try api.json("POST", "/identity/v3/users/\(id)/password", body: ["user": change])
+            return try issue(method("password", "password", new) + code, scope: nil)
+        }
+    }
+
+    private func signIn() throws -> WebResponse {
+        var session = try authenticate()
         // Without a default project the token has no scope yet.
         for kind in ["project", "domain"] where session.project == nil {
             api.token = session.token
             let choices = try api.json("GET", "/identity/v3/auth/\(kind)s")["\(kind)s"]?.elements ?? []
-            let choice = choices.first { $0["name"]?.string == name } ?? choices.first
+            let choice = choices.first { $0["name"]?.string == session.userName } ?? choices.first
             if let id = choice?["id"] { session = try exchange(session, kind, id) }
         }
         return try begin(session, at: Address.local(request.form["next"]) ?? Address.root)
@@ -92,10 +137,10 @@ struct SignIn {
         return next
     }
 
-    private func issue(_ methods: [JSONMember], scope: JSONValue?) throws -> Session {
+    private func issue(_ methods: [JSONMember], scope: JSONValue?, headers: APIClient.Headers = []) throws -> Session {
         let identity = JSONValue.object([JSONMember("methods", .array(methods.map { .string($0.name) }))] + methods)
         let auth = [JSONMember("identity", identity)] + (scope.map { [JSONMember("scope", $0)] } ?? [])
-        let response = try api.send("POST", Self.tokens, body: ["auth": .object(auth)])
+        let response = try api.send("POST", Self.tokens, body: ["auth": .object(auth)], headers: headers)
         guard let token = response.header("x-subject-token") else { throw Fault.unauthorized }
         return Session(token: token, details: try JSONValue(parsing: response.body)["token"] ?? .null)
     }

@@ -27,6 +27,7 @@ final class Visit {
         var response: WebResponse
         do {
             response = try route(page, session)
+            response.headers += page.headers
             let name = site.panels[request.name] == nil ? request.name : "{panel}"
             response.operation = "\(request.method) /\(name)"
         } catch {

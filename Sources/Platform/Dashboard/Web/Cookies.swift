@@ -8,6 +8,8 @@ struct Cookies: Sendable {
         case session
         /// A message for the next page.
         case message
+        /// The user's settings, as JSON. Only this one outlives the browser's session.
+        case settings
     }
 
     private let box: SealedBox
@@ -40,7 +42,8 @@ struct Cookies: Sendable {
     func header(_ kind: Kind, _ value: String?, for request: WebRequest) throws -> (name: String, value: String) {
         let sealed = try value.map { try box.seal(Array($0.utf8), context: Array(kind.rawValue.utf8)) } ?? []
         let text = String(decoding: ByteText.base64URL(sealed), as: UTF8.self)
-        let attributes = (value == nil ? "; Max-Age=0" : "") + (request.isSecure ? "; Secure" : "")
+        let lifetime = value == nil ? "; Max-Age=0" : kind == .settings ? "; Max-Age=31536000" : ""
+        let attributes = lifetime + (request.isSecure ? "; Secure" : "")
         return ("Set-Cookie", "\(name(kind))=\(text); Path=\(Address.root); HttpOnly; SameSite=Lax\(attributes)")
     }
 

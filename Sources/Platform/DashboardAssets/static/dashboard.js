@@ -27,7 +27,16 @@ async function send(url, options = {}) {
 async function parse(response) {
   const text = await response.text();
   if (!response.headers.get("Content-Type")?.startsWith("text/html")) throw new Error(text || response.statusText);
-  return new DOMParser().parseFromString(text, "text/html");
+  return localizeTimes(new DOMParser().parseFromString(text, "text/html"));
+}
+
+function localizeTimes(page) {
+  for (const time of page.querySelectorAll("time")) {
+    const date = new Date(time.dateTime);
+    time.title = date.toLocaleString([], { dateStyle: "medium", timeStyle: "long" });
+    if ("local" in time.dataset) time.textContent = date.toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+  }
+  return page;
 }
 
 // Changes only what differs, so that focus, selection and scrolling survive.
@@ -42,7 +51,7 @@ function morph(old, fresh) {
   olds.slice(freshes.length).forEach((child) => child.remove());
 }
 
-const isInUse = () => document.querySelector("main :popover-open, main td :checked") || !getSelection().isCollapsed;
+const isInUse = () => document.querySelector("main :popover-open, main td :checked, main .changed") || !getSelection().isCollapsed;
 
 async function refresh() {
   const response = await send(location.href);
@@ -73,7 +82,9 @@ async function openDialog(url) {
 async function submit(form, button) {
   const body = new URLSearchParams();
   for (const [name, value] of new FormData(form)) body.append(name, value.name ?? value);
-  const response = await send(button?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body });
+  let response = await send(button?.getAttribute("formaction") ?? form.getAttribute("action"), { method: "POST", body });
+  if (response.status === 202) response = await continueDeletion(response, body);
+  if (!response) return;
   if (response.status !== 204) return showDialog(await parse(response));
   const upload = response.headers.get("X-Upload");
   if (upload) {
@@ -102,7 +113,10 @@ document.addEventListener("submit", (event) => {
 
 const clickHandlers = {
   "a[data-dialog]"(link) {
-    link.closest("[popover]")?.hidePopover();
+    const menu = link.closest("[popover]");
+    menu?.hidePopover();
+    // The focus returns there when the dialog closes.
+    if (menu) buttonOf(menu).focus();
     openDialog(link.href).catch(report);
   },
   "dialog [data-cancel]": () => dialog.close(),
@@ -133,7 +147,25 @@ document.addEventListener("click", (event) => {
   }
 });
 
+const buttonOf = (menu) => document.querySelector(`[popovertarget="${menu.id}"]`);
+
+// Arrow keys move through an open menu.
+document.addEventListener("keydown", (event) => {
+  const items = [...document.querySelectorAll(".menu:popover-open > :is(a, button)")];
+  const index = items.indexOf(document.activeElement);
+  const next = { ArrowDown: (index + 1) % items.length, ArrowUp: Math.max(index, 0) - 1, Home: 0, End: -1 }[event.key];
+  if (!items.length || next === undefined) return;
+  event.preventDefault();
+  items.at(next).focus();
+});
+
+// A filter applies as soon as it is chosen with the mouse. Arrow keys pass through other choices first.
+let isUsingKeys = false;
+addEventListener("keydown", ({ key }) => (isUsingKeys = key !== "Enter"), true);
+addEventListener("pointerdown", () => (isUsingKeys = false), true);
+
 document.addEventListener("change", ({ target }) => {
+  if (target.matches(".tools select")) isUsingKeys ? target.form.classList.add("changed") : target.form.submit();
   if (!target.matches("[data-all]")) return;
   for (const box of target.form.querySelectorAll("td [type=checkbox]")) box.checked = target.checked;
 });
@@ -141,7 +173,7 @@ document.addEventListener("change", ({ target }) => {
 // Puts a menu below its button, or wherever else it fits.
 document.addEventListener("beforetoggle", ({ target: menu, newState }) => {
   if (newState !== "open" || !menu.matches(".menu")) return;
-  const button = document.querySelector(`[popovertarget="${menu.id}"]`).getBoundingClientRect();
+  const button = buttonOf(menu).getBoundingClientRect();
   Object.assign(menu.style, { display: "block", inset: "0 auto auto 0", margin: 0 });
   const [width, height] = [menu.offsetWidth, menu.offsetHeight];
   const left = button.left < innerWidth / 2 ? Math.min(button.left, innerWidth - width - 8) : button.right - width;
@@ -156,4 +188,5 @@ dialog.addEventListener("close", () => {
 
 for (const node of document.querySelectorAll(".toast")) setTimeout(() => node.remove(), 6000);
 document.querySelector("#navigation [aria-current]")?.scrollIntoView({ block: "nearest" });
+localizeTimes(document);
 keepFresh();

@@ -1,4 +1,4 @@
-// Uploads with progress: files and folders into a bucket, and the file of a form.
+// Long work with progress: uploading files and folders into a bucket or the file of a form, and deleting folders.
 "use strict";
 
 const PART_BYTES = 16 * 2 ** 20;
@@ -13,7 +13,7 @@ class Transfer {
   isCancelled = false;
 
   constructor(title, bytes) {
-    this.bar = element("progress", { max: bytes || 1, value: 0 });
+    this.bar = element("progress", bytes === undefined ? {} : { max: bytes || 1, value: 0 });
     const cancel = element("button", { className: "link", onclick: () => this.cancel() }, "Cancel");
     this.node = element("div", { className: "toast" }, title, this.bar, cancel);
     document.getElementById("toasts").append(this.node);
@@ -74,9 +74,30 @@ async function uploadFormFile(url, file) {
     await transfer.put(url, file);
     toast(`Uploaded ${file.name}.`);
   } catch (error) {
-    toast(`${file.name} was not uploaded: ${error.message}`, true);
+    if (transfer.isCancelled) toast(`Cancelled the upload of ${file.name}.`);
+    else toast(`${file.name} was not uploaded: ${error.message}`, true);
+    // The server removes the empty resource once it has noticed.
+    setTimeout(refresh, 1000);
   }
   await transfer.end();
+}
+
+// The server deletes some objects in each request, and says where to go on. Returns its last response, unless cancelled.
+async function continueDeletion(response, body) {
+  const transfer = new Transfer("Deleting");
+  dialog.close();
+  try {
+    for (let count = 0; response.status === 202; ) {
+      const { deleted, next } = await response.json();
+      const progress = `${(count += deleted).toLocaleString("en")} objects`;
+      if (transfer.isCancelled) return toast(`Stopped after deleting ${progress}.`);
+      transfer.node.firstChild.data = `Deleted ${progress} so far`;
+      response = await send(next, { method: "POST", body });
+    }
+    return response;
+  } finally {
+    await transfer.end();
+  }
 }
 
 async function uploadObject(transfer, id, file) {
