@@ -69,13 +69,13 @@ class PlotTests(MeteringTestCase):
 
         page, titles = bars(0, 2)
         days = [f"{day(number)}, m1.tiny: {hours} hours" for number, hours in enumerate((12, 24, 12))]
-        self.assertEqual(titles, [f"{day(1)},  {MARKUP}: 6 hours", *days])
+        self.assertEqual(titles, [f"{day(1)}, {MARKUP}: 6 hours", *days])
         self.assertIn("Servers m1.tiny 48 hours", page.row("m1.tiny").text)
         rows = list(csv.DictReader(io.StringIO(self.admin.click(page, "CSV").body.decode())))
         self.assertEqual((rows[1]["Kind"], float(rows[1]["Amount"]), rows[1]["Unit"]), ("m1.tiny", 48, "hours"))
         self.assertEqual(bars(2, 2)[1][-1], "11:00, m1.tiny: 1 hours")
-        self.assertEqual(bars(0, 365)[1][-1], f"{day(0)} to {day(11)},  Others: 2 hours")
-        self.assertEqual(self.admin.get("usage", **{"from": "0001-01-01", "to": "9999-12-31"}).errors, [])
+        self.assertEqual(bars(0, 365)[1][-1], f"{day(0)} to {day(11)}, Others: 2 hours")
+        self.assertEqual(self.admin.get("usage", **{"from": "0001-01-01", "to": "9999-12-31"}).status, 400)
 
     @full_only
     def test_alarms(self):

@@ -251,7 +251,8 @@ class ServerTests(unittest.TestCase):
             database.execute("UPDATE server SET posted_password = 'c2VjcmV0' WHERE name = 'first'")
             stored = database.execute("SELECT admin_pass FROM server WHERE id = ?", [first.url[-36:]]).fetchall()
         self.assertEqual((stored, user.do(first, "Retrieve password").result), ([("secret",)], "c2VjcmV0"))
-        self.assertIsNotNone(user.do(first.main, "Change password", adminPass="a", repeated="a").row("changePassword"))
+        refused = user.submit(user.click(first.main, "Change password"), adminPass="a", repeated="a")
+        self.assertEqual(refused.errors, ["The guest does not run the QEMU guest agent."])
         self.launch(name="second", same_host="first")
         third = self.wait(user.do(user.get("servers"), "Launch server", name="third", different_host="first"), "Error")
         self.assertIn("different_host", third.text)
@@ -272,7 +273,8 @@ class ServerTests(unittest.TestCase):
         self.assertIn("10.1.0.0/24 02:00:00:00:00:01", user.click(page, "Edit allowed address pairs").result)
         self.assertNotIn("10.0.0.9", user.do(page, "Edit allowed address pairs", allowed_address_pairs="").text)
         self.assertIn(
-            "Port security No", user.do(page, "Edit security", port_security_enabled=[], security_groups=[]).text
+            "Port security No",
+            user.do(user.get(page.url), "Edit security", port_security_enabled=[], security_groups=[]).text,
         )
 
     @full_only
