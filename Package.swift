@@ -83,6 +83,7 @@ let package = Package(
         target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "CCurl"]),
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "CExpat", "CZlib", nioCore]),
 
+        target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
@@ -106,7 +107,7 @@ let package = Package(
             ["Ring", "Daemon", "StorageWire", "DeviceLog", nioCore, nioPosix, logging]),
         target(
             "ObjectServer", "ObjectServer",
-            ["Ring", "Daemon", "StorageWire", "DeviceLog", nioCore, nioPosix, logging]),
+            ["Ring", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", nioCore, nioPosix, logging]),
         target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
         target("Hypervisor", "Platform/Hypervisor", [nioCore]),
@@ -116,7 +117,8 @@ let package = Package(
             "Proxy", "Proxy",
             [
                 "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
-                "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", nioCore, nioPosix, logging,
+                "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding",
+                nioCore, nioPosix, logging,
             ]),
 
         // Floor 3
@@ -130,7 +132,7 @@ let package = Package(
             "Storage", "Storage",
             [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "ObjectServer", "ContainerServer", "Proxy",
-                "ClusterMap", nioCore, logging,
+                "ClusterMap", "ErasureCoding", nioCore, logging,
             ]),
 
         target("Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit"]),
@@ -199,7 +201,7 @@ let package = Package(
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
-                "SQL", "AMQP", "Messaging", "CKernel",
+                "SQL", "AMQP", "Messaging", "CKernel", "ErasureCoding",
                 "Hypervisor", "ComputeHost",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
@@ -230,7 +232,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "Proxy", "ClusterMap", "Storage", nioCore,
-                logging,
+                "ErasureCoding", logging,
             ],
             path: "Tests/Simulation", swiftSettings: settings),
         .executableTarget(
@@ -245,6 +247,7 @@ let package = Package(
         .target(name: "TestRun", path: "Tests/TestRun", swiftSettings: settings),
         tests("SimulationTests", ["Simulation"]),
         tests("RingTests", ["Ring"]),
+        tests("ErasureCodingTests", ["ErasureCoding", "Ring", "StorageWire", nioCore]),
         tests("AccessTests", ["Access", "CCrypto"]),
         tests("NetworkingTests", ["Addressing", "NetworkAgent"]),
         tests("PatternsTests", ["Patterns"]),

@@ -20,12 +20,15 @@ extension ClusterMap {
     private static let firstFormat: UInt8 = 1
     /// What programs from before the settings read: maps without any.
     private static let secondFormat: UInt8 = 2
-    private static let format: UInt8 = 3
+    /// What programs from before erasure coding read: maps without such a policy.
+    private static let thirdFormat: UInt8 = 3
+    private static let format: UInt8 = 4
 
     /// The map as it travels and lies on disk: `Documentation/formats/cluster-map.md`.
     package func encoded() -> [UInt8] {
         let oldest = policies.count == 1 ? Self.firstFormat : Self.secondFormat
-        var bytes = Self.magic + [settings.isEmpty ? oldest : Self.format]
+        let hasErasureCoding = policies.contains { $0.erasure != nil }
+        var bytes = Self.magic + [hasErasureCoding ? Self.format : settings.isEmpty ? oldest : Self.thirdFormat]
         bytes.append(block: metadata.encoded)
         for builder in builders.all { bytes.append(block: BuilderFile.encode(builder)) }
         if let previous {

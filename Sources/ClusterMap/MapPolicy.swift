@@ -12,16 +12,19 @@ package struct MapPolicy: Equatable, Sendable {
     package var isDeprecated: Bool
     /// Whether reads and writes go on where no majority of the replicas can be reached, and may then miss each other. Stays as it was made.
     package let isEventual: Bool
+    /// Set if large objects are erasure-coded. The policy's ring then has one replica for each fragment.
+    package let erasure: ErasureScheme?
 
     package init(
         name: String, aliases: [String] = [], isDefault: Bool = false, isDeprecated: Bool = false,
-        isEventual: Bool = false
+        isEventual: Bool = false, erasure: ErasureScheme? = nil
     ) {
         self.name = name
         self.aliases = aliases
         self.isDefault = isDefault
         self.isDeprecated = isDeprecated
         self.isEventual = isEventual
+        self.erasure = erasure
     }
 
     /// What each cluster begins with, by the name that OpenStack Swift gives it.
@@ -37,7 +40,7 @@ package struct MapPolicy: Equatable, Sendable {
             JSONMember("name", .string(name)), JSONMember("aliases", .array(aliases.map { .string($0) })),
             JSONMember("default", .bool(isDefault)), JSONMember("deprecated", .bool(isDeprecated)),
             JSONMember("consistency", .string(isEventual ? Self.eventual : Self.strong)),
-        ])
+        ] + (erasure.map { [JSONMember("erasure", .string($0.description))] } ?? []))
     }
 
     /// `nil` when a member is missing or no name.
@@ -46,9 +49,11 @@ package struct MapPolicy: Equatable, Sendable {
             ([name] + aliases).allSatisfy({ MapNode.isName($0) }), aliases.count < ClusterMap.Limit.policies,
             let consistency = json["consistency"]?.string, [Self.eventual, Self.strong].contains(consistency)
         else { return nil }
+        let erasure = json["erasure"]?.string.flatMap { ErasureScheme($0) }
+        guard json["erasure"] == nil || erasure != nil && consistency == Self.strong else { return nil }
         self.init(
             name: name, aliases: aliases, isDefault: json["default"] == .bool(true),
-            isDeprecated: json["deprecated"] == .bool(true), isEventual: consistency == Self.eventual)
+            isDeprecated: json["deprecated"] == .bool(true), isEventual: consistency == Self.eventual, erasure: erasure)
     }
 }
 
@@ -61,10 +66,14 @@ extension ClusterMap {
             throw MapRefusal("a cluster has at most \(Limit.policies) storage policies")
         }
         let first = builders.objects[0]
-        let replicas = replicas.map { Double($0) } ?? first.replicas
+        guard policy.erasure == nil || replicas == nil && !policy.isEventual else {
+            throw MapRefusal("a policy with erasure coding has strong consistency and no number of replicas")
+        }
+        let replicas = (policy.erasure?.fragments ?? replicas).map { Double($0) } ?? first.replicas
         // Each replica of an object writes a row. Those of a majority have to meet every majority of the container's replicas.
         let containers = Int(builders.container.replicas.rounded(.up))
         let fewest = max(1, 2 * (containers - containers / 2 - 1))
+        if let scheme = policy.erasure { try check(scheme, fewestReplicas: fewest) }
         guard replicas >= Double(fewest) else {
             throw MapRefusal(
                 "containers have \(builders.container.replicas) copies here, so objects need \(fewest) at least")
@@ -94,6 +103,9 @@ extension ClusterMap {
         }
         guard policy.isEventual == policies[index].isEventual else {
             throw MapRefusal("\(policies[index].name) keeps its consistency: its data would not be what readers expect")
+        }
+        guard policy.erasure == policies[index].erasure else {
+            throw MapRefusal("the erasure coding of \(policies[index].name) cannot be changed")
         }
         policies[index] = policy
         try admit(policy, at: index)

@@ -1,4 +1,5 @@
 package import ClusterMap
+internal import ErasureCoding
 package import ObjectServer
 package import Proxy
 package import Ring
@@ -13,10 +14,12 @@ package struct ClusterRings: Sendable {
     package var account: Ring
     package var container: Ring
     /// By the indices of the storage policies.
-    package var objects: [Ring]
+    package let placements: [PolicyPlacement]
+    /// The rings that place whole objects, by the same indices.
+    package let objects: [Ring]
     /// The rings before the last change.
-    package var previous: PerRing<Ring>?
-    package var policies: [MapPolicy]
+    package let previous: PerRing<Ring>?
+    package let policies: [MapPolicy]
     /// Whether clients may come by other nodes too. Files don't tell.
     package var hasOtherProxies: Bool
 
@@ -28,7 +31,12 @@ package struct ClusterRings: Sendable {
         self.hasher = hasher
         self.account = account
         self.container = container
-        self.objects = objects
+        placements = objects.enumerated().map { index, ring in
+            PolicyPlacement(
+                ring: ring, previous: previous?.objects.dropFirst(index).first,
+                erasure: policies.dropFirst(index).first?.erasure)
+        }
+        self.objects = placements.map(\.replicas)
         self.previous = previous
         self.policies = policies
         self.hasOtherProxies = hasOtherProxies
@@ -45,7 +53,8 @@ package struct ClusterRings: Sendable {
     /// The rings before the last change.
     package var before: ClusterRings? {
         previous.map {
-            ClusterRings(hasher: hasher, account: $0.account, container: $0.container, objects: $0.objects)
+            ClusterRings(
+                hasher: hasher, account: $0.account, container: $0.container, objects: $0.objects, policies: policies)
         }
     }
 
@@ -56,12 +65,24 @@ package struct ClusterRings: Sendable {
         Dictionary(uniqueKeysWithValues: objects.enumerated().map { (UInt8($0), $1) })
     }
 
+    /// Of the storage policies with erasure coding.
+    package var fragments: [UInt8: FragmentPlacement] {
+        var found: [UInt8: FragmentPlacement] = [:]
+        for (index, placement) in placements.enumerated() { found[UInt8(index)] = placement.fragments }
+        return found
+    }
+
+    /// The rings of objects and of fragments, by their key spaces on a device.
+    var ringsBySpace: [UInt8: Ring] {
+        objectRings.merging(fragments.map { (Fragment.space(of: $0), $1.ring) }) { first, _ in first }
+    }
+
     /// The rings as the proxy wants them.
     package func cluster(_ nodes: any NodeDirectory) -> Cluster {
         Cluster(
             hasher: hasher, accounts: account, containers: container, objects: objectRings,
-            policies: policies.enumerated().map { StoragePolicy($1, index: UInt8($0)) }, nodes: nodes,
-            hasOtherProxies: hasOtherProxies)
+            policies: policies.enumerated().map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
+            nodes: nodes, hasOtherProxies: hasOtherProxies)
     }
 
     /// The container replica that the object replica on a device tells of its writes.

@@ -1,5 +1,6 @@
 internal import ClusterMap
 package import DeviceLog
+internal import ErasureCoding
 package import Ring
 
 extension ClusterRings {
@@ -7,18 +8,20 @@ extension ClusterRings {
     ///
     /// - Parameter before: the rings until now: in what is new to it a device is behind.
     package func place(_ logs: [UInt16: DeviceLog], after before: ClusterRings?) throws(DeviceLogError) {
-        for (index, (space, ring)) in spaces.enumerated() {
+        let earlier = self.before
+        for (space, ring) in allSpaces {
             let all = ring.partitions(of: Set(logs.keys))
+            let former = earlier?.ring(of: space)
             // Of the same version there is nothing new, and no walk over the ring to find that out.
             // Without a storage policy that has come since: of that, the rings before the last change have to do.
-            let last = before.flatMap { $0.spaces.count > index ? $0.spaces[index].ring : previous?.all[index] }
+            let last = before.flatMap { $0.ring(of: space) ?? former }
             let old = last.flatMap { $0.version == ring.version ? nil : $0 }
             let held = old.map { $0.partitions(of: Set(logs.keys)) } ?? [:]
             for (device, log) in logs {
                 var new: [UInt32: UInt16?] = [:]
                 for partition in all[device] ?? [] where old != nil && !(held[device]?.contains(partition) ?? false) {
                     // In the rings before the changes whose data may still be under way each partition has moved once at most since.
-                    new[partition] = .some(ring.formerHolder(of: device, Int(partition), in: previous?.all[index]))
+                    new[partition] = .some(ring.formerHolder(of: device, Int(partition), in: former))
                 }
                 try log.place(space, partPower: ring.partPower, new: new, all: all[device] ?? [])
             }
@@ -30,6 +33,13 @@ extension ClusterRings {
     package var spaces: [(space: PartitionSpace, ring: Ring)] {
         [(.accounts, account), (.containers, container)] + objects.enumerated().map { (.objects(UInt8($0)), $1) }
     }
+
+    /// With those of fragments.
+    private var allSpaces: [(space: PartitionSpace, ring: Ring)] {
+        spaces + fragments.sorted { $0.key < $1.key }.map { (.objects(Fragment.space(of: $0)), $1.ring) }
+    }
+
+    private func ring(of space: PartitionSpace) -> Ring? { allSpaces.first { $0.space == space }?.ring }
 }
 
 extension Ring {

@@ -18,11 +18,14 @@ package struct ReplicationTimes: Sendable {
     package var reclaimAfter: TimeAmount
     /// Seconds from the deletion of an account until its data is removed.
     package var delayReaping: Int64
+    /// How long fragments are kept that no object refers to, unless their upload is known to be over.
+    package var orphanAge: TimeAmount
 
     package init(interval: TimeAmount, reclaimAfter: TimeAmount, delayReaping: Int64) {
         self.interval = interval
         self.reclaimAfter = reclaimAfter
         self.delayReaping = delayReaping
+        orphanAge = max(reclaimAfter, StoreLimits().recordWindow * 5)
     }
 }
 
@@ -105,8 +108,9 @@ package final class StorageServices: Sendable {
             reclaimAfter: times.reclaimAfter, now: { Timestamp(ticks: clock.ticks) },
             ringsVersion: { rings.now.version },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
-            isEventual: { rings.now.isEventual($0) }
-        ) { rings.now.objectRings }
+            isEventual: { rings.now.isEventual($0) },
+            fragments: FragmentSettings(orphanAge: times.orphanAge) { rings.now.placements.dropFirst(Int($0)).first }
+        ) { rings.now.ringsBySpace }
         tableReplicator = TableReplicator(
             server: containers, nodes: nodes, eventLoop: group.next(), logger: logger, interval: times.interval,
             reclaimAfter: times.reclaimAfter,

@@ -20,12 +20,51 @@ SWITCH = 'import Glibc\nlet planted = getenv("PLANTED").map { atoi($0) } ?? 0\n'
 # PLANTED is true with the switch. Name, then file below Sources, what is there, what takes its place, and perhaps the same once more.
 BUGS = [
     ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try sync(file)\n        if !isGrowing", "if !PLANTED { try sync(file) }\nif !isGrowing"),
-    ("answered after one replica", "Proxy/ObjectOperations/Quorum/WriteQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
+    ("answered after one replica", "Proxy/ObjectOperations/Quorum/WriteQuorum.swift", "majority = Quorum(", "majority = PLANTED ? 1 : Quorum("),
     (
         "rows that containers did not take count as written",
         "Proxy/ObjectOperations/Quorum/WriteQuorum.swift",
         "if row || isEventual {",
         "if row || isEventual || PLANTED {",
+    ),
+    (
+        "erasure: acknowledged with k fragments",
+        "Ring/Policy/ErasureScheme.swift",
+        "{ data + 1 }",
+        "{ PLANTED ? data : data + 1 }",
+    ),
+    (
+        "erasure: fragments are collected while their upload runs",
+        "ObjectServer/Fragments/FragmentSurvey.swift",
+        "return isOld || ",
+        "return PLANTED || isOld || ",
+    ),
+    (
+        "erasure: fragments of failed uploads stay",
+        "ObjectServer/Fragments/Reconstructor.swift",
+        "return now - first >= ",
+        "return !PLANTED && now - first >= ",
+    ),
+    (
+        "erasure: fragments are deleted after a record that failed",
+        "Proxy/ObjectOperations/Fragments/FragmentWrite.swift",
+        "mayBeReferenced = true",
+        "mayBeReferenced = !PLANTED",
+        "Proxy/ObjectOperations/Fragments/FragmentWrite.swift",
+        "send(to: stored.sorted())",
+        "mayBeReferenced = true\nsend(to: stored.sorted())",
+    ),
+    (
+        "erasure: the wrong fragment is rebuilt",
+        "ObjectServer/Fragments/FragmentRebuild.swift",
+        "from: indexes, to: [index])",
+        "from: indexes, to: [PLANTED ? 0 : index])",
+    ),
+    (
+        "erasure: a handoff's fragment passes for its own",
+        "ObjectServer/Fragments/Reconstructor.swift",
+        "if own.index != index {",
+        "if own.index != index, !PLANTED {",
     ),
     (
         "digests ignore deletes",
@@ -45,10 +84,10 @@ BUGS = [
     (
         "read from one replica",
         "Proxy/ObjectOperations/Quorum/ReadQuorum.swift",
-        "majority = (eventualPrimaries ?? replicas) / 2 + 1",
-        "majority = PLANTED ? 1 : (eventualPrimaries ?? replicas) / 2 + 1",
+        "majority = Quorum(",
+        "majority = PLANTED ? 1 : Quorum(",
     ),
-    ("listed from one replica", "Proxy/ObjectOperations/Quorum/TableQuorum.swift", "majority = replicas / 2 + 1", "majority = PLANTED ? 1 : replicas / 2 + 1"),
+    ("listed from one replica", "Proxy/ObjectOperations/Quorum/TableQuorum.swift", "majority = Quorum(", "majority = PLANTED ? 1 : Quorum("),
     (
         "the last to arrive wins",
         "DeviceLog/Commit/CommitStream+Decide.swift",
@@ -178,6 +217,7 @@ def look(number, seeds):
     """The first broken promise with one of the bugs, as the simulation prints it."""
     found = run(
         BUILD / "release/ringfort-simulate", "--seed", 1, "--seeds", seeds, "--seconds", 3_600, "--jobs", 1, "--shorten", 0,
+        *(("--with", "erasure") if number and BUGS[number - 1][0].startswith("erasure:") else ()),
         env={**os.environ, "PLANTED": str(number)},
     )
     return re.search(r"^seed (\d+): (.*)$", found.stdout, re.M) if found.returncode != 0 else None

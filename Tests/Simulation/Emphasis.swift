@@ -34,6 +34,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case eventual
     /// Five clients have one key.
     case contention
+    /// Large objects are erasure-coded.
+    case erasure
 }
 
 extension Simulation.Shape {
@@ -56,6 +58,7 @@ extension Simulation.Shape {
         case .containers: containers = 2
         case .eventual: eventualKeys = max(eventualKeys, 2)
         case .contention: (keys, clients) = (1, 5)
+        case .erasure: addErasureCoding(using: &random)
         }
     }
 }

@@ -1,3 +1,5 @@
+import Ring
+
 extension Simulation {
     /// What is decided before it begins.
     struct Shape {
@@ -49,11 +51,14 @@ extension Simulation {
         var movesOn: Bool
         /// One fault comes after the other, each once the last one is over and made good: nobody may notice any.
         var isSparing: Bool
+        /// The code of the first storage policy, if it has one.
+        var erasure: ErasureScheme?
 
         /// As it is, with fewer nodes.
         mutating func reduce(to nodes: Int) {
+            let nodes = max(nodes, erasure?.fragments ?? 0)
             self.nodes = nodes
-            joins = joins && nodes > 3
+            joins = joins && nodes > max(3, erasure?.fragments ?? 0)
             rotten = rotten.map { $0 % nodes }
             wiped = wiped.map { $0 % nodes }
         }

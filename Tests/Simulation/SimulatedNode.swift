@@ -1,5 +1,6 @@
 import Daemon
 import DeviceLog
+import ErasureCoding
 import Logging
 import NIOCore
 import Proxy
@@ -214,6 +215,9 @@ final class SimulatedNode: @unchecked Sendable {
     private static let limits = {
         var limits = StoreLimits()
         limits.inlineBody = 4 << 10
+        limits.largestReplicatedBody = 4 << 10
+        limits.stripeUnit = 2 << 10
+        limits.recordWindow = .seconds(12)
         limits.uploadWindow = 32 << 10
         limits.uploadPiece = 8 << 10
         limits.downloadWindow = 16 << 10
@@ -455,7 +459,8 @@ final class SimulatedNode: @unchecked Sendable {
             if case .blob = object.body { return true }
             return false
         }
-        return (disk.files.contents().count { $0.path.contains("/blobs/") }, used)
+        let fragments = try log.contents(of: Fragment.space(of: 0)).count
+        return (disk.files.contents().count { $0.path.contains("/blobs/") }, used + fragments)
     }
 
     /// What a device has of a line of a listing.

@@ -128,6 +128,7 @@ extension Simulation {
     func checkReplicas() throws {
         for key in keys { try checkReplicas(of: key) }
         try checkContainerReplicas()
+        try checkFragments()
     }
 
     /// All replicas have the same in the end, and nobody else has anything.

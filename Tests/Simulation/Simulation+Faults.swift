@@ -68,6 +68,8 @@ extension Simulation {
     /// Gives a device another weight, or none: everybody hears of new rings.
     private func setWeight(_ weight: Double, of device: Int) {
         let version = rings.version + 1
+        let others = builders[0].devices.count { ($0?.weight ?? 0) > 0 && $0?.id != device }
+        guard weight > 0 || others >= shape.erasure?.fragments ?? 0 else { return }
         do {
             for index in builders.indices {
                 try builders[index].setWeight(weight, of: device)
@@ -76,7 +78,7 @@ extension Simulation {
         } catch { return timeline.add("device \(device) can't have the weight \(weight): \(error)") }
         timeline.add("device \(device) has the weight \(weight) in rings \(version)")
         faults += 1
-        rings = Self.rings(builders, version: version, after: rings)
+        rings = Self.rings(builders, version: version, erasure: shape.erasure, after: rings)
         for node in nodes { tell(node) }
         guard shape.partitions, !shape.isSparing, world.chance(0.5) else { return }
         split(for: world.microseconds(3_000_000...15_000_000), around: device + 1)

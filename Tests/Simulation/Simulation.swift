@@ -94,6 +94,7 @@ package final class Simulation {
         choices = SeededGenerator(seed: ~seed)
         world = World(seed: seed)
         network = Network(world)
+        let emphases = Self.usesErasureCoding(seed: seed) ? emphases.union([.erasure]) : emphases
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
@@ -108,9 +109,10 @@ package final class Simulation {
         network.encodes = shape.encodes
         network.repeats = shape.repeats
         timeline.add("\(shape)")
-        builders = try Self.builders(devices: shape.nodes, withoutLast: shape.joins)
-        rings = Self.rings(builders, version: 1)
-        let times = ReplicationTimes(interval: .seconds(5), reclaimAfter: .seconds(20), delayReaping: 0)
+        builders = try Self.builders(devices: shape.nodes, withoutLast: shape.joins, erasure: shape.erasure)
+        rings = Self.rings(builders, version: 1, erasure: shape.erasure)
+        var times = ReplicationTimes(interval: .seconds(5), reclaimAfter: .seconds(20), delayReaping: 0)
+        times.orphanAge = .seconds(35)
         let timeline = timeline
         let logger = Logger(label: "simulation") { _ in TimelineLog(timeline) }
         for number in 1...shape.nodes {
@@ -130,9 +132,10 @@ package final class Simulation {
     }
 
     /// For accounts, containers, and the objects of both storage policies.
-    private static func builders(devices: Int, withoutLast: Bool) throws -> [RingBuilder] {
+    private static func builders(devices: Int, withoutLast: Bool, erasure: ErasureScheme?) throws -> [RingBuilder] {
         try (1...4 as ClosedRange<UInt64>).map { seed in
-            var builder = try RingBuilder(partPower: 3, replicas: 3, minPartHours: 0)
+            let replicas = Double(seed == 3 ? erasure?.fragments ?? 3 : 3)
+            var builder = try RingBuilder(partPower: 3, replicas: replicas, minPartHours: 0)
             for device in 0..<devices {
                 try builder.add(
                     RingDevice(
@@ -145,13 +148,15 @@ package final class Simulation {
     }
 
     static func rings(
-        _ builders: [RingBuilder], version: UInt64, after last: ClusterRings? = nil
+        _ builders: [RingBuilder], version: UInt64, erasure: ErasureScheme?, after last: ClusterRings? = nil
     ) -> ClusterRings {
         ClusterRings(
             version: version, hasher: PathHasher(prefix: [], suffix: Array("simulation".utf8)),
             account: builders[0].ring(), container: builders[1].ring(), objects: builders[2...].map { $0.ring() },
-            previous: last.map { PerRing(account: $0.account, container: $0.container, objects: $0.objects) },
-            policies: [.first, MapPolicy(name: "eventual", isEventual: true)])
+            previous: last.map {
+                PerRing(account: $0.account, container: $0.container, objects: $0.placements.map(\.ring))
+            },
+            policies: [MapPolicy(name: "first", isDefault: true, erasure: erasure), MapPolicy(name: "eventual", isEventual: true)])
     }
 
     private func crash(_ node: SimulatedNode) {
@@ -215,7 +220,8 @@ package final class Simulation {
 
     /// Lets operations under way come to their end, and replicators finish.
     private func settle() {
-        let end = world.now + Self.patience
+        // Fragments of failed uploads are kept for a while.
+        let end = world.now + Self.patience * (shape.erasure == nil ? 1 : 2)
         // All replicas may have something that is about to change: rows wait for the updater.
         var lastDifference = world.now
         while world.now < end, world.now - lastDifference < Self.quiet {
@@ -414,7 +420,9 @@ package final class Simulation {
         checkTime(step, key.description)
         addReplicas(of: key)
         switch outcome {
-        case .done: objects[key.number][place].ended = world.now
+        case .done:
+            objects[key.number][place].ended = world.now
+            checkDurability(of: key)
         case .missing:
             objects[key.number][place].ended = world.now
             objects[key.number][place].found = .absent

@@ -167,10 +167,15 @@ struct Store {
                 }
                 if let body = reply.body { return end(found(body.readableBytesView)) }
                 var bytes: [UInt8] = []
-                keeper.value?.pull(
-                    0..<reply.bodyLength, of: reply, onChunk: { bytes += $0.readableBytesView },
-                    onEnd: { end($0 ? found(bytes) : .unavailable(Self.brokenOff)) }
-                ).resume()
+                func pull(_ range: Range<Int64>) {
+                    keeper.value?.pull(range, of: reply, onChunk: { bytes += $0.readableBytesView }) { isWhole in
+                        guard isWhole else { return end(.unavailable(Self.brokenOff)) }
+                        guard range.upperBound < reply.bodyLength else { return end(found(bytes)) }
+                        pull(range.upperBound..<reply.bodyLength)
+                    }.resume()
+                }
+                // Fragments are read in two ranges that meet inside a stripe.
+                pull(0..<(proxy.cluster.fragments.isEmpty ? reply.bodyLength : reply.bodyLength * 3 / 7))
             }
         }
         keeper.value = read

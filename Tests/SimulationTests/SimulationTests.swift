@@ -28,4 +28,9 @@ struct SimulationTests {
         #expect(simulation.nodeCount <= 4)
         #expect(try simulation.run().steps > 0)
     }
+
+    @Test(arguments: 1...30 as ClosedRange<UInt64>)
+    func erasureCodingKeepsThePromises(seed: UInt64) throws {
+        #expect(try Simulation(seed: seed, with: [.erasure, .short]).run().steps > 0)
+    }
 }

@@ -289,7 +289,7 @@ package final class TableReplicator: @unchecked Sendable {
         let behind = log.behind(kind.space)
         let replicas = Int(ring.replicaCount.rounded(.up))
         // With the word of so many every acknowledged row is known, since each is on a majority.
-        let needed = replicas - replicas / 2
+        let needed = Quorum(replicas: replicas).witnesses
         let sources = Set(behind.values.compactMap { $0 }).sorted()
         let peers = peers.map { (device: $0, isSource: false) } + sources.map { (device: $0, isSource: true) }
         /// How many others each of those partitions has nothing to learn from any more.

@@ -234,7 +234,7 @@ final class Member: Sendable {
 
     /// The rings of the last run, in which the devices were placed; nil when one is missing.
     private func lastRings() -> ClusterRings? {
-        try? ClusterRings(directory, hasher: identity.hasher)
+        try? ClusterRings(directory, hasher: identity.hasher, policies: map.map?.policies ?? [.first])
     }
 
     private func localDevices(_ map: ClusterMap) -> [StorageAssembly.Device] {
@@ -380,13 +380,13 @@ final class MemberDoor: StorageHandler {
 
 extension ClusterRings {
     /// Those that lie in a directory as files.
-    init(_ directory: ClusterDirectory, hasher: PathHasher) throws {
+    init(_ directory: ClusterDirectory, hasher: PathHasher, policies: [MapPolicy] = [.first]) throws {
         var objects = [try directory.ring(RingNames.objects(policy: 0))]
         while directory.hasRing(RingNames.objects(policy: objects.count)) {
             objects.append(try directory.ring(RingNames.objects(policy: objects.count)))
         }
         self.init(
             hasher: hasher, account: try directory.ring("account"), container: try directory.ring("container"),
-            objects: objects)
+            objects: objects, policies: policies)
     }
 }

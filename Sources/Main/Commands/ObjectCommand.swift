@@ -1,5 +1,6 @@
 import Access
 import ArgumentParser
+import ErasureCoding
 import Glibc
 import Proxy
 import Ring
@@ -41,7 +42,8 @@ struct ObjectCommand: ParsableCommand {
             let primaries = try holdings(ring.primaries(of: partition).map { $0 }, ring, hash, policy, questions)
             let handoffs = try holdings(
                 Array(ring.handoffs(of: partition).prefix(primaries.count)), ring, hash, policy, questions)
-            show(path, partition, hash, primaries, handoffs)
+            let fragments = try questions.fragments(of: hash, policy: policy, verifying: false).map(Self.describe)
+            show(path, partition, hash, primaries, handoffs, fragments)
         }
 
         struct Holding {
@@ -61,6 +63,12 @@ struct ObjectCommand: ParsableCommand {
             return zip(devices, replies).map { Self.describe($1, $0) }
         }
 
+        private static func describe(_ fragment: FragmentCopy) -> Holding {
+            let state = fragment.verdict.rawValue
+            let members = [JSONMember("fragment", .integer(fragment.index)), JSONMember("state", .string(state))]
+            return Holding(device: fragment.device, holds: .object(members), text: "\(fragment.index): \(state)")
+        }
+
         private static func describe(_ reply: StorageReply, _ device: RingDevice) -> Holding {
             func holding(_ state: String, _ more: [JSONMember] = [], _ text: String = "") -> Holding {
                 Holding(
@@ -75,12 +83,13 @@ struct ObjectCommand: ParsableCommand {
             case .object(let object):
                 let time = String(decoding: SwiftTimestamp.header(object.timestamp.ticks), as: UTF8.self)
                 let etag = (try? ObjectHead(decoding: object.head)).map { ByteText.hex($0.etag) } ?? []
+                let bytes = FragmentedBody.isReference(object) ? ObjectHead.size(of: object.head) : object.bodyLength
                 return holding(
                     "live",
                     [
-                        JSONMember("timestamp", .string(time)), JSONMember("bytes", .integer(Int(object.bodyLength))),
+                        JSONMember("timestamp", .string(time)), JSONMember("bytes", .integer(Int(bytes))),
                         JSONMember("etag", .string(String(decoding: etag, as: UTF8.self))),
-                    ], " at \(time), \(object.bodyLength) bytes, etag \(String(decoding: etag, as: UTF8.self))")
+                    ], " at \(time), \(bytes) bytes, etag \(String(decoding: etag, as: UTF8.self))")
             case .failed(let failure):
                 return holding("unknown", [JSONMember("reason", .string("\(failure.reason)"))], " (\(failure.reason))")
             default: return holding("unknown")
@@ -88,7 +97,8 @@ struct ObjectCommand: ParsableCommand {
         }
 
         private func show(
-            _ path: StorePath, _ partition: Int, _ hash: PathHash, _ primaries: [Holding], _ handoffs: [Holding]
+            _ path: StorePath, _ partition: Int, _ hash: PathHash, _ primaries: [Holding], _ handoffs: [Holding],
+            _ fragments: [Holding]
         ) {
             if json {
                 func list(_ holdings: [Holding]) -> JSONValue {
@@ -101,11 +111,11 @@ struct ObjectCommand: ParsableCommand {
                     JSONMember("name", .string("\(path)")), JSONMember("hash", .string(hash.hex)),
                     JSONMember("partition", .integer(partition)), JSONMember("primaries", list(primaries)),
                     JSONMember("handoffs", list(handoffs)),
-                ])
+                ] + (fragments.isEmpty ? [] : [JSONMember("fragments", list(fragments))]))
                 return print(String(decoding: value.encoded, as: UTF8.self))
             }
             print("partition \(partition), hash \(hash.hex)")
-            for (kind, holdings) in [("primary", primaries), ("handoff", handoffs)] {
+            for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments)] {
                 for holding in holdings {
                     let device = holding.device
                     print(

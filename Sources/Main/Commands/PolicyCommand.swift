@@ -1,12 +1,13 @@
 import ArgumentParser
 import ClusterMap
+import Glibc
 import Ring
 
 /// `ringfort policy`: the storage policies of the cluster.
 struct PolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
-        abstract: "List, add and change storage policies, which set how many replicas a container's objects have.",
+        abstract: "List, add and change storage policies, which set the replicas or the erasure coding of objects.",
         discussion: """
             A container gets its policy at creation, from X-Storage-Policy or the default, and keeps it permanently. A \
             policy therefore cannot be removed; --deprecated stops new containers from using it.
@@ -14,6 +15,7 @@ struct PolicyCommand: ParsableCommand {
             Examples:
               ringfort policy list --data ./data
               ringfort policy add --data ./data precious --replicas 4
+              ringfort policy add --data ./data cold --erasure 4+2
               swift post -H "X-Storage-Policy: precious" contracts
               ringfort policy set --data ./data precious --default
             """,
@@ -26,7 +28,9 @@ struct PolicyCommand: ParsableCommand {
 
         func run() throws {
             let map = try options.ask { try $0.map() }
-            let policies = Array(zip(map.policies, map.builders.objects.map(\.replicas)))
+            let policies = Array(zip(map.policies, map.builders.objects.map(\.replicas))).map { policy, rows in
+                (policy, policy.erasure.map { Double($0.replicas) } ?? rows)
+            }
             if options.json {
                 let list = policies.enumerated().map { index, policy -> JSONValue in
                     guard case .object(let members) = policy.0.json else { return .null }
@@ -39,7 +43,8 @@ struct PolicyCommand: ParsableCommand {
             print("INDEX  NAME                       COPIES  CONSISTENCY  ALIASES")
             for (index, (policy, replicas)) in policies.enumerated() {
                 let mark = policy.isDefault ? " (default)" : policy.isDeprecated ? " (deprecated)" : ""
-                let copies = replicas == replicas.rounded() ? "\(Int(replicas))" : "\(replicas)"
+                let copies =
+                    policy.erasure?.description ?? (replicas == replicas.rounded() ? "\(Int(replicas))" : "\(replicas)")
                 print(
                     "\(index)".padded(6), (policy.name + mark).padded(26), copies.padded(7),
                     (policy.isEventual ? "eventual" : "strong").padded(12), policy.aliases.joined(separator: ", "))
@@ -51,7 +56,7 @@ struct PolicyCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add a storage policy that uses all devices.",
             discussion: """
-                All nodes must be reachable and run ringfort 0.3 or newer.
+                All nodes must be reachable and run ringfort 0.3 or newer; 0.9 or newer for --erasure.
 
                 Example: ringfort policy add --data ./data precious --replicas 4 --alias gold
                 """)
@@ -60,6 +65,12 @@ struct PolicyCommand: ParsableCommand {
         var name: String
         @Option(help: "An alias for the policy; repeat for several.") var alias: [String] = []
         @Option(help: "The number of replicas (default: the same as the first policy).") var replicas: Int?
+        @Option(
+            help: ArgumentHelp(
+                "Store large objects as K data and M parity fragments, such as 4+2.",
+                discussion: "Needs K+M devices. Objects take (K+M)/K times their size and survive M lost fragments.",
+                valueName: "K+M"))
+        var erasure: String?
         @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
         @Option(
             help: ArgumentHelp(
@@ -76,13 +87,29 @@ struct PolicyCommand: ParsableCommand {
             guard (1...16).contains(replicas ?? 3) else {
                 throw ValidationError("--replicas is a number from 1 to 16")
             }
+            guard let erasure else { return }
+            guard ErasureScheme(erasure) != nil else {
+                throw ValidationError(
+                    "--erasure is K+M, such as 4+2: two positive numbers with a sum of at most "
+                        + "\(ErasureScheme.maximumFragments)")
+            }
+            guard replicas == nil, consistency == .strong else {
+                throw ValidationError("--erasure cannot be combined with --replicas or --consistency eventual")
+            }
         }
 
         func run() throws {
-            try options.ask { try $0.checkPrograms(PolicyCommand.firstAble, know: "storage policies") }
+            let scheme = erasure.flatMap { ErasureScheme($0) }
+            let warnings = try options.ask { client in
+                try client.checkPrograms(PolicyCommand.firstAble, know: "storage policies")
+                guard let scheme else { return [String]() }
+                try client.checkPrograms([0, 9], know: "erasure coding")
+                return try client.map().weaknesses(of: scheme)
+            }
             let policy = MapPolicy(
-                name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual)
+                name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme)
             try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
+            for line in warnings.map({ "Warning: \($0)\n" }) { _ = write(STDERR_FILENO, line, line.utf8.count) }
         }
     }
 

@@ -11,7 +11,7 @@ struct VerifyCommand: ParsableCommand {
             Each device reads its whole replica from disk, bypassing caches, and checks it; only the result crosses \
             the network. A replica is ok, missing, older (than the newest one), damaged or unreachable. Damaged \
             replicas are quarantined. The command prints the replicas that are not ok, or all of them with --json. The \
-            exit code is 1 if any replica is not ok.
+            exit code is 1 if any replica is not ok. The fragments of erasure-coded objects are checked too.
 
             Examples:
               ringfort verify AUTH_admin --data ./data
@@ -84,7 +84,10 @@ private struct Verification {
         guard listed != nil || !isAbsent, let verdicts = CopyVerdict.judge(replies, listed: listed) else {
             return false
         }
-        report.add(Self.text(account, container, object), devices, verdicts)
+        let fragments = try questions.fragments(of: hash, policy: policy, verifying: true)
+        report.add(
+            Self.text(account, container, object), devices + fragments.map(\.device),
+            verdicts + fragments.map(\.verdict), fragments: fragments.count)
         return true
     }
 

@@ -12,7 +12,9 @@ struct Capacity {
     private(set) var usableTotal: Int64 = 0
     private(set) var usableFree: Int64 = 0
     let policy: String
+    /// Bytes on disk for each byte of a large object.
     let replicas: Double
+    let erasure: ErasureScheme?
     /// False when a device did not report; the figures then leave it out.
     let isComplete: Bool
 
@@ -30,11 +32,13 @@ struct Capacity {
     init(map: ClusterMap, nodes: [StatusCommand.NodeView], localNode: String?, directory: ClusterDirectory) {
         let index = map.policies.firstIndex(where: \.isDefault) ?? 0
         let ring = map.builders.objects[index].ring()
-        (policy, replicas) = (map.policies[index].name, ring.replicaCount)
+        erasure = map.policies[index].erasure
+        let share = 1 / Double(erasure?.data ?? 1)
+        (policy, replicas) = (map.policies[index].name, ring.replicaCount * share)
         var shares: [Int: Double] = [:]
         for partition in 0..<ring.partitionCount {
             for device in ring.primaries(of: partition) {
-                shares[device, default: 0] += 1 / Double(ring.partitionCount)
+                shares[device, default: 0] += share / Double(ring.partitionCount)
             }
         }
         var (disks, reported): ([Disk], Int) = ([], 0)
@@ -88,8 +92,9 @@ struct Capacity {
     var text: String {
         let size = StatusCommand.size
         let copies = Int(exactly: replicas).map { "\($0)" } ?? "\(replicas)"
+        let protection = erasure.map { "erasure coding \($0)" } ?? "\(copies) replicas"
         return
-            "Usable capacity: \(size(usableFree)) free of \(size(usableTotal)) (policy \(policy), \(copies) replicas); "
+            "Usable capacity: \(size(usableFree)) free of \(size(usableTotal)) (policy \(policy), \(protection)); "
             + "raw: \(size(rawFree)) free of \(size(rawTotal))" + (isComplete ? "" : "; some devices did not report")
     }
 

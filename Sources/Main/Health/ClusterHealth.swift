@@ -80,14 +80,18 @@ struct ClusterHealth {
         let reports = nodes.flatMap { $0.status?.devices ?? [] }
         let working = Set(reports.filter { $0.state != "read-only" }.map { Int($0.device) })
         let names = ["accounts", "containers"] + map.policies.map { "policy \($0.name)" }
-        return zip(names, map.rings.all).compactMap { name, ring in
+        let schemes = [nil, nil] + map.policies.map(\.erasure)
+        return zip(zip(names, schemes), map.rings.all).compactMap { subject, ring in
+            let (name, scheme) = subject
+            let needed = scheme?.data ?? Quorum(replicas: Int(ring.replicaCount)).majority
             let wanted = Int(ring.replicaCount)
             let counts = (0..<ring.partitionCount).map { ring.primaries(of: $0).count(where: working.contains) }
-            let (short, withoutQuorum) = (counts.count { $0 < wanted }, counts.count { $0 <= wanted / 2 })
+            let (short, withoutQuorum) = (counts.count { $0 < wanted }, counts.count { $0 < needed })
             guard short > 0 else { return nil }
             let message =
-                "\(short) of \(ring.partitionCount) partitions of \(name) have fewer than \(wanted) replicas available"
-                + (withoutQuorum > 0 ? ", and \(withoutQuorum) have no majority." : ".")
+                "\(short) of \(ring.partitionCount) partitions of \(name) have fewer than \(wanted) "
+                + "\(scheme == nil ? "replicas" : "fragments") available"
+                + (withoutQuorum > 0 ? ", and \(withoutQuorum) \(scheme == nil ? "have no majority" : "cannot be read")." : ".")
             let fix =
                 "Bring back or remove the failed nodes and devices, or add devices (\(command("device add PATH"))). "
                 + "Then run \(command("rebalance status --watch"))."
@@ -110,6 +114,13 @@ struct ClusterHealth {
                 .note(
                     "single-replica", "Policy \(policy.name) keeps one replica, so a failed disk loses data.",
                     fix: "For new buckets: \(command("policy add NAME --replicas 3 --default"))."))
+        }
+        for policy in map.policies where !policy.isDeprecated {
+            guard let scheme = policy.erasure, let weakness = map.weaknesses(of: scheme).first else { continue }
+            findings.append(
+                .note(
+                    "erasure-layout", "Policy \(policy.name) uses erasure coding \(scheme). \(weakness)",
+                    fix: "Add nodes or devices, or use a policy with another code for new buckets."))
         }
         let machines = nodes.count { $0.node.role.hasDevices }
         if machines < 3 {

@@ -20,21 +20,25 @@ final class VerifyReport {
         self.name = name
     }
 
-    func add(_ name: String, _ devices: [RingDevice], _ verdicts: [CopyVerdict]) {
+    /// - Parameter fragments: how many of the devices, at their end, stand for fragments.
+    func add(_ name: String, _ devices: [RingDevice], _ verdicts: [CopyVerdict], fragments: Int = 0) {
+        let indexes = devices.indices.map { $0 - (devices.count - fragments) }
         sums.add(verdicts)
         if json {
-            let copies = zip(devices, verdicts).map { device, verdict in
-                JSONValue.object([
+            let copies = zip(zip(devices, verdicts), indexes).map { copy, index in
+                let (device, verdict) = copy
+                return JSONValue.object([
                     JSONMember("device", .string(self.name(device))), JSONMember("id", .integer(device.id)),
                     JSONMember("state", .string(verdict.rawValue)),
-                ])
+                ] + (index < 0 ? [] : [JSONMember("fragment", .integer(index))]))
             }
             let value = JSONValue.object([JSONMember("name", .string(name)), JSONMember("copies", .array(copies))])
             print(separator)
             print(value.text, terminator: "")
         } else {
-            for (device, verdict) in zip(devices, verdicts) where verdict != .ok {
-                print(verdict.rawValue.padded(12), self.name(device).padded(20), name)
+            for ((device, verdict), index) in zip(zip(devices, verdicts), indexes) where verdict != .ok {
+                let subject = index < 0 ? name : "\(name) (fragment \(index))"
+                print(verdict.rawValue.padded(12), self.name(device).padded(20), subject)
             }
         }
         progress(name)

@@ -8,7 +8,7 @@ import Synchronization
 extension ObjectServer {
     /// The others of a partition whose word a device that is behind needs: with it, every acknowledged write is known, since each is on a
     /// majority.
-    package static func othersNeeded(replicas: Int) -> Int { replicas - replicas / 2 }
+    package static func othersNeeded(replicas: Int) -> Int { Quorum(replicas: replicas).witnesses }
 
     private static let timeout = TimeAmount.seconds(2)
 
@@ -89,7 +89,8 @@ extension ObjectServer {
                 let failure = StorageFailure(.unreachable, "the device is behind and too few others can be asked")
                 return then(.failure(failure))
             }
-            then(.success(Others(holdings: answers, majority: (others.count + 1) / 2 + 1, desk: desk)))
+            let majority = Quorum(replicas: others.count + 1).majority
+            then(.success(Others(holdings: answers, majority: majority, desk: desk)))
         }
     }
 

@@ -1,4 +1,5 @@
 import DeviceLog
+import ErasureCoding
 import Logging
 import NIOCore
 import Ring
@@ -68,12 +69,14 @@ final class DamageRepair: @unchecked Sendable {
                     return eventLoop.makeSucceededVoidFuture()
                 }
                 if since == now { Self.note(key, logger) }
+                guard !Fragment.isSpace(policy) else { return eventLoop.makeSucceededVoidFuture() }
                 return eventLoop.now - since < settling ? eventLoop.makeSucceededVoidFuture() : settle(key, on: device)
             }.nonisolated()
         }
     }
 
     private func tryOthers(_ key: ObjectKey, on device: UInt16) -> EventLoopFuture<Bool> {
+        if Fragment.isSpace(key.policy) { return fetch(key, to: device, from: device) }
         guard let ring = rings()[key.policy] else { return eventLoop.makeSucceededFuture(false) }
         return bring(key, to: device, from: ring.primaries(of: key.hash).deviceIDs.filter { $0 != device }[...])
     }
@@ -135,7 +138,7 @@ final class DamageRepair: @unchecked Sendable {
         guard let log = server.devices[device], let ring = rings()[key.policy] else { return nothing }
         let primaries = ring.primaries(of: key.hash).deviceIDs
         let others = (primaries + ring.keepers(of: key.hash)).filter { $0 != device }
-        guard primaries.count(where: { $0 != device }) > primaries.count / 2 else { return nothing }
+        guard Quorum(replicas: primaries.count).isMajority(primaries.count { $0 != device }) else { return nothing }
         // A primary that is behind says what it would have.
         let asked = others.map { server.ask($0, key, .head, isOwn: !primaries.contains($0), on: eventLoop) }
         return EventLoopFuture.whenAllSucceed(asked, on: eventLoop).flatMap { [self] answers in

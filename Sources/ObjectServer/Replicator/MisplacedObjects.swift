@@ -1,5 +1,6 @@
 import Daemon
 import DeviceLog
+import ErasureCoding
 import NIOCore
 import Ring
 import StorageWire
@@ -175,11 +176,13 @@ final class MisplacedObjects: @unchecked Sendable {
     ) -> EventLoopFuture<Set<PathHash>> {
         let isLacking = versions.map { own in
             guard let other = theirs[own.hash], other.kind != .quarantined else { return true }
+            // Only the primary knows whether its fragment has the right index.
+            if Fragment.isSpace(policy), own.kind == .live, other.kind == .live { return true }
             return VersionDifference.isBetter(own, than: other)
         }
         let held = Set(zip(versions, isLacking).filter { !$0.1 }.map(\.0.hash))
         let later = versions.filter { own in
-            own.kind != .quarantined
+            own.kind != .quarantined && !Fragment.isSpace(policy)
                 && theirs[own.hash].map { $0.kind == .live && $0.timestamp > own.timestamp } ?? false
         }
         return overrule(later.map(\.hash), of: primary, on: node).flatMap { [self] void in

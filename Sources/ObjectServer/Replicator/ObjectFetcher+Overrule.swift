@@ -118,7 +118,7 @@ extension ObjectFetcher {
         // A majority of the primaries has it.
         var needed =
             log.standing(of: key) == .full
-            ? primaries.count / 2 : ObjectServer.othersNeeded(replicas: primaries.count)
+            ? Quorum(replicas: primaries.count).majority - 1 : ObjectServer.othersNeeded(replicas: primaries.count)
         if isEventual(key.policy) {
             // It may be on handoffs alone. An object that is written again stays as old as its body, and hides no later one; a deletion does.
             if own.isDeletion { others += ring.keepers(of: key.hash).filter { $0 != device } }
@@ -136,7 +136,8 @@ extension ObjectFetcher {
     /// Whether a conditional write can't come to a majority of the replicas any more. The device would not write anything either while it waits for that write.
     private func isGivenUp(_ timestamp: Timestamp, _ key: ObjectKey, on device: UInt16) -> EventLoopFuture<Bool> {
         let primaries = rings()[key.policy]?.primaries(of: key.hash).deviceIDs ?? []
-        return agree(primaries.filter { $0 != device }, needed: max(1, primaries.count / 2)) { [self] other in
+        let needed = max(1, Quorum(replicas: primaries.count).majority - 1)
+        return agree(primaries.filter { $0 != device }, needed: needed) { [self] other in
             server.mayHave(timestamp, of: key, other, within: Self.patience, on: eventLoop).map { $0 ? nil : true }
         }
     }

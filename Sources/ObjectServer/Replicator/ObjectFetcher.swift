@@ -1,4 +1,5 @@
 import DeviceLog
+import ErasureCoding
 import NIOCore
 import Ring
 import StorageWire
@@ -18,6 +19,8 @@ final class ObjectFetcher: @unchecked Sendable {
     let rings: @Sendable () -> [UInt8: Ring]
     /// Whether a storage policy acknowledges writes that are on handoffs alone.
     let isEventual: @Sendable (UInt8) -> Bool
+    /// Does for fragments what a fetch does for replicas.
+    let reconstructor: Reconstructor?
     /// What is on its way, and what becomes of it.
     private var underWay: [Place: (version: ReplicaVersion, outcome: EventLoopFuture<ObjectFetch.Outcome>)] = [:]
     private let singles: TaskGate
@@ -38,8 +41,9 @@ final class ObjectFetcher: @unchecked Sendable {
     init(
         _ server: ObjectServer, rowTarget: @escaping ObjectServer.RowTargets,
         rings: @escaping @Sendable () -> [UInt8: Ring], isEventual: @escaping @Sendable (UInt8) -> Bool,
-        on eventLoop: any EventLoop
+        reconstructor: Reconstructor? = nil, on eventLoop: any EventLoop
     ) {
+        self.reconstructor = reconstructor
         self.server = server
         self.rowTarget = rowTarget
         self.rings = rings
@@ -80,6 +84,10 @@ final class ObjectFetcher: @unchecked Sendable {
         _ versions: [ReplicaVersion], policy: UInt8, to device: UInt16, from source: UInt16
     ) -> EventLoopFuture<[ObjectFetch.Outcome]> {
         guard !versions.isEmpty else { return eventLoop.makeSucceededFuture([]) }
+        if Fragment.isSpace(policy) {
+            let outcomes = versions.map { self.fetch($0, policy: policy, to: device, from: source) }
+            return EventLoopFuture.whenAllSucceed(outcomes, on: eventLoop)
+        }
         guard let log = server.devices[device], let node = server.nodes.node(ofDevice: source) else {
             let failure = StorageFailure(.unreachable, "no node has device \(source), or this one not \(device)")
             return eventLoop.makeSucceededFuture(Array(repeating: .failed(failure), count: versions.count))
@@ -103,6 +111,10 @@ final class ObjectFetcher: @unchecked Sendable {
     private func start(
         _ version: ReplicaVersion, _ place: Place, _ log: DeviceLog, _ source: UInt16
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
+        if Fragment.isSpace(place.key.policy) {
+            return reconstructor?.reconcile(version, space: place.key.policy, on: place.device, log, from: source)
+                ?? failed(.busy, "this node has no storage policy with erasure coding")
+        }
         // What is not known at once is fetched: the device keeps the newer one.
         if let present = try? log.version(of: place.key, mayBlock: false), let kind = ReplicaVersion.Kind(present.kind)
         {

@@ -1,5 +1,6 @@
 package import Daemon
 package import DeviceLog
+import ErasureCoding
 package import Logging
 package import NIOCore
 package import Ring
@@ -58,6 +59,8 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let passes: PassSchedule
     private let reclaim: TombstoneReclaim
     private let damage: DamageRepair
+    private let fragments: FragmentSettings?
+    private let fragmentScan: FragmentScan
     private let clients: ClientPace
     private var current = Figures()
     private let shared = Mutex(Figures())
@@ -72,7 +75,8 @@ package final class ObjectReplicator: @unchecked Sendable {
     /// - Parameters:
     ///   - ringsVersion: never newer than what `rings` answers next.
     ///   - isEventual: whether a storage policy acknowledges writes that are on handoffs alone.
-    ///   - rings: the object rings of today by their policies; asked at the beginning of each pass.
+    ///   - fragments: needed if `rings` has key spaces of fragments.
+    ///   - rings: the object rings of today by their key spaces; asked at the beginning of each pass.
     ///   - interval: from the end of a pass to the next one.
     ///   - reclaimAfter: how old tombstones are, at least, when they are given up.
     ///   - now: the clock that timestamps are from.
@@ -80,7 +84,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         server: ObjectServer, eventLoop: any EventLoop, logger: Logger, interval: TimeAmount = .seconds(30),
         reclaimAfter: TimeAmount = .hours(1), now: @escaping @Sendable () -> Timestamp,
         ringsVersion: @escaping @Sendable () -> UInt64 = { 0 }, rowTarget: @escaping ObjectServer.RowTargets,
-        isEventual: @escaping @Sendable (UInt8) -> Bool = { _ in false },
+        isEventual: @escaping @Sendable (UInt8) -> Bool = { _ in false }, fragments: FragmentSettings? = nil,
         rings: @escaping @Sendable () -> [UInt8: Ring]
     ) {
         self.server = server
@@ -91,7 +95,10 @@ package final class ObjectReplicator: @unchecked Sendable {
         self.rings = rings
         self.ringsVersion = ringsVersion
         fetcher = ObjectFetcher(
-            server, rowTarget: rowTarget, rings: rings, isEventual: isEventual, on: eventLoop)
+            server, rowTarget: rowTarget, rings: rings, isEventual: isEventual,
+            reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, on: eventLoop) }, on: eventLoop)
+        self.fragments = fragments
+        fragmentScan = FragmentScan(fetcher, control: control)
         reclaim = TombstoneReclaim(server, settling: reclaimAfter, now: now, on: eventLoop)
         damage = DamageRepair(fetcher, settling: reclaimAfter, logger: logger, rings: rings)
     }
@@ -153,6 +160,8 @@ package final class ObjectReplicator: @unchecked Sendable {
                 giveAway(device, log, policy, ring).assumeIsolated().flatMap { [self] in
                     damage.retry(damaged, policy: policy, on: device)
                 }.nonisolated().flatMap { [self] in
+                    scanFragments(device, log, space: policy)
+                }.flatMap { [self] in
                     guard reclaim.isDue(device, log, policy: policy) else { return eventLoop.makeSucceededVoidFuture() }
                     return reclaim.run(
                         device, log, policy: policy, ring, ringsVersion: version,
@@ -161,11 +170,19 @@ package final class ObjectReplicator: @unchecked Sendable {
             }
         }.map { [self] in
             current.passes += 1
+            fetcher.reconstructor?.endPass()
             noteEnd(of: devices, version, began)
             forgetLosses(on: devices.filter { !unfinished.contains($0) })
             control.endPass()
             publish()
         }
+    }
+
+    private func scanFragments(_ device: UInt16, _ log: DeviceLog, space: UInt8) -> EventLoopFuture<Void> {
+        guard let policy = Fragment.policy(ofSpace: space), let placement = fragments?.placement(policy)?.fragments
+        else { return eventLoop.makeSucceededVoidFuture() }
+        control.note(activity: "looks for unused fragments on device \(device)")
+        return fragmentScan.run(device, log, policy: policy, placement)
     }
 
     /// Again with each pass, since devices come while the node runs.

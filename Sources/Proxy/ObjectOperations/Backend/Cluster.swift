@@ -8,6 +8,8 @@ package final class Cluster: Sendable {
     package let containers: Ring
     /// One ring per storage policy, by its index.
     package let objects: [UInt8: Ring]
+    /// For the policies with erasure coding. Their ring in `objects` places records and small objects.
+    package let fragments: [UInt8: FragmentPlacement]
     package let policies: [StoragePolicy]
     package let nodes: any NodeDirectory
     /// Whether others may remember for a while what is changed here.
@@ -15,12 +17,13 @@ package final class Cluster: Sendable {
 
     package init(
         hasher: PathHasher, accounts: Ring, containers: Ring, objects: [UInt8: Ring], policies: [StoragePolicy],
-        nodes: any NodeDirectory, hasOtherProxies: Bool = true
+        fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true
     ) {
         self.hasher = hasher
         self.accounts = accounts
         self.containers = containers
         self.objects = objects
+        self.fragments = fragments
         self.policies = policies
         self.nodes = nodes
         self.hasOtherProxies = hasOtherProxies

@@ -72,6 +72,12 @@ package final class ProxyLoop {
 package struct StoreLimits: Sendable {
     /// A body of at most this travels in one message and is packed into the log.
     package var inlineBody = 256 << 10
+    /// With erasure coding, a body of at most this is replicated: its fragments would be too small to pay.
+    package var largestReplicatedBody = 64 << 10
+    /// Bytes that a stripe has in each fragment: the block that one checksum covers on a device.
+    package var stripeUnit = 256 << 10
+    /// How long after the commit of its fragments an object's record may still be sent.
+    package var recordWindow = TimeAmount.minutes(2)
     /// Bytes of one upload that are received and not yet taken by the replicas; past it the client is not read.
     package var uploadWindow = 2 << 20
     /// The windows of all uploads of an event loop share this, down to a piece and a half each.

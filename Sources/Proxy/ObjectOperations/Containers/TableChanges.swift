@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 package import StorageWire
 
 /// Writes to containers and accounts.
@@ -67,7 +68,8 @@ package enum TableChanges {
                         metadata: told + metadata.filter { !$0.tellsDeletion }, at: timestamp, above: known,
                         completion: completion)
                 }
-                completion(outcome(result, created: created.count > target.primaries.count / 2), !created.isEmpty)
+                let isCreated = Quorum(replicas: target.primaries.count).isMajority(created.count)
+                completion(outcome(result, created: isCreated), !created.isEmpty)
             })
     }
 
@@ -231,7 +233,7 @@ package enum TableChanges {
         var isThere = false
         var absent: Set<Int> = []
         var notEmpty: Set<Int> = []
-        let majority = target.primaries.count / 2 + 1
+        let majority = Quorum(replicas: target.primaries.count).majority
         shape.refuses = { reply, index in
             switch reply {
             case .policyConflict, .tombstone: return true

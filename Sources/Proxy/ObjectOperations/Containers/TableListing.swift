@@ -1,4 +1,5 @@
 package import NIOCore
+import Ring
 package import StorageWire
 
 /// A page of a listing that a majority of the replicas vouches for.
@@ -127,7 +128,7 @@ package final class TableListing: DeadlineQueue.Entry {
         fanOut?.end()
         fanOut = nil
         page = nil
-        let needed = replicas ?? target.primaries.count / 2 + 1
+        let needed = replicas ?? Quorum(replicas: target.primaries.count).majority
         MergedListing.run(loop, target, query, atLeast: needed, reserve: reserve) { [self] result in
             switch result {
             case .success(let (count, entries)): finish(count: count, entries: entries)

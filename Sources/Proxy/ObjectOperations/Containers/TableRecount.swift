@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 
 /// Corrects the object and byte counts of a table whose replicas disagree.
@@ -65,7 +66,8 @@ final class TableRecount {
     private func count(after marker: [UInt8]) {
         // With deleted rows, so that they count against the limit.
         let query = ListTable(table: target.address(0), limit: Self.pageRows, marker: marker, includesDeleted: true)
-        MergedListing.run(loop, target, query, atLeast: target.primaries.count / 2 + 1) { [self] result in
+        let majority = Quorum(replicas: target.primaries.count).majority
+        MergedListing.run(loop, target, query, atLeast: majority) { [self] result in
             switch result {
             case .failure(let failure): completion(.unavailable(failure))
             case .success(let (rows, entries)): add(entries, rows: rows)

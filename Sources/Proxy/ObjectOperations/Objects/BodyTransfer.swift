@@ -6,8 +6,7 @@ package import StorageWire
 /// Without I/O of its own: `request` asks the present source, `switchSource` finds another one. Bound to its event loop.
 package final class BodyTransfer: BodyStream {
     /// Bytes asked for at once: a multiple of the blocks that checksums cover.
-    private static let piece: Int64 = 512 << 10
-
+    private let piece: Int64
     private var next: Int64
     private var received: Int64
     private let end: Int64
@@ -21,13 +20,14 @@ package final class BodyTransfer: BodyStream {
     private var isRequesting = false
 
     package init(
-        range: Range<Int64>, window: Int, request: @escaping (ReadBody) -> Void, switchSource: @escaping () -> Bool,
-        onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
+        range: Range<Int64>, window: Int, piece: Int = 512 << 10, request: @escaping (ReadBody) -> Void,
+        switchSource: @escaping () -> Bool, onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
     ) {
         next = range.lowerBound
         received = range.lowerBound
         end = range.upperBound
         self.window = Int64(window)
+        self.piece = Int64(piece)
         self.request = request
         self.switchSource = switchSource
         self.onChunk = onChunk
@@ -75,7 +75,7 @@ package final class BodyTransfer: BodyStream {
         isRequesting = true
         while onEnd != nil, !isPaused, !isWaitingForSource, next < end, next - received < window {
             // Pieces end on multiples of their size, so that each block is read and verified once.
-            let length = min(end, (next / Self.piece + 1) * Self.piece) - next
+            let length = min(end, (next / piece + 1) * piece) - next
             let offset = next
             next += length
             request(ReadBody(offset: offset, length: Int(length)))

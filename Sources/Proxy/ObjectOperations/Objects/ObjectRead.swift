@@ -1,5 +1,7 @@
 import Access
+import ErasureCoding
 package import NIOCore
+import Ring
 package import StorageWire
 
 /// Finds the newest version of an object that a majority of its replicas vouches for, and then its bytes.
@@ -47,6 +49,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
     /// Gives the bytes, where the object has left them to another storage policy.
     private var elsewhere: (read: ObjectRead, reply: ObjectReply?)?
+    /// Gives the bytes of an erasure-coded body.
+    private var fragments: FragmentRead?
     private var hasFollowed = false
 
     private static let pause = TimeAmount.milliseconds(50)
@@ -98,6 +102,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
         completion = nil
         elsewhere?.read.end()
         elsewhere = nil
+        fragments?.end()
+        fragments = nil
         loop.unwatch(self)
         transfer?.cancel()
         transfer = nil
@@ -127,6 +133,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
         if let elsewhere, let reply = elsewhere.reply {
             return elsewhere.read.pull(range, of: reply, onChunk: onChunk, onEnd: onEnd)
         }
+        if let fragments { return fragments.pull(range, onChunk: onChunk, onEnd: onEnd) }
         let transfer = BodyTransfer(
             range: range, window: loop.limits.downloadWindow,
             request: { [unowned self] message in
@@ -283,7 +290,42 @@ package final class ObjectRead: DeadlineQueue.Entry {
                 return follow(reply, head, target.beside(UploadName.part(1, of: body, in: policy)), completion)
             }
         }
+        if case .found(let reply) = outcome, wanted == .body, FragmentedBody.isReference(reply),
+            let placement = target.fragments, let completion
+        {
+            return openFragments(of: reply, placement, completion)
+        }
         completion?(outcome)
+    }
+
+    /// Responds as if the body were in the record, once enough of its fragments are open.
+    private func openFragments(
+        of record: ObjectReply, _ placement: FragmentPlacement, _ completion: @escaping (Outcome) -> Void
+    ) {
+        guard let body = FragmentedBody(of: record) else {
+            return completion(.unavailable(StorageFailure(.corrupt, "the reference to the fragments is not valid")))
+        }
+        var whole = record
+        (whole.bodyLength, whole.body) = (ObjectHead.size(of: record.head), nil)
+        let read = FragmentRead(loop, target: target, placement: placement, body: body, size: whole.bodyLength)
+        fragments = read
+        read.open { [unowned self, unowned read, whole] failure in
+            guard let failure else { return completion(.found(whole)) }
+            guard read.sawDeletion, !hasFollowed else { return completion(.unavailable(failure)) }
+            startOver(completion)
+        }
+    }
+
+    /// The bytes are no longer where the record said: they have moved on, or the object has been replaced.
+    private func startOver(_ completion: @escaping (Outcome) -> Void) {
+        hasFollowed = true
+        elsewhere?.read.end()
+        elsewhere = nil
+        fragments = nil
+        self.completion = completion
+        lastChance = loop.eventLoop.now + Self.patience
+        retries = nil
+        askAgain()
     }
 
     /// Answers with the bytes that are at another place, as if they were here.
@@ -301,15 +343,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             case .notFound where hasFollowed:
                 completion(
                     .unavailable(StorageFailure(.corrupt, "the bytes are not in the policy that they were moved to")))
-            case .notFound:
-                // They may have gone on meanwhile, or another object is here.
-                hasFollowed = true
-                elsewhere?.read.end()
-                elsewhere = nil
-                self.completion = completion
-                lastChance = loop.eventLoop.now + Self.patience
-                retries = nil
-                askAgain()
+            case .notFound: startOver(completion)
             }
         }
         elsewhere = (read, nil)

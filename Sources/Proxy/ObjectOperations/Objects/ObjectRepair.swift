@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 
 /// Brings every replica to what a read finds of an object, when new metadata for it was refused: a put that only a minority had taken when it was cut off, or
@@ -74,7 +75,7 @@ final class ObjectRepair {
         } then: { [self] replies in
             let isRefused = replies.contains { if case .superseded = $0 { true } else { false } }
             let listed = replies.count { if case .stored(rowStored: true) = $0 { true } else { false } }
-            if !isRefused, listed > replies.count / 2 || target.isEventual { return end(.missing) }
+            if !isRefused, Quorum(replicas: replies.count).isMajority(listed) || target.isEventual { return end(.missing) }
             guard retries.allowsAnother(at: loop.eventLoop.now) else {
                 let reason = "the object was deleted, and a listing may still show it"
                 return end(.unavailable(StorageFailure(.busy, reason)))

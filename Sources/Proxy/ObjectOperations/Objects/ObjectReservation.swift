@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 
 /// Gives a conditional write an object to itself: a majority of its replicas takes nothing else until that write has come or is given up.
@@ -127,22 +128,24 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         found.append((version, object))
     }
 
+    private var quorum: Quorum { Quorum(replicas: target.primaries.count) }
+
     private var newest: ObjectReply? {
         let count = target.primaries.count
         return found.sorted { $1.version < $0.version }.enumerated().first { place, _ in
-            place + 1 + count - found.count > count / 2
+            quorum.isMajority(place + 1 + count - found.count)
         }?.element.object
     }
 
     private func decide() {
         let count = target.primaries.count
-        if replicas.count > count / 2 {
+        if quorum.isMajority(replicas.count) {
             // Each further one may take the place of one that fails at the write itself.
             guard answered == count || isLate else { return }
             let held = Held(replicas: replicas, failed: failed, timestamp: timestamp, object: newest)
             return finish(.held(held))
         }
-        guard replicas.count + count - answered <= count / 2 else { return }
+        guard !quorum.isMajority(replicas.count + count - answered) else { return }
         guard isContested, loop.eventLoop.now < lastChance else { return finish(.unavailable(lastFailure)) }
         tryAgain()
     }

@@ -84,6 +84,9 @@ package struct ObjectTarget {
         opensExpired = other.opensExpired
     }
 
+    /// Where its fragments go, if its storage policy uses erasure coding.
+    var fragments: FragmentPlacement? { cluster.fragments.isEmpty ? nil : cluster.fragments[policy] }
+
     package func address(_ index: Int) -> ObjectAddress {
         ObjectAddress(device: primaries[index], policy: policy, hash: hash)
     }

@@ -1,4 +1,5 @@
 package import Access
+import ErasureCoding
 package import NIOCore
 package import StorageWire
 
@@ -49,6 +50,8 @@ package final class ObjectUpload {
 
     private var small: ByteBuffer?
     private var stream: UploadStream?
+    /// Set when the body is erasure-coded.
+    private var fragments: FragmentWrite?
     private var size: Int64 = 0
     private var write: ReplicatedWrite?
     private var reservation: ObjectReservation?
@@ -82,7 +85,8 @@ package final class ObjectUpload {
         guard completion != nil, chunk.readableBytes > 0 else { return }
         size += Int64(chunk.readableBytes)
         if let stream { return stream.write(chunk) }
-        if size <= Int64(loop.limits.inlineBody), expectedLength <= Int64(loop.limits.inlineBody) {
+        let inline = target.fragments == nil ? loop.limits.inlineBody : loop.limits.largestReplicatedBody
+        if size <= Int64(inline), expectedLength <= Int64(inline) {
             if small == nil { small = chunk } else { small?.writeImmutableBuffer(chunk) }
             return
         }
@@ -127,6 +131,9 @@ package final class ObjectUpload {
         func ask(
             _ device: UInt16, _ row: RowTarget?, _ timestamp: Timestamp, place: Int, _ condition: PutCondition = .none
         ) {
+            guard fragments?.willSendRecord() ?? true else {
+                return end(.unavailable(StorageFailure(.deadline, "the record is too late for its fragments")))
+            }
             let put = PutObject(
                 address: ObjectAddress(device: device, policy: target.policy, hash: target.hash),
                 timestamp: timestamp, condition: condition, row: row, head: encoded, body: body)
@@ -166,13 +173,18 @@ package final class ObjectUpload {
     private var places: WritePlaces { WritePlaces(primaries: target.primaries.count) }
 
     private func openStream() {
-        let stream = UploadStream(loop, target: target, expectedLength: expectedLength, cipher: cipher)
+        fragments = target.fragments.map { FragmentWrite(loop, target: target, placement: $0) }
+        let stream =
+            fragments.map { UploadStream(loop, to: $0.destination, expectedLength: expectedLength, cipher: cipher) }
+            ?? UploadStream(loop, target: target, expectedLength: expectedLength, cipher: cipher)
         self.stream = stream
         stream.onPause = { [unowned self] paused in onPause?(paused) }
         stream.onFailure = { [unowned self] failure in end(.unavailable(failure)) }
         stream.onWhole = { [unowned self] etag in commit(stream, etag: etag) }
         stream.onCommitReply = { [unowned self, unowned stream] reply, index in
-            if stream.handedOff.contains(index) {
+            if let fragments {
+                fragments.receive(reply, from: index)
+            } else if stream.handedOff.contains(index) {
                 write?.receiveHandoff(reply, from: index)
             } else {
                 write?.receive(reply, from: index)
@@ -183,6 +195,11 @@ package final class ObjectUpload {
 
     private func commit(_ stream: UploadStream, etag: [UInt8]) {
         guard let head = seal(etag, size) else { return end(.refused) }
+        if let fragments {
+            return fragments.commit(stream, size: size) { [unowned self, body = fragments.body] failure in
+                if let failure { end(.unavailable(failure)) } else { putSmall(head: head, body: body.encoded(), etag: etag) }
+            }
+        }
         let encoded = head.encoded()
         func commit(_ index: Int, _ timestamp: Timestamp, _ condition: PutCondition) {
             let row = stream.handedOff.contains(index) ? nil : target.row(index)
@@ -271,7 +288,10 @@ package final class ObjectUpload {
         let completion = completion
         self.completion = nil
         // A third replica that is still at work comes to its end without us.
-        if case .stored = outcome { stream?.detach() }
+        if case .stored(let timestamp, _, _) = outcome {
+            stream?.detach()
+            fragments?.seal(recordedAt: timestamp)
+        }
         completion?(outcome)
         release()
     }
@@ -283,6 +303,8 @@ package final class ObjectUpload {
         check = nil
         write?.cancel()
         stream?.end()
+        fragments?.end()
+        fragments = nil
         fanOut?.detach()
         // The closures of the write hold the body, and this upload.
         write = nil

@@ -1,6 +1,8 @@
 package import Access
 import Daemon
+import ErasureCoding
 package import NIOCore
+import Ring
 package import StorageWire
 
 /// A large body on its way to all replicas at once: sent in chunks, hashed on a worker meanwhile, held back by the slowest replica and by
@@ -8,8 +10,22 @@ package import StorageWire
 ///
 /// Bound to its event loop.
 package final class UploadStream {
+    /// The devices that take the body: each all of it, or each one fragment.
+    struct Destination {
+        var space: UInt8
+        var hash: PathHash
+        var devices: [UInt16]
+        /// How many of them must take it.
+        var quorum: Int
+        /// Set for fragments.
+        var layout: StripeLayout?
+        /// The handoff with this number, if it may stand in for a device that fails before the first byte.
+        var handoff: (Int) -> UInt16?
+    }
+
     private let loop: ProxyLoop
-    private let target: ObjectTarget
+    private var destination: Destination
+    private var encoder: StripeEncoder?
     private let expectedLength: Int64
 
     package var onPause: ((Bool) -> Void)?
@@ -45,6 +61,7 @@ package final class UploadStream {
     private var isPaused = false
     /// Looks after replicas that hold up the others.
     private var stallWatch: Scheduled<Void>?
+    private var hasLastPiece = false
     private var isWhole = false
     /// From here on the commit's quorum decides what a lost replica means.
     private var isCommitting = false
@@ -53,16 +70,31 @@ package final class UploadStream {
     private var isCounted = false
 
     /// - Parameter cipher: encrypts what is sent; the MD5 is that of the bytes as they came.
-    package init(_ loop: ProxyLoop, target: ObjectTarget, expectedLength: Int64, cipher: BodyCipher? = nil) {
+    package convenience init(
+        _ loop: ProxyLoop, target: ObjectTarget, expectedLength: Int64, cipher: BodyCipher? = nil
+    ) {
+        let replicas = Destination(
+            space: target.policy, hash: target.hash, devices: target.primaries,
+            quorum: Quorum(replicas: target.primaries.count).majority,
+            handoff: { target.isEventual ? target.handoff(index: $0) : nil })
+        self.init(loop, to: replicas, expectedLength: expectedLength, cipher: cipher)
+    }
+
+    init(_ loop: ProxyLoop, to destination: Destination, expectedLength: Int64, cipher: BodyCipher?) {
         self.loop = loop
         self.cipher = cipher
-        self.target = target
-        self.expectedLength = expectedLength
+        self.destination = destination
+        encoder = destination.layout.map { StripeEncoder($0, allocator: PieceMemory.allocator) }
+        self.expectedLength =
+            expectedLength < 0 ? expectedLength : destination.layout?.fragmentLength(ofBody: expectedLength) ?? expectedLength
         // Of two pieces one is on its way while the other one fills.
         gather = PieceGather(
             size: min(loop.limits.uploadPiece, loop.limits.uploadWindow / 2, UploadChunk.maximumChunk))
-        replicas = Array(repeating: Replica(), count: target.primaries.count)
+        replicas = Array(repeating: Replica(), count: destination.devices.count)
     }
+
+    /// The devices in use, with handoffs in the places of the primaries that they stand in for.
+    var devices: [UInt16] { destination.devices }
 
     /// Asks the replicas to take a body.
     package func open(hashedBy md5: any RunningMD5) {
@@ -74,12 +106,12 @@ package final class UploadStream {
             [loopBound = NIOLoopBound(self, eventLoop: loop.eventLoop), eventLoop = loop.eventLoop] bytes in
             eventLoop.execute { loopBound.value.noteHashed(bytes) }
         }
-        for index in target.primaries.indices where !isEnded { open(index, on: target.primaries[index]) }
+        for index in devices.indices where !isEnded { open(index, on: devices[index]) }
     }
 
     private func open(_ index: Int, on device: UInt16) {
         replicas[index].unanswered += 1
-        let address = ObjectAddress(device: device, policy: target.policy, hash: target.hash)
+        let address = ObjectAddress(device: device, policy: destination.space, hash: destination.hash)
         fanOut?.ask(
             .openUpload(OpenUpload(address: address, expectedLength: expectedLength)), device: device, index: index,
             timeout: loop.limits.writeTimeout)
@@ -87,7 +119,8 @@ package final class UploadStream {
 
     /// Where handoffs count, one takes the place of a replica that is lost before it was sent anything.
     private func handOff(_ index: Int) -> Bool {
-        guard target.isEventual, sent == 0, let device = target.handoff(index: handoffs) else { return false }
+        guard sent == 0, let device = destination.handoff(handoffs) else { return false }
+        destination.devices[index] = device
         handoffs += 1
         handedOff.insert(index)
         replicas[index] = Replica()
@@ -117,8 +150,9 @@ package final class UploadStream {
         // A replica that fails here may let the source go on, into this function: the outer call sends what that adds, in order.
         guard !isSending else { return }
         isSending = true
-        while !isEnded, let piece = unsent.popFirst() { send(piece) }
+        while !isEnded, sendNext() {}
         isSending = false
+        noteWhole()
     }
 
     package func finish() {
@@ -126,8 +160,9 @@ package final class UploadStream {
         if let rest = gather.takeRest() {
             digest?.add(rest)
             unsent.append(locked(rest))
-            sendAll()
         }
+        hasLastPiece = true
+        sendAll()
         isWhole = true
         // Nobody waits for a slow replica any more.
         stallWatch?.cancel()
@@ -162,18 +197,31 @@ package final class UploadStream {
         // It holds this stream.
         digest = nil
         unsent.removeAll()
+        encoder = nil
         onPause = nil
         onFailure = nil
         onWhole = nil
         onCommitReply = nil
     }
 
-    private func send(_ chunk: ByteBuffer) {
-        sent += Int64(chunk.readableBytes)
-        let message = StorageRequest.chunk(UploadChunk(bytes: chunk))
+    /// Sends one piece or one stripe. Returns `false` if there is none.
+    private func sendNext() -> Bool {
+        guard encoder != nil else {
+            guard let piece = unsent.popFirst() else { return false }
+            send(piece.readableBytes) { _ in piece }
+            return true
+        }
+        while let piece = unsent.popFirst() { encoder?.add(piece) }
+        guard let stripe = encoder?.next(isComplete: hasLastPiece) else { return false }
+        send(stripe[0].readableBytes) { stripe[$0] }
+        return true
+    }
+
+    private func send(_ length: Int, chunk: (_ index: Int) -> ByteBuffer) {
+        sent += Int64(length)
         for index in replicas.indices where !isEnded && !replicas[index].failed {
             replicas[index].unanswered += 1
-            fanOut?.follow(message, index: index, timeout: loop.limits.commitTimeout)
+            fanOut?.follow(.chunk(UploadChunk(bytes: chunk(index))), index: index, timeout: loop.limits.commitTimeout)
         }
     }
 
@@ -185,7 +233,7 @@ package final class UploadStream {
     }
 
     private func noteWhole() {
-        guard !isEnded, isWhole, !isCommitting, hashed == received, let digest else { return }
+        guard !isEnded, isWhole, !isSending, !isCommitting, hashed == received, let digest else { return }
         isCommitting = true
         onWhole?(digest.finish())
     }
@@ -212,7 +260,7 @@ package final class UploadStream {
         if replicas[index].commits > 0 {
             replicas[index].commits = 0
             onCommitReply?(.failed(failure), index)
-        } else if replicas.count(where: { !$0.failed }) <= replicas.count / 2, !isCommitting {
+        } else if replicas.count(where: { !$0.failed }) < destination.quorum, !isCommitting {
             onFailure?(failure)
         } else {
             updatePause()
@@ -222,10 +270,11 @@ package final class UploadStream {
     /// Reading stops while more than the window is received and not yet hashed and taken by a majority, or half as much again and not by all.
     private func updatePause() {
         guard !isEnded else { return }
-        let taken = replicas.filter { !$0.failed }.map(\.acknowledged).sorted(by: >)
-        let majority = replicas.count / 2 + 1
-        let confirmed = min(taken.count >= majority ? taken[majority - 1] : 0, hashed)
-        let window = Int64(loop.uploads.window)
+        let share = Int64(destination.layout?.scheme.data ?? 1)
+        let taken = replicas.filter { !$0.failed }.map { $0.acknowledged * share }.sorted(by: >)
+        let confirmed = min(taken.count >= destination.quorum ? taken[destination.quorum - 1] : 0, hashed)
+        // Nothing of a stripe is sent before it is full.
+        let window = Int64(loop.uploads.window + (destination.layout?.stripe ?? 0))
         let shouldPause = received - confirmed >= window || received - (taken.last ?? 0) >= window + window / 2
         guard shouldPause != isPaused else { return }
         isPaused = shouldPause
@@ -251,7 +300,7 @@ package final class UploadStream {
     /// Without a majority that has all there is, nobody waits for one replica alone: the deadlines decide then.
     private func giveUpStalled(since before: [Int64]) {
         let whole = replicas.count { !$0.failed && $0.acknowledged == sent }
-        guard isPaused, whole > replicas.count / 2 else { return }
+        guard isPaused, whole >= destination.quorum else { return }
         for index in replicas.indices
         where !isEnded && !replicas[index].failed && replicas[index].acknowledged < sent
             && replicas[index].acknowledged == before[index]

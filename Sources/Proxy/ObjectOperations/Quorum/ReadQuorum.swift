@@ -1,3 +1,4 @@
+import Ring
 package import StorageWire
 
 /// Decides which replica's answer to a read is the right one: the newest of a majority.
@@ -68,7 +69,7 @@ package struct ReadQuorum: Sendable {
     ///   - eventualPrimaries: where consistency is eventual, how many of them are primaries.
     package init(replicas: Int, asksAll: Bool = false, eventualPrimaries: Int? = nil) {
         self.replicas = Array(repeating: .unasked, count: replicas)
-        majority = (eventualPrimaries ?? replicas) / 2 + 1
+        majority = Quorum(replicas: eventualPrimaries ?? replicas).majority
         self.asksAll = asksAll
         primaries = eventualPrimaries
     }

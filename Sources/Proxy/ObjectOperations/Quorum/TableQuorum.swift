@@ -1,3 +1,4 @@
+import Ring
 package import StorageWire
 
 /// Puts together what the replicas of a table say of it: done when two of a majority agree on the rows, or when all have spoken.
@@ -19,7 +20,7 @@ package struct TableQuorum: Sendable {
     package init(replicas: Int) {
         replies = Array(repeating: nil, count: replicas)
         hasFailed = Array(repeating: false, count: replicas)
-        majority = replicas / 2 + 1
+        majority = Quorum(replicas: replicas).majority
     }
 
     package mutating func receive(_ reply: TableReply, from index: Int) -> Action {

@@ -1,3 +1,4 @@
+import Ring
 package import StorageWire
 
 /// Decides when a write to the replicas of one object or table is done: durable on a majority, and listed on a majority of the
@@ -58,7 +59,7 @@ package struct WriteQuorum: Sendable {
         for _ in 0..<replicas { places.append(Place()) }
         for index in handedOff { places[index].replica = .handedOff }
         self.isEventual = isEventual
-        majority = replicas / 2 + 1
+        majority = Quorum(replicas: replicas).majority
         self.writesRows = writesRows
     }
 

@@ -1,0 +1,54 @@
+package import NIOCore
+package import Ring
+package import StorageWire
+
+/// What the replicated record of an erasure-coded object has in place of its body: which fragments hold the bytes.
+///
+/// Format: Documentation/formats/fragments.md.
+package struct FragmentedBody: Equatable, Sendable {
+    /// Different for every upload of an object, so that an overwrite never touches the fragments that it replaces.
+    package let id: UInt64
+    package let layout: StripeLayout
+
+    package static let encodedLength: Int64 = 19
+    private static let magic: UInt32 = 0x5246_4543  // "RFEC"
+    private static let version: UInt8 = 1
+
+    /// - Parameter nonce: a timestamp that is used for nothing else.
+    package init(object: PathHash, nonce: Timestamp, layout: StripeLayout) {
+        // Indexes use the low bits of a key as its hash. This mixing is one-to-one.
+        var value = nonce.rawValue &+ object.low
+        value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
+        value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
+        id = value ^ value >> 31
+        self.layout = layout
+    }
+
+    /// Whether a record refers to fragments. Its head then has the size of the object, not of the reference.
+    @inlinable
+    package static func isReference(_ record: ObjectReply) -> Bool {
+        record.bodyLength == encodedLength && ObjectHead.size(of: record.head) != encodedLength
+    }
+
+    /// Reads the reference of a record that was fetched with its body. Returns `nil` for any other record.
+    package init?(of record: ObjectReply) {
+        guard Self.isReference(record), var body = record.body,
+            let (magic, version, data, parity, unit, id) = body.readMultipleIntegers(
+                as: (UInt32, UInt8, UInt8, UInt8, UInt32, UInt64).self),
+            magic == Self.magic, version == Self.version, (1...ReadBody.maximumLength).contains(Int(unit)),
+            let scheme = ErasureScheme(data: Int(data), parity: Int(parity))
+        else { return nil }
+        self.id = id
+        layout = StripeLayout(scheme, unit: Int(unit))
+    }
+
+    package func encoded() -> ByteBuffer {
+        var buffer = ByteBuffer()
+        buffer.writeMultipleIntegers(
+            Self.magic, Self.version, UInt8(layout.scheme.data), UInt8(layout.scheme.parity), UInt32(layout.unit), id)
+        return buffer
+    }
+
+    /// The key of every fragment. It falls into the object's partition.
+    package func hash(of object: PathHash) -> PathHash { PathHash(high: object.high, low: id) }
+}

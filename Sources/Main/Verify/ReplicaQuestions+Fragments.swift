@@ -1,0 +1,54 @@
+import ErasureCoding
+import Ring
+import Storage
+import StorageWire
+
+/// One fragment of an erasure-coded object, on the device where it belongs.
+struct FragmentCopy {
+    var index: Int
+    var device: RingDevice
+    var verdict: CopyVerdict
+}
+
+extension ReplicaQuestions {
+    /// The state of each fragment of an object's newest version. Empty if the object has no fragments.
+    ///
+    /// - Parameter verifying: have each device read its whole fragment.
+    func fragments(of hash: PathHash, policy: Int, verifying: Bool) throws -> [FragmentCopy] {
+        guard let placement = try rings().fragments[UInt8(policy)] else { return [] }
+        let (_, replies) = try ask(hash, in: .object(policy: policy)) { device in
+            let address = ObjectAddress(device: device, policy: UInt8(policy), hash: hash)
+            return .readObject(ReadObject(address: address, wanted: .body, isOwn: true))
+        }
+        var (newest, body) = (Timestamp.never, FragmentedBody?.none)
+        for reply in replies {
+            switch reply {
+            case .object(let record) where record.dataTimestamp > newest:
+                (newest, body) = (record.dataTimestamp, FragmentedBody(of: record))
+            case .tombstone(let timestamp) where timestamp >= newest: (newest, body) = (timestamp, nil)
+            default: continue
+            }
+        }
+        guard let body else { return [] }
+        let devices = placement.primaries(of: hash).compactMap { placement.ring.devices[Int($0)] }
+        let space = Fragment.space(of: UInt8(policy))
+        let states = try ask(devices) { device in
+            let address = ObjectAddress(device: device, policy: space, hash: body.hash(of: hash))
+            return verifying
+                ? .verifyObject(address) : .readObject(ReadObject(address: address, wanted: .head, isOwn: true))
+        }
+        return devices.indices.map {
+            FragmentCopy(index: $0, device: devices[$0], verdict: Self.verdict(states[$0], $0))
+        }
+    }
+
+    private static func verdict(_ reply: StorageReply, _ index: Int) -> CopyVerdict {
+        switch reply {
+        case .verified(let fragment), .object(let fragment):
+            fragment.dataTimestamp == Fragment.dataTimestamp(index: index) ? .ok : .missing
+        case .absent, .tombstone: .missing
+        case .failed(let failure) where failure.reason == .corrupt: .damaged
+        default: .unreachable
+        }
+    }
+}

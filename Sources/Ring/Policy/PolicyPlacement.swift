@@ -1,0 +1,63 @@
+/// Where a storage policy puts its objects, and how many devices must confirm a write.
+package struct PolicyPlacement: Sendable {
+    /// Places whole objects. With erasure coding, those are small objects and the records of large ones.
+    package let replicas: Ring
+    /// Set for a policy with erasure coding.
+    package let fragments: FragmentPlacement?
+
+    /// - Parameter ring: the policy's ring. With erasure coding it has one row for each fragment.
+    package init(ring: Ring, previous: Ring? = nil, erasure: ErasureScheme? = nil) {
+        replicas = erasure.map { ring.prefix($0.replicas) } ?? ring
+        fragments = erasure.map { FragmentPlacement(scheme: $0, ring: ring, previous: previous) }
+    }
+
+    /// The ring as it is built and stored.
+    package var ring: Ring { fragments?.ring ?? replicas }
+}
+
+/// Where the fragments of erasure-coded bodies belong: fragment i on primary i of the object's partition.
+package struct FragmentPlacement: Sendable {
+    package let scheme: ErasureScheme
+    package let ring: Ring
+    /// The ring before the last change, while data may still be there.
+    package let previous: Ring?
+
+    /// Writers use no more handoffs than readers search.
+    private var handoffCount: Int { min(16, 2 * scheme.parity) }
+
+    /// The primaries, in the order of the fragments.
+    package func primaries(of hash: PathHash) -> [UInt16] { ring.primaries(of: hash).deviceIDs }
+
+    /// Devices that take a fragment whose primary is unreachable, best first.
+    package func handoffs(of hash: PathHash) -> [UInt16] { handoffs(of: hash, in: ring) }
+
+    /// Every device that may hold a fragment, starting with the primaries.
+    package func holders(of hash: PathHash) -> [UInt16] {
+        let earlier = previous.map { $0.primaries(of: hash).deviceIDs + handoffs(of: hash, in: $0) } ?? []
+        var devices = primaries(of: hash)
+        for device in earlier + handoffs(of: hash) where !devices.contains(device) && ring.has(device) {
+            devices.append(device)
+        }
+        return devices
+    }
+
+    private func handoffs(of hash: PathHash, in ring: Ring) -> [UInt16] {
+        ring.handoffs(of: ring.partition(of: hash)).prefix(handoffCount).map { UInt16(truncatingIfNeeded: $0) }
+    }
+}
+
+extension Ring {
+    fileprivate func has(_ device: UInt16) -> Bool { Int(device) < devices.count && devices[Int(device)] != nil }
+
+    /// The same ring with only the first `count` replicas of each partition.
+    fileprivate func prefix(_ count: Int) -> Ring {
+        guard count < table.columns else { return self }
+        var rows = AssignmentTable(
+            partitionCount: partitionCount, columns: count, lastColumnCount: partitionCount,
+            largestID: devices.count - 1)
+        for partition in 0..<partitionCount {
+            for column in 0..<count { rows[partition, column] = table[partition, column] }
+        }
+        return Ring(partPower: partPower, nextPartPower: nextPartPower, version: version, devices: devices, table: rows)
+    }
+}
