@@ -15,6 +15,7 @@ import tempfile
 import time
 
 import torture_faults
+from ringfort import ringfort
 from torture_cluster import TortureCluster
 from torture_load import CONTAINERS, Tally, Worker
 from torture_disks import Disk, disks_work
@@ -70,8 +71,12 @@ class Run:
         self.cluster.start()
         self.say(f"{len(self.cluster.members)} nodes after {time.monotonic() - began:.1f} s")
         first = self.reader()
-        for container in CONTAINERS:
-            answer = first.ask(self.cluster.members[0], "PUT", f"/{container}")
+        # Half of the containers use erasure coding. Two parity fragments let writes go on without one node.
+        code = f"{len(self.cluster.members) - 2}+2"
+        ringfort("policy", "add", "cold", "--erasure", code, "--data", self.cluster.members[0].data)
+        for number, container in enumerate(CONTAINERS):
+            policy = {"X-Storage-Policy": "cold"} if number % 2 else {}
+            answer = first.ask(self.cluster.members[0], "PUT", f"/{container}", headers=policy)
             assert answer and answer.status in (201, 202), answer
         first.close()
         for worker in self.cluster.workers:
