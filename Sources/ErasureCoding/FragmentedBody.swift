@@ -9,8 +9,10 @@ package struct FragmentedBody: Equatable, Sendable {
     /// Different for every upload of an object, so that an overwrite never touches the fragments that it replaces.
     package let id: UInt64
     package let layout: StripeLayout
+    /// Bytes of the body.
+    package var size: Int64 = 0
 
-    package static let encodedLength: Int64 = 19
+    private static let encodedLength = 27
     private static let magic: UInt32 = 0x5246_4543  // "RFEC"
     private static let version: UInt8 = 1
 
@@ -24,28 +26,31 @@ package struct FragmentedBody: Equatable, Sendable {
         self.layout = layout
     }
 
-    /// Whether a record refers to fragments. Its head then has the size of the object, not of the reference.
-    @inlinable
-    package static func isReference(_ record: ObjectReply) -> Bool {
-        record.bodyLength == encodedLength && ObjectHead.size(of: record.head) != encodedLength
+    /// Whether a stored body in a policy with erasure coding is a reference. A user's body for which this is true must
+    /// be stored as fragments, although it is small.
+    package static func isReference(_ body: ByteBuffer?) -> Bool {
+        guard let body, body.readableBytes == encodedLength else { return false }
+        return body.getInteger(at: body.readerIndex) == magic
     }
 
     /// Reads the reference of a record that was fetched with its body. Returns `nil` for any other record.
     package init?(of record: ObjectReply) {
-        guard Self.isReference(record), var body = record.body,
-            let (magic, version, data, parity, unit, id) = body.readMultipleIntegers(
-                as: (UInt32, UInt8, UInt8, UInt8, UInt32, UInt64).self),
-            magic == Self.magic, version == Self.version, (1...ReadBody.maximumLength).contains(Int(unit)),
+        guard Self.isReference(record.body), var body = record.body,
+            let (_, version, data, parity, unit, id, size) = body.readMultipleIntegers(
+                as: (UInt32, UInt8, UInt8, UInt8, UInt32, UInt64, Int64).self),
+            version == Self.version, (1...ReadBody.maximumLength).contains(Int(unit)), size > 0,
             let scheme = ErasureScheme(data: Int(data), parity: Int(parity))
         else { return nil }
         self.id = id
+        self.size = size
         layout = StripeLayout(scheme, unit: Int(unit))
     }
 
     package func encoded() -> ByteBuffer {
+        let scheme = layout.scheme
         var buffer = ByteBuffer()
         buffer.writeMultipleIntegers(
-            Self.magic, Self.version, UInt8(layout.scheme.data), UInt8(layout.scheme.parity), UInt32(layout.unit), id)
+            Self.magic, Self.version, UInt8(scheme.data), UInt8(scheme.parity), UInt32(layout.unit), id, size)
         return buffer
     }
 

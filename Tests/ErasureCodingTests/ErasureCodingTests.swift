@@ -53,18 +53,12 @@ struct ErasureCodingTests {
         let layout = StripeLayout(try #require(ErasureScheme("2+2")), unit: 2)
         #expect(fragments(of: [1, 0, 0, 1], layout, piece: 4) == [[1, 0], [0, 1], [0x8E, 0xF4], [0xF4, 0x8E]])
 
-        let bytes: [UInt8] = Array("RFEC".utf8) + [1, 2, 2, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 1, 2]
-        func record(size: Int64) -> ObjectReply {
-            let head = ObjectHead(account: [], container: [], object: [], size: size, etag: [], contentType: [])
-            return ObjectReply(
-                timestamp: .never, dataTimestamp: .never, head: head.encoded(), bodyLength: 19,
-                body: ByteBuffer(bytes: bytes))
-        }
-        let reference = try #require(FragmentedBody(of: record(size: 100_000)))
-        #expect(reference.id == 258 && reference.layout == layout)
-        #expect(reference.encoded() == ByteBuffer(bytes: bytes))
-        // A user's object with these bytes is not a reference.
-        #expect(FragmentedBody(of: record(size: 19)) == nil)
+        let numbers: [UInt8] = [1, 2, 2, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 1, 2, 0, 0, 0, 0, 0, 1, 0, 1]
+        let bytes = ByteBuffer(bytes: Array("RFEC".utf8) + numbers)
+        let record = ObjectReply(timestamp: .never, dataTimestamp: .never, head: .init(), bodyLength: 27, body: bytes)
+        let reference = try #require(FragmentedBody(of: record))
+        #expect(reference.id == 258 && reference.layout == layout && reference.size == 65_537)
+        #expect(reference.encoded() == bytes)
     }
 
     @Test(arguments: ["", "4", "4+", "+2", "0+2", "4+0", "4+-2", "4+2+1", "4 + 2", "60+5", "9223372036854775807+1"])

@@ -54,8 +54,9 @@ class ErasureTestCase(unittest.TestCase):
     def setUpClass(cls):
         cls.store = Store()
         cls.addClassCleanup(cls.store.remove)
-        cls.store.arguments += ["--devices", "6", "--replicate-every", "1"]
+        cls.store.arguments += ["--replicate-every", "1", "--devices", "6"]
         cls.store.start()
+        del cls.store.arguments[-2:]
         cls.added = ringfort("policy", "add", "cold", "--erasure", "4+2", "--data", cls.store.data)
         cls.s3 = connect(cls.store, retries={"total_max_attempts": 1})
         cls.addClassCleanup(cls.s3.close)
@@ -79,7 +80,7 @@ class ErasureTestCase(unittest.TestCase):
 
 class ClientTests(ErasureTestCase):
     def test_bodies_of_all_sizes_come_back(self):
-        for size in (0, 19, 64 * KIB, 64 * KIB + 1, 300_001, MIB, MIB + 1, 5 * MIB - 3):
+        for size in (0, 27, 64 * KIB, 64 * KIB + 1, 300_001, MIB, MIB + 1, 5 * MIB - 3):
             body, key = data(size), str(size)
             put = self.bucket.put_object(Key=key, Body=body)
             self.assertEqual(put["ETag"], f'"{hashlib.md5(body).hexdigest()}"')
@@ -89,6 +90,11 @@ class ClientTests(ErasureTestCase):
         rows = self.bucket.list_objects_v2()["Contents"]
         self.assertEqual([row["Size"] for row in rows], [int(row["Key"]) for row in rows])
         self.assert_ranges(key, body)
+
+    def test_a_body_that_looks_like_a_reference_to_fragments_is_only_data(self):
+        body = b"RFEC\x01\x04\x02\x00\x04\x00\x00" + bytes(13) + b"\x10\x00\x00"
+        self.bucket.put_object(Key="o", Body=body)
+        self.assert_holds("o", body)
 
     def test_a_body_of_unknown_length_and_new_metadata(self):
         body, path = data(2 * MIB + 7), f"/{self.name}/o"
@@ -139,7 +145,8 @@ class ClientTests(ErasureTestCase):
             bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
         for bucket, key, target in ((hot, "direct", "COLD"), (hot, "moved", "COLD"), (self.bucket, "moved", "POLICY_0")):
             eventually(lambda b=bucket, k=key, t=target: b.head_object(Key=k).get("StorageClass") == t, "the transition")
-            self.assertTrue(bucket.get_object(Key=key)["Body"].read() == body)
+            with self.subTest(key=key, target=target):
+                self.assertTrue(bucket.get_object(Key=key)["Body"].read() == body)
 
     def test_codes_that_do_not_fit_are_refused_or_warned_of(self):
         self.assertIn("one node holds 6 of 6 fragments", self.added.stderr)

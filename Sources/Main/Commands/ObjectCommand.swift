@@ -4,6 +4,7 @@ import ErasureCoding
 import Glibc
 import Proxy
 import Ring
+import Storage
 import StorageWire
 
 /// `ringfort object`: single objects as an operator looks at them.
@@ -56,9 +57,11 @@ struct ObjectCommand: ParsableCommand {
             _ ids: [Int], _ ring: Ring, _ hash: PathHash, _ policy: Int, _ questions: ReplicaQuestions
         ) throws -> [Holding] {
             let devices = ids.compactMap { ring.devices[$0] }
+            // With erasure coding, the stored body is small and may refer to fragments.
+            let wanted: ReadObject.Wanted = try questions.rings().fragments[UInt8(policy)] == nil ? .head : .body
             let replies = try questions.ask(devices) { device in
                 let address = ObjectAddress(device: device, policy: UInt8(policy), hash: hash)
-                return .readObject(ReadObject(address: address, wanted: .head, isOwn: true))
+                return .readObject(ReadObject(address: address, wanted: wanted, isOwn: true))
             }
             return zip(devices, replies).map { Self.describe($1, $0) }
         }
@@ -83,7 +86,7 @@ struct ObjectCommand: ParsableCommand {
             case .object(let object):
                 let time = String(decoding: SwiftTimestamp.header(object.timestamp.ticks), as: UTF8.self)
                 let etag = (try? ObjectHead(decoding: object.head)).map { ByteText.hex($0.etag) } ?? []
-                let bytes = FragmentedBody.isReference(object) ? ObjectHead.size(of: object.head) : object.bodyLength
+                let bytes = FragmentedBody(of: object)?.size ?? object.bodyLength
                 return holding(
                     "live",
                     [

@@ -60,7 +60,7 @@ enum BodyUse: Equatable {
         let held = replies.compactMap { $0 }
         let referring = held.compactMap(\.object).filter { record in
             // A reference that cannot be read might be this one.
-            FragmentedBody.isReference(record) && (FragmentedBody(of: record)?.id ?? id) == id
+            FragmentedBody.isReference(record.body) && (FragmentedBody(of: record)?.id ?? id) == id
         }
         if let newest = referring.map(\.dataTimestamp).max() {
             self = .referenced(newest)

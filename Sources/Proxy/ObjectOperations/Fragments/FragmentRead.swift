@@ -47,10 +47,10 @@ package final class FragmentRead: DeadlineQueue.Entry {
     /// Whether a device reported the fragments as deleted: the object has been replaced.
     private(set) var sawDeletion = false
 
-    init(_ loop: ProxyLoop, target: ObjectTarget, placement: FragmentPlacement, body: FragmentedBody, size: Int64) {
+    init(_ loop: ProxyLoop, target: ObjectTarget, placement: FragmentPlacement, body: FragmentedBody) {
         self.loop = loop
         self.placement = placement
-        self.size = size
+        size = body.size
         layout = body.layout
         space = Fragment.space(of: target.policy)
         hash = body.hash(of: target.hash)

@@ -8,7 +8,7 @@ import StorageWire
 /// Fragments become durable first and are never changed, so a record always refers to a complete body, and a write that
 /// fails leaves the previous body untouched. Bound to its event loop.
 final class FragmentWrite {
-    let body: FragmentedBody
+    private(set) var body: FragmentedBody
     private let loop: ProxyLoop
     private let placement: FragmentPlacement
     private let object: PathHash
@@ -46,10 +46,7 @@ final class FragmentWrite {
 
     /// Makes the streamed fragments durable. `completion` gets `nil` once enough of them are.
     func commit(_ stream: UploadStream, size: Int64, completion: @escaping (StorageFailure?) -> Void) {
-        // Readers could not tell the record of such a body from a small object.
-        guard size != FragmentedBody.encodedLength else {
-            return completion(StorageFailure(.malformed, "the body is shorter than was announced"))
-        }
+        body.size = size
         self.completion = completion
         head = Fragment.head(object: object, length: body.layout.fragmentLength(ofBody: size))
         devices = stream.devices

@@ -290,8 +290,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
                 return follow(reply, head, target.beside(UploadName.part(1, of: body, in: policy)), completion)
             }
         }
-        if case .found(let reply) = outcome, wanted == .body, FragmentedBody.isReference(reply),
-            let placement = target.fragments, let completion
+        if case .found(let reply) = outcome, wanted == .body, let placement = target.fragments,
+            FragmentedBody.isReference(reply.body), let completion
         {
             return openFragments(of: reply, placement, completion)
         }
@@ -306,8 +306,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
             return completion(.unavailable(StorageFailure(.corrupt, "the reference to the fragments is not valid")))
         }
         var whole = record
-        (whole.bodyLength, whole.body) = (ObjectHead.size(of: record.head), nil)
-        let read = FragmentRead(loop, target: target, placement: placement, body: body, size: whole.bodyLength)
+        (whole.bodyLength, whole.body) = (body.size, nil)
+        let read = FragmentRead(loop, target: target, placement: placement, body: body)
         fragments = read
         read.open { [unowned self, unowned read, whole] failure in
             guard let failure else { return completion(.found(whole)) }

@@ -102,6 +102,12 @@ package final class ObjectUpload {
         if let stream { return stream.finish() }
         let body = small ?? ByteBuffer()
         small = nil
+        if target.fragments != nil, FragmentedBody.isReference(cipher?.applied(to: body, at: 0) ?? body) {
+            openStream()
+            stream?.write(body)
+            stream?.finish()
+            return
+        }
         if let series {
             series.update(body)
             return hashed(body, etag: series.finish())
@@ -196,8 +202,9 @@ package final class ObjectUpload {
     private func commit(_ stream: UploadStream, etag: [UInt8]) {
         guard let head = seal(etag, size) else { return end(.refused) }
         if let fragments {
-            return fragments.commit(stream, size: size) { [unowned self, body = fragments.body] failure in
-                if let failure { end(.unavailable(failure)) } else { putSmall(head: head, body: body.encoded(), etag: etag) }
+            return fragments.commit(stream, size: size) { [unowned self, unowned fragments] failure in
+                if let failure { return end(.unavailable(failure)) }
+                putSmall(head: head, body: fragments.body.encoded(), etag: etag)
             }
         }
         let encoded = head.encoded()
