@@ -8,7 +8,7 @@ import random
 import shutil
 import unittest
 
-from mode import full_only
+from mode import IS_FULL, full_only
 from ringfort import Store, ringfort, ringfort_json
 from s3 import Bucket, connect
 from test_identity import Cloud
@@ -143,8 +143,14 @@ class ClientTests(ErasureTestCase):
             transition = {"Date": datetime.datetime(2020, 1, 1), "StorageClass": target}
             rule = {"ID": "r", "Filter": {"Prefix": "moved"}, "Status": "Enabled", "Transitions": [transition]}
             bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
-        for bucket, key, target in ((hot, "direct", "COLD"), (hot, "moved", "COLD"), (self.bucket, "moved", "POLICY_0")):
-            eventually(lambda b=bucket, k=key, t=target: b.head_object(Key=k).get("StorageClass") == t, "the transition")
+        for bucket, key, target in (
+            (hot, "direct", "COLD"),
+            (hot, "moved", "COLD"),
+            (self.bucket, "moved", "POLICY_0"),
+        ):
+            eventually(
+                lambda b=bucket, k=key, t=target: b.head_object(Key=k).get("StorageClass") == t, "the transition"
+            )
             with self.subTest(key=key, target=target):
                 self.assertTrue(bucket.get_object(Key=key)["Body"].read() == body)
 
@@ -203,14 +209,15 @@ class DiskTests(ErasureTestCase):
         bodies = {str(size): data(size) for size in (100, 100_000, MIB + 1, 2 * MIB)}
         for key, body in bodies.items():
             self.bucket.put_object(Key=key, Body=body)
-        # One at a time, because listings have three replicas. In the end no fragment is an original.
-        for device in sorted(self.store.data.glob("devices/*")):
+        # One at a time, because listings have three replicas.
+        for device in sorted(self.store.data.glob("devices/*"))[: None if IS_FULL else 1]:
             self.restart(lambda device=device: (shutil.rmtree(device), device.mkdir()))
             for key, body in bodies.items():
                 self.assert_holds(key, body)
             ringfort("rebalance", "status", "--watch", "--data", self.store.data)
             self.assertTrue(is_sound(self.store, self.name))
 
+    @full_only
     def test_fragments_follow_a_rebalance(self):
         bodies = {str(number): data(100_000, number) for number in range(12)}
         for key, body in bodies.items():
