@@ -58,7 +58,7 @@ class Client:
 
 
 class PostgreSQL(Client):
-    name, ram, root = "postgresql", 256, "postgres"
+    name, ram, root = "postgresql", 256, "root"
     schema = "CREATE TABLE numbers (n int); CREATE TABLE bulk (b text); ALTER TABLE bulk ALTER b SET STORAGE EXTERNAL;"
 
     def command(self):
@@ -151,16 +151,21 @@ class Writer(threading.Thread):
 
 
 class DatabaseCloud(GuestCloud):
-    """A host with a routed network. `open` starts it and registers datastores as `make database-images` does."""
+    """A host with a routed network."""
 
     def open(self, *engines):
-        names, scripts = [engine.name for engine in engines], ROOT / "scripts/database-images"
-        subprocess.run([scripts / "build", IMAGES, *names], check=True)
-        self.api = GuestAPI(self.start(), self.cloud_port)
+        self.api, self.flavors = GuestAPI(self.start(), self.cloud_port), {}
         self.network, self.public = self.api.routed_network()
-        self.flavors = {engine: self.api.flavor(ram=engine.ram) for engine in engines}
-        register = [sys.executable, scripts / "register", IMAGES, *names]
-        subprocess.run(register, env={**os.environ, **self.variables()}, check=True, stdout=subprocess.DEVNULL)
+        for engine in engines:
+            self.register(engine)
+
+    def register(self, engine):
+        """Does what `make database-images` does."""
+        scripts, variables = ROOT / "scripts/database-images", {**os.environ, **self.variables()}
+        subprocess.run([scripts / "build", IMAGES, engine.name], check=True)
+        register = [sys.executable, scripts / "register", IMAGES, engine.name]
+        subprocess.run(register, env=variables, check=True, stdout=subprocess.DEVNULL)
+        self.flavors[engine] = self.api.flavor(ram=engine.ram)
 
     def openstack(self, *arguments):
         done = run_client(("database", *arguments), {**os.environ, **self.variables()})

@@ -8,7 +8,7 @@ import urllib.parse
 import isolation
 from database_guests import DATABASE, PASSWORD, DatabaseCloud, MariaDB, PostgreSQL, Redis, Writer
 from guests import BOOT_SECONDS, kill_recorded
-from mode import IS_FULL, assert_faster, full_only
+from mode import assert_faster, full_only
 from test_join import eventually
 
 # Each writer has its own range of numbers.
@@ -20,7 +20,7 @@ def setUpModule():
     isolation.enter()
     cloud = DatabaseCloud()
     unittest.addModuleCleanup(cloud.remove)
-    cloud.open(*((PostgreSQL, MariaDB, Redis) if IS_FULL else (Redis,)))
+    cloud.open()
 
 
 def host_files(pattern):
@@ -29,6 +29,7 @@ def host_files(pattern):
 
 class FirstQueryTests(unittest.TestCase):
     def test_redis_from_create_to_a_query(self):
+        cloud.register(Redis)
         instance = cloud.wait(cloud.begin(Redis))
         client = cloud.client(Redis, instance).wait()
         self.assertEqual(client("SET greeting hello\nGET greeting").split(), ["OK", "hello"])
@@ -45,6 +46,7 @@ class EngineTests:
 
     @classmethod
     def setUpClass(cls):
+        cloud.register(cls.engine)
         cls.instance = cloud.wait(cloud.begin(cls.engine))
         cls.addClassCleanup(lambda: cloud.delete(cls.instance))
         cloud.client(cls.engine, cls.instance).wait()(cls.engine.schema)
@@ -71,11 +73,11 @@ class EngineTests:
         cloud.wait(self.instance)
         second = cloud.back_up(self.instance, "--parent", first)
         writer.wait_for(20).stop()
-        assert_faster(writer.longest_pause(), 1, "the longest pause of the writes")
         cloud.delete(cloud.wait(self.instance))
         type(self).instance = cloud.wait(cloud.begin(self.engine, "--backup", second))
         self.assert_has(before)
         self.writer().stop()
+        assert_faster(writer.longest_pause(), 1, "the longest pause of the writes")
 
     def test_a_killed_guest_or_host_keeps_every_transaction(self):
         server = cloud.instance(self.instance)["server_id"]
@@ -140,7 +142,7 @@ class EngineTests:
         self.assertIn("app", users)
         if grants:
             self.assertIsNone(self.client(user=name, password=password, database=DATABASE).attempt(client.ping))
-        path = f"{base}/users/{urllib.parse.quote(urllib.parse.quote(name, safe=''))}"
+        path = f"{base}/users/{urllib.parse.quote(name, safe='')}"
         cloud.trove("PUT", path, {"user": {"password": password * 2}})
         self.assertIsNone(client.attempt(client.ping))
         client.password *= 2

@@ -23,8 +23,8 @@ from test_join import eventually  # noqa: E402
 ENGINES: dict[str, Any] = {engine.name: engine for engine in (PostgreSQL, MariaDB, Redis)}
 
 
-def boot_by_hand(cloud: Any, engine: Any) -> float:
-    """Seconds from the request for a server with the same image and a new volume, until the engine answers a query."""
+def boot_by_hand(cloud: Any, engine: Any) -> tuple[float, float]:
+    """Boots a server with the same image and a new volume. Returns the seconds until its agent and engine answer."""
     api = cloud.api
     versions = cloud.trove("GET", "mgmt/datastore-versions")["versions"]
     image = next(version["image"] for version in versions if version["datastore_name"] == engine.name)
@@ -44,16 +44,18 @@ def boot_by_hand(cloud: Any, engine: Any) -> float:
         return json.loads(response.body).get("response", {})
 
     eventually(lambda: "result" in send("prepare", volume_id=volume, source="empty"), "the agent answers", BOOT_SECONDS)
+    booted = time.monotonic() - began
     eventually(lambda: send("status")["result"]["state"] == "running", "the engine answers", BOOT_SECONDS)
     seconds = time.monotonic() - began
     api.remove(server)
-    return seconds
+    return booted, seconds
 
 
 def measure(cloud: Any, engine: Any, sizes: list[int]) -> None:
     # The first server of an image also converts it to a volume.
-    first, by_hand = boot_by_hand(cloud, engine), boot_by_hand(cloud, engine)
-    print(f"{engine.name}: booted by hand in {by_hand:.1f} s; the first time {first:.1f} s", flush=True)
+    (_, first), (booted, by_hand) = boot_by_hand(cloud, engine), boot_by_hand(cloud, engine)
+    print(f"{engine.name}: by hand, the agent answers after {booted:.1f} s", flush=True)
+    print(f"{engine.name}: by hand, the engine answers after {by_hand:.1f} s; the first time {first:.1f} s", flush=True)
 
     began = time.monotonic()
     primary = cloud.wait(cloud.begin(engine, size=max(sizes) * 2 // 1024 + 1))

@@ -11,7 +11,7 @@ from agent.engine import DATA, MEMORY_BYTES, PROBE_SECONDS, QUERY_SECONDS, RUN, 
 from agent.rules import JSON, Refusal
 from agent.volume import replace
 
-AGENT, REPLICATION, ROOT = "ringfort_agent", "ringfort_replication", "postgres"
+AGENT, REPLICATION, ROOT = "ringfort_agent", "ringfort_replication", "root"
 ACCESS = f"""
 local all {AGENT} trust
 host all {AGENT},{REPLICATION} all reject
