@@ -113,6 +113,7 @@ simulate:
 	swift build $(RELEASE) --product ringfort-simulate $(CHECKS)
 	@echo "commit $$(git describe --always --dirty)"
 	.build/release/ringfort-simulate $(if $(SEED),--seed $(SEED),--seconds $(SECONDS)) $(if $(TRACE),--trace) $(ARGS)
+	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --membership --seconds $$(($(SECONDS) / 4 + 1)))
 
 # Bugs that are planted into a copy of the sources and switched on one after the other: each has to be found. `make planted ARGS="--only digests"`.
 planted:

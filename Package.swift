@@ -135,6 +135,13 @@ let package = Package(
                 "ClusterMap", "ErasureCoding", nioCore, logging,
             ]),
 
+        target(
+            "Membership", "Membership",
+            [
+                "Ring", "Access", "Daemon", "StorageWire", "HTTPServer", "ClusterMap", nioCore, logging,
+                .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+            ]),
+
         target("Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit"]),
         target(
             "Orchestration", "Platform/Orchestration",
@@ -203,6 +210,7 @@ let package = Package(
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
                 "SQL", "AMQP", "Messaging", "CKernel", "ErasureCoding",
                 "Hypervisor", "ComputeHost",
+                "Membership",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent",
@@ -232,7 +240,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "Proxy", "ClusterMap", "Storage", nioCore,
-                "ErasureCoding", logging,
+                "ErasureCoding", "Membership", logging,
             ],
             path: "Tests/Simulation", swiftSettings: settings),
         .executableTarget(

@@ -7,6 +7,7 @@ import Synchronization
 /// Blocks while it writes; not for event loops.
 package final class MapFile: Sendable {
     private let path: String
+    private let storage: any MapStorage
     private let known: Mutex<MapAcceptor>
     /// Held while a message is taken and written; who only reads does not wait for the disk.
     private let turn = Mutex<Void>(())
@@ -19,9 +20,10 @@ package final class MapFile: Sendable {
     /// Reads the file; without one nothing has been decided yet.
     ///
     /// - Throws: `ClusterMapError` when it is damaged, `FileError` when it can't be read.
-    package init(path: String) throws {
+    package init(path: String, storage: any MapStorage = SystemMapStorage()) throws {
         self.path = path
-        guard let bytes = try AtomicFile.read(path, limit: Self.maximumFile) else {
+        self.storage = storage
+        guard let bytes = try storage.read(path, limit: Self.maximumFile) else {
             known = Mutex(MapAcceptor())
             return
         }
@@ -42,7 +44,7 @@ package final class MapFile: Sendable {
             var next = before
             let result = body(&next)
             if next != before {
-                try AtomicFile.write(Self.encode(next), to: path, mode: 0o600)
+                try storage.replace(path, with: Self.encode(next))
                 known.withLock { $0 = next }
             }
             return result

@@ -17,6 +17,7 @@ import Simulation
     @Option(help: "After so many seconds no further seed is begun.") var seconds = 60
     @Option(help: "Processes that run seeds side by side (one for each core).") var jobs: Int?
     @Flag(help: "Print the timeline of the run.") var trace = false
+    @Flag(help: "Simulate the membership protocol instead of the data path.") var membership = false
     @Flag(help: "Go on after a broken promise.") var goOn = false
     @Option(help: "Seconds to look for a shorter run that breaks the same promise; 0: none.") var shorten = 60
     @Option(parsing: .upToNextOption, help: "What every run has, whatever its seed.") var with: [Emphasis] = []
@@ -35,8 +36,14 @@ import Simulation
     /// Seeds after which a process begins anew: simulated ones that were killed free nothing.
     private static let seedsAtOnce = 50
 
+    func validate() throws {
+        guard membership, only != nil || !with.isEmpty else { return }
+        throw ValidationError("--only and --with do not apply to --membership")
+    }
+
     mutating func run() throws {
         try Self.hashAlike()
+        if membership { shorten = 0 }
         if let seed, seeds == nil { return try runOne(seed) }
         let first = seed ?? UInt64(time(nil)) * Self.share
         let jobs = jobs ?? max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
@@ -58,7 +65,7 @@ import Simulation
 
     private func runOne(_ seed: UInt64) throws {
         let excerpt = try excerpt(of: seed)
-        let simulation = try Simulation(seed: seed, excerpt, with: Set(with), report: trace ? { print($0) } : nil)
+        let simulation = try makeRun(seed, excerpt, report: trace ? { print($0) } : nil)
         let failure = simulation.brokenPromise()
         let run = simulation.figures
         print(
@@ -71,6 +78,11 @@ import Simulation
             try ShortestRun(seed: seed, emphases: Set(with), seconds: shorten).show()
         }
         throw ExitCode(1)
+    }
+
+    private func makeRun(_ seed: UInt64, _ excerpt: Excerpt?, report: ((String) -> Void)?) throws -> any SeededRun {
+        if membership { return MembershipSimulation(seed: seed, report: report) }
+        return try Simulation(seed: seed, excerpt, with: Set(with), report: report)
     }
 
     /// What --only wants of a seed; nil: everything.
@@ -89,7 +101,7 @@ import Simulation
         while seed < end, time(nil) - soFar[0] < seconds, goOn || broken.isEmpty, parent ?? getppid() == getppid() {
             if seed - first == Self.seedsAtOnce { try beginAnew(from: seed, seeds: end - seed, soFar, broken) }
             do {
-                let run = try Simulation(seed: seed, with: Set(with)).run()
+                let run = try makeRun(seed, nil, report: nil).run()
                 for (place, count) in [run.steps, run.faults, run.undecided, Int(run.virtualSeconds * 1000)]
                     .enumerated()
                 {
@@ -110,7 +122,7 @@ import Simulation
         guard let first = broken.first else { return }
         if !goOn, shorten > 0 { try ShortestRun(seed: first, emphases: Set(with), seconds: shorten).show() }
         // Last, where the end of a long output is all that is kept.
-        let options = with.isEmpty ? "" : " ARGS=\"\(Set(with).words.joined(separator: " "))\""
+        let options = kinds.isEmpty ? "" : " ARGS=\"\(kinds.joined(separator: " "))\""
         for seed in broken {
             print("broken with seed \(seed); its timeline: make simulate SEED=\(seed) TRACE=1\(options)")
         }
@@ -140,8 +152,11 @@ import Simulation
     /// The command line for some seeds one after the other.
     private func words(from first: UInt64, seeds: UInt64) -> [String] {
         ["ringfort-simulate", "--jobs", "1", "--seed", "\(first)", "--seeds", "\(seeds)", "--seconds", "\(seconds)"]
-            + ["--shorten", "\(shorten)"] + (goOn ? ["--go-on"] : []) + Set(with).words
+            + ["--shorten", "\(shorten)"] + (goOn ? ["--go-on"] : []) + kinds
     }
+
+    /// The options that decide what a seed means.
+    private var kinds: [String] { membership ? ["--membership"] : Set(with).words }
 
     /// The order of sets and dictionaries must not differ from run to run.
     private static func hashAlike() throws {

@@ -175,6 +175,47 @@ BUGS = [
     ),
 ]
 
+# The same for the simulation of the membership protocol.
+MEMBERSHIP_BUGS = [
+    (
+        "membership: promises and accepted maps are not saved",
+        "ClusterMap/MapFile.swift",
+        "try storage.replace(path, with: Self.encode(next))",
+        "if !PLANTED || next.version != before.version { try storage.replace(path, with: Self.encode(next)) }",
+    ),
+    (
+        "membership: proposers ignore maps that others have accepted",
+        "Membership/MapChanger.swift",
+        "promise.accepted.map {",
+        "(PLANTED ? nil : promise.accepted).map {",
+    ),
+    (
+        "membership: a change is acknowledged when another one was decided",
+        "Membership/MapChanger.swift",
+        "case .overtaken(let version, let value):",
+        "if PLANTED { return changed.result }\ncase .overtaken(let version, let value):",
+    ),
+    (
+        "membership: only the join request checks that a token is unused",
+        "ClusterMap/ClusterMap+Changes.swift",
+        "used.node != node.id {",
+        "used.node != node.id, !PLANTED {",
+    ),
+    (
+        "membership: unreachable nodes count as settled",
+        "Membership/Settler.swift",
+        "guard !isOver.value, Settling(map, statuses: statuses.value).isSettled else {",
+        "guard PLANTED && !isComplete.value || !isOver.value && Settling(map, statuses: statuses.value).isSettled else {",
+    ),
+    (
+        "membership: nodes do not compare their maps",
+        "Membership/MapService.swift",
+        "self?.spread(on: eventLoop)",
+        "if !PLANTED { self?.spread(on: eventLoop) }",
+    ),
+]
+BUGS += MEMBERSHIP_BUGS
+
 
 def run(*command, **options):
     return subprocess.run([str(word) for word in command], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
@@ -213,11 +254,12 @@ def planted(root):
     return texts
 
 
-def look(number, seeds):
+def look(number, seeds, is_membership=False):
     """The first broken promise with one of the bugs, as the simulation prints it."""
     found = run(
         BUILD / "release/ringfort-simulate", "--seed", 1, "--seeds", seeds, "--seconds", 3_600, "--jobs", 1, "--shorten", 0,
         *(("--with", "erasure") if number and BUGS[number - 1][0].startswith("erasure:") else ()),
+        *(["--membership"] if is_membership else []),
         env={**os.environ, "PLANTED": str(number)},
     )
     return re.search(r"^seed (\d+): (.*)$", found.stdout, re.M) if found.returncode != 0 else None
@@ -236,14 +278,14 @@ def main():
     for path, text in planted(COPY).items():
         path.write_text(text)
     build()
-    if found := look(0, options.seeds):
+    if found := look(0, options.seeds) or look(0, options.seeds, True):
         sys.exit(f"planted: a promise is broken without any of the bugs, {found[0]}")
     missed = 0
     print("| planted | seed | |\n|---|--:|---|")
     for number, (name, *_) in enumerate(BUGS, 1):
         if options.only and options.only not in name:
             continue
-        found = look(number, options.seeds)
+        found = look(number, options.seeds, BUGS[number - 1] in MEMBERSHIP_BUGS)
         missed += found is None
         seed, words = found.groups() if found else ("none", f"not seen in {options.seeds} seeds")
         print(f"| {name} | {seed} | {words[:160]} |", flush=True)

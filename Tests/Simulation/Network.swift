@@ -64,6 +64,9 @@ final class Network {
         if cuts.remove(way) != nil { mended[way] = world.now }
     }
 
+    /// A new client connects at once, without the pause after a broken connection.
+    func redial(_ way: Way) { if links[way]?.isBroken ?? false { links[way] = nil } }
+
     func slowDown(_ way: Way, by factor: UInt64) { delays[way] = factor }
 
     func speedUp(_ way: Way) { delays[way] = nil }

@@ -4,6 +4,7 @@ import Daemon
 import Glibc
 import Identity
 import Logging
+import Membership
 import SQL
 import Synchronization
 

@@ -1,6 +1,7 @@
 import ClusterMap
 import Daemon
 import DeviceLog
+import Membership
 import NIOCore
 import NIOPosix
 import Ring

@@ -1,4 +1,5 @@
 import Access
+import Membership
 import NIOCore
 import NIOPosix
 import StorageWire

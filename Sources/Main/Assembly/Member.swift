@@ -4,6 +4,7 @@ import Daemon
 import Glibc
 import HTTPServer
 import Logging
+import Membership
 import NIOCore
 import NIOPosix
 import Ring
@@ -49,8 +50,8 @@ final class Member: Sendable {
         frontend = try Frontend(places.frontend, process: process)
         let credentials = try identity.wireCredentials()
         map = try MapService(
-            path: directory.file("cluster.map"), nodeID: nodeID, group: process.group, credentials: credentials,
-            logger: process.logger)
+            path: directory.file("cluster.map"), nodeID: nodeID, clusterID: identity.clusterID, checks: .system,
+            surroundings: .system(group: process.group, credentials: credentials, logger: process.logger))
         certificates = try ClientCertificates(
             places.encryption, directory: directory, identity: identity, listen: places.listen,
             names: { [map] in
@@ -109,7 +110,7 @@ final class Member: Sendable {
     func serve(
         _ places: MemberOptions.Places, replication: ReplicationTimes, isFounding: Bool, process: ServerProcess
     ) throws {
-        hearNewestMap()
+        map.hearNewestMap()
         let node = try node()
         guard let map = map.map else { return }
         try checkBuilders(map)
@@ -128,8 +129,7 @@ final class Member: Sendable {
         storage.use(map.proxySettings)
         let local = LocalNode(handler: storage.handler)
         nodes.set(self.map.nodes(local: local))
-        let users = try UserService(
-            store: directory.users(identity), map: self.map, logger: process.logger)
+        let users = try UserService(store: directory.users(identity), map: self.map)
         door.open(storage.handler, users: users)
         try storage.start().wait()
         let metrics = DeviceMetrics()
@@ -158,7 +158,7 @@ final class Member: Sendable {
                 group: process.group, workers: process.workers, buffers: process.buffers,
                 registry: process.registry,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
-                joins: JoinService(directory: directory, identity: identity, map: self.map, workers: process.workers),
+                joins: JoinService(secrets: directory.joinSecrets(identity), map: self.map, workers: process.workers),
                 storage: storage,
                 logger: process.logger)
         }
@@ -166,7 +166,7 @@ final class Member: Sendable {
             storage.handler.usesProxy { proxy.oldestRings }
             users.onChange { proxy.users.reload() }
         }
-        let settler = Settler(self.map, handler: storage.handler)
+        let settler = Settler(self.map) { [handler = storage.handler] in handler.status() }
         running.withLock {
             $0 = Running(rings: rings, storage: storage, metrics: metrics, proxy: proxy, settler: settler, users: users)
         }
@@ -220,16 +220,6 @@ final class Member: Sendable {
 
     private func wait(for retirement: Retirement) {
         try? eventLoop.flatSubmit { [nodes, eventLoop] in retirement.wait(for: nodes, on: eventLoop) }.wait()
-    }
-
-    /// While the node was away it may have lost partitions. With one more device of the old time it would be a majority that answers for them, and
-    /// knows nothing of what was written since. Where no majority of nodes answers, nothing can have changed.
-    private func hearNewestMap() {
-        do { try MapChanger(map).hearNewest(ofMajority: true) } catch {
-            logger.error("Failed to apply the cluster map from the other nodes", metadata: ["error": "\(error)"])
-        }
-        // Those that start at the same time were not there yet.
-        map.redial()
     }
 
     /// The rings of the last run, in which the devices were placed; nil when one is missing.

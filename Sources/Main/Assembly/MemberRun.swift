@@ -2,6 +2,7 @@ import Access
 import Glibc
 import HTTPServer
 import Logging
+import Membership
 import NIOCore
 import Storage
 

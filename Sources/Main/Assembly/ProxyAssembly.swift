@@ -4,6 +4,7 @@ import Daemon
 import Glibc
 import HTTPServer
 import Logging
+import Membership
 import NIOCore
 import NIOPosix
 import Proxy

@@ -3,6 +3,7 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import Logging
+import Membership
 import NIOCore
 import NIOPosix
 import Ring
@@ -77,8 +78,9 @@ struct JoinCommand: ServingCommand {
             let devices = try placement.newDevices(in: directory, usualCount: 1)
             if token.claim.role != NodeRole.storage.tokenCode { try expectFree(places, process) }
             let answer = try askIn(token, node: file.node)
+            guard let identity = ClusterIdentity(json: answer.identity) else { throw MembershipError.foreignJoinAnswer }
             member = try Member(
-                directory: directory, identity: answer.identity, nodeID: file.node, places: places, process: process)
+                directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
             try becomeMember(member, token, answer, places, devices)
             try AtomicFile.write(answer.users, to: directory.file("users.json"), mode: 0o600)
             if token.claim.role != NodeRole.storage.tokenCode {
@@ -89,7 +91,7 @@ struct JoinCommand: ServingCommand {
                 ).writeCredentials(to: directory, firstKey: answer.firstKey)
             }
             // Last: from here on the node starts without a token.
-            try directory.write(answer.identity)
+            try directory.write(identity)
         }
         file.storagePort = member.storagePort
         try file.write(to: directory)
@@ -151,43 +153,12 @@ struct JoinCommand: ServingCommand {
             id: member.map.nodeID, name: name ?? MemberOptions.machineName + "-" + member.map.nodeID.prefix(6),
             host: places.host, storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
             region: placement.region ?? 1, zone: placement.zone ?? 0)
-        let used = UsedToken(
-            id: String(decoding: ByteText.hex(token.claim.id), as: UTF8.self), expiry: Int(token.claim.expiry),
-            node: member.map.nodeID)
-        var problem = "it has no members"
-        for known in answer.members.prefix(5) {
-            let client = try NodeClient(identity: answer.identity)
-            defer { client.close() }
-            guard case .map(_, let present) = try client.ask(.readMap(newerThan: 0), host: known.host, port: known.port)
-            else {
-                problem = "\(known.host):\(known.port) does not respond"
-                continue
-            }
-            let map = try ClusterMap(decoding: Array(present.readableBytesView))
-            let weight = map.usualWeight(ofNewDevices: devices.count)
-            let weighted = devices.map { NewDevice(name: $0.name, path: $0.path, weight: weight) }
-            let change = MapChange.addNode(node, devices: role.hasDevices ? weighted : [], token: used)
-            let reply = try client.ask(
-                .changeMap(ByteBuffer(bytes: change.json.encoded)), host: known.host, port: known.port,
-                timeout: NodeClient.changeTimeout)
-            switch reply {
-            case .mapChanged:
-                guard
-                    case .map(let standing, let value) = try client.ask(
-                        .readMap(newerThan: 0), host: known.host, port: known.port)
-                else { throw CommandError("\(known.host):\(known.port) accepted this node and then became unreachable") }
-                _ = try member.map.learn(standing.version, Array(value.readableBytesView))
-                return
-            case .failed(let failure) where failure.reason == .refused:
-                throw CommandError("the cluster rejected this node: \(failure.detail)")
-            case .failed(let failure):
-                problem = "\(known.host):\(known.port): \(failure.reason) \(failure.detail)"
-            default: problem = "\(known.host):\(known.port) sent an invalid response"
-            }
+        let client = try NodeClient(identity: member.identity)
+        defer { client.close() }
+        try member.map.join(as: node, devices: devices, token: token, answer: answer) { request, host, port in
+            let timeout = if case .changeMap = request { NodeClient.changeTimeout } else { NodeClient.timeout }
+            return try client.ask(request, host: host, port: port, timeout: timeout)
         }
-        throw CommandError(
-            "cannot reach any cluster member on its storage port: \(problem). This node may have joined anyway: run this command again"
-        )
     }
 }
 

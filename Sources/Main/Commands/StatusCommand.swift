@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Membership
 import NIOCore
 import Ring
 import StorageWire

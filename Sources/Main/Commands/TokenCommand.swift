@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Membership
 import Ring
 
 /// `ringfort token`: what lets a new node into the cluster.
@@ -61,18 +62,4 @@ struct TokenCommand: ParsableCommand {
 
 extension NodeRole: ExpressibleByArgument {
     package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
-
-    /// The role inside a token.
-    var tokenCode: UInt8 {
-        switch self {
-        case .storage: 1
-        case .proxy: 2
-        case .all: 3
-        }
-    }
-
-    init?(tokenCode: UInt8) {
-        guard let role = NodeRole.allCases.first(where: { $0.tokenCode == tokenCode }) else { return nil }
-        self = role
-    }
 }

@@ -5,6 +5,7 @@ import Daemon
 import Glibc
 import HTTPServer
 import Logging
+import Membership
 import NIOCore
 import Ring
 import StorageWire

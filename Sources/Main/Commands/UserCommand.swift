@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import Daemon
 import Glibc
+import Membership
 import Ring
 
 /// `ringfort user`: the v1 users of a store.

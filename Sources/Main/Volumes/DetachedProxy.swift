@@ -2,6 +2,7 @@ import Access
 import ClusterMap
 import Daemon
 import Logging
+import Membership
 import NIOCore
 import NIOPosix
 import Proxy

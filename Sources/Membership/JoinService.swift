@@ -1,16 +1,39 @@
-import Access
+package import Access
 import ClusterMap
-import Daemon
-import HTTPServer
-import NIOCore
+package import Daemon
+package import HTTPServer
+package import NIOCore
+package import Ring
 import Synchronization
 
 /// Lets nodes in that show a token of this cluster: answers `POST /ringfort/v1/join`.
 ///
 /// It hands out the secrets, sealed; the node becomes a member, and the token used, with the change of the map that it asks for next.
-final class JoinService: Sendable {
-    private let directory: ClusterDirectory
-    private let identity: ClusterIdentity
+package final class JoinService: Sendable {
+    /// What a new node receives. The closures may block.
+    package struct Secrets: Sendable {
+        var identity: JSONValue
+        var clusterKey: ClusterKey
+        var usersFile: @Sendable () throws -> [UInt8]
+        var firstKey: @Sendable () throws -> [UInt8]?
+
+        package init(
+            identity: JSONValue, clusterKey: ClusterKey, usersFile: @escaping @Sendable () throws -> [UInt8],
+            firstKey: @escaping @Sendable () throws -> [UInt8]?
+        ) {
+            self.identity = identity
+            self.clusterKey = clusterKey
+            self.usersFile = usersFile
+            self.firstKey = firstKey
+        }
+    }
+
+    package enum Response: Sendable {
+        case sealed([UInt8])
+        case refused(status: UInt16, String)
+    }
+
+    private let secrets: Secrets
     private let map: MapService
     private let workers: WorkerPool
     private let failures = Mutex(JoinFailures())
@@ -18,14 +41,13 @@ final class JoinService: Sendable {
     /// Bytes. A node that is told of no users gets them as all others do, when it is in.
     private static let maximumUsers = 1 << 19
 
-    init(directory: ClusterDirectory, identity: ClusterIdentity, map: MapService, workers: WorkerPool) {
-        self.directory = directory
-        self.identity = identity
+    package init(secrets: Secrets, map: MapService, workers: WorkerPool) {
+        self.secrets = secrets
         self.map = map
         self.workers = workers
     }
 
-    func accept(_ head: RequestHead, _ exchange: HTTPExchange) -> any HTTPRequestHandler {
+    package func accept(_ head: RequestHead, _ exchange: HTTPExchange) -> any HTTPRequestHandler {
         guard String(decoding: head.pathAndQuery, as: UTF8.self) == JoinRequest.path else {
             Self.answer(exchange, 404, "there is no such page")
             return DiscardingRequestHandler.shared
@@ -35,58 +57,66 @@ final class JoinService: Sendable {
             return DiscardingRequestHandler.shared
         }
         let address = exchange.remoteAddress?.ipAddress ?? ""
-        guard failures.withLock({ $0.mayTry(address, now: MonotonicClock.system.nanoseconds) }) else {
+        guard failures.withLock({ $0.mayTry(address, now: map.surroundings.uptime.nanoseconds) }) else {
             Self.answer(exchange, 429, "too many requests with wrong tokens: wait a minute")
             return DiscardingRequestHandler.shared
         }
-        return Body(exchange) { [self] body in decide(body, from: address, exchange) }
+        return Body(exchange) { [self] body in
+            decide(body, from: address, on: exchange.eventLoop) { Self.answer(exchange, $0) }
+        }
     }
 
-    private func decide(_ body: [UInt8], from address: String, _ exchange: HTTPExchange) {
+    /// Handles the body of a request. `respond` is called on `eventLoop`, as this is.
+    package func decide(
+        _ body: [UInt8], from address: String, on eventLoop: any EventLoop,
+        respond: @escaping @Sendable (Response) -> Void
+    ) {
         guard let request = JoinRequest(body: body) else {
-            return Self.answer(exchange, 400, "this is not a join request in a supported version")
+            return respond(.refused(status: 400, "this is not a join request in a supported version"))
         }
-        let token = JoinToken(request.claim, clusterKey: identity.accessKey)
+        let token = JoinToken(request.claim, clusterKey: secrets.clusterKey)
         guard request.isProven(by: token) else {
-            failures.withLock { $0.note(address, now: MonotonicClock.system.nanoseconds) }
-            return Self.answer(exchange, 403, "the token was not issued by this cluster")
+            failures.withLock { $0.note(address, now: map.surroundings.uptime.nanoseconds) }
+            return respond(.refused(status: 403, "the token was not issued by this cluster"))
         }
-        guard request.claim.expiry > UInt64(WallClock.system.seconds) else {
-            return Self.answer(exchange, 403, "the token has expired: create another with `ringfort token create`")
+        guard request.claim.expiry > UInt64(map.surroundings.clock.seconds) else {
+            return respond(.refused(status: 403, "the token has expired: create another with `ringfort token create`"))
         }
-        guard let map = map.map else { return Self.answer(exchange, 503, "this node has no cluster map yet") }
+        guard let map = map.map else { return respond(.refused(status: 503, "this node has no cluster map yet")) }
         let id = String(decoding: ByteText.hex(request.claim.id), as: UTF8.self)
         if let used = map.usedTokens.first(where: { $0.id == id }), used.node != request.node {
-            return Self.answer(exchange, 403, "the token has been used: create another with `ringfort token create`")
+            return respond(.refused(status: 403, "the token has been used: create another with `ringfort token create`"))
         }
         // The file of the users is on a disk.
         workers.submit { [self] state in
             guard case .active = state else { return }
-            let answer = Result { try sealed(request, token, map) }
-            exchange.eventLoop.execute { Self.answer(exchange, answer) }
+            let response: Response
+            do { response = .sealed(try sealed(request, token, map)) } catch {
+                response = .refused(status: 500, "cannot build the response: \(error)")
+            }
+            eventLoop.execute { respond(response) }
         }
     }
 
     private func sealed(_ request: JoinRequest, _ token: JoinToken, _ map: ClusterMap) throws -> [UInt8] {
-        let store = directory.users(identity)
-        let file = try AtomicFile.read(store.path, limit: UserFile.maximumFileSize) ?? []
-        let users = file.count > Self.maximumUsers ? UserFile(clusterKey: identity.accessKey).serialized() : file
+        let file = try secrets.usersFile()
+        let users = file.count > Self.maximumUsers ? UserFile(clusterKey: secrets.clusterKey).serialized() : file
         let first = map.nodes.filter { $0.id == self.map.nodeID }
         let others = map.nodes.filter { $0.id != self.map.nodeID }
         let answer = JoinAnswer(
-            identity: identity, users: users, firstKey: try ReadyLine.firstKey(in: directory),
+            identity: secrets.identity, users: users, firstKey: try secrets.firstKey(),
             members: (first + others).map { JoinAnswer.Member(host: $0.host, port: $0.storagePort) })
         return try answer.sealed(
-            for: request, token: token, nonce: try RandomBytes.make(JoinToken.nonceLength))
+            for: request, token: token, nonce: try self.map.surroundings.random.bytes(JoinToken.nonceLength))
     }
 
-    private static func answer(_ exchange: HTTPExchange, _ result: Result<[UInt8], any Error>) {
-        switch result {
-        case .success(let body):
+    private static func answer(_ exchange: HTTPExchange, _ response: Response) {
+        switch response {
+        case .sealed(let body):
             var headers = ResponseHeaders(capacity: 64)
             headers.append("Content-Type", "application/json")
             exchange.respond(.ok, headers: headers, body: ByteBuffer(bytes: body))
-        case .failure(let error): answer(exchange, 500, "cannot build the response: \(error)")
+        case .refused(let status, let reason): answer(exchange, status, reason)
         }
     }
 

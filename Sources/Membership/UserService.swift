@@ -3,8 +3,7 @@ import ClusterMap
 import Daemon
 import Logging
 import NIOCore
-import NIOPosix
-import StorageWire
+package import StorageWire
 import Synchronization
 
 /// The users of a running node: notices when their file was edited, and brings all nodes of the cluster to the newest of each user.
@@ -12,7 +11,7 @@ import Synchronization
 /// A node asks others with digests of what it knows and takes over what is newer there. Who is asked and knows something else asks back, so
 /// that nobody is ever told what he did not ask for. All nodes are asked after an edit and at the start, some of them every second.
 /// What is known is in the file: the command line and this process edit it under its lock.
-final class UserService: Sendable {
+package final class UserService: Sendable {
     /// What goes on with another node.
     private struct Peer {
         var isAsked = false
@@ -25,7 +24,7 @@ final class UserService: Sendable {
     private struct State {
         var users: UserFile
         /// Of the file that was read last, sound or not.
-        var version: UserStore.Version?
+        var version: FileVersion?
         var peers: [String: Peer] = [:]
         var listeners: [@Sendable () -> Void] = []
         var isLooking = false
@@ -33,18 +32,18 @@ final class UserService: Sendable {
         var problems: [String: String] = [:]
     }
 
-    private let store: UserStore
+    private let store: any UserStorage
     private let map: MapService
     private let eventLoop: any EventLoop
     private let logger: Logger
     private let state: Mutex<State>
     /// One thread, so that no two edits of this process wait for each other under the lock of the file.
-    private let disk = WorkerPool(threads: 1)
+    private let disk: WorkerPool
     /// Questions that wait for it.
     private let waiting = Atomic<Int>(0)
 
     /// Between two looks at the file.
-    static let lookMilliseconds: UInt32 = 150
+    package static let lookMilliseconds: UInt32 = 150
     private static let askInterval = TimeAmount.seconds(1)
     private static let answerTimeout = TimeAmount.seconds(5)
     /// Nodes that are asked each time.
@@ -53,25 +52,26 @@ final class UserService: Sendable {
     /// All that a users file can have, and a little.
     private static let maximumPages = 2 * UserFile.maximumFileSize / UserPage.maximumLines
 
-    /// - Throws: `CommandError` when the file can't be read.
-    init(store: UserStore, map: MapService, logger: Logger) throws {
+    /// - Throws: `MembershipError` when the file can't be read.
+    package init(store: any UserStorage, map: MapService) throws {
         self.store = store
         self.map = map
-        self.logger = logger
+        logger = map.logger
+        disk = map.surroundings.threads.makeWorker(waitsForPeers: false)
         eventLoop = map.group.next()
         do {
-            let version = try store.version()
-            state = Mutex(State(users: try store.load(), version: version))
-        } catch { throw CommandError("\(store.path): \(error)") }
+            let version = try store.fileVersion()
+            state = Mutex(State(users: try store.load(knowing: nil), version: version))
+        } catch { throw MembershipError("\(store.path): \(error)") }
         try disk.start()
     }
 
     /// Called whenever the users have changed, on a thread that may block.
-    func onChange(_ listener: @escaping @Sendable () -> Void) {
+    package func onChange(_ listener: @escaping @Sendable () -> Void) {
         state.withLock { $0.listeners.append(listener) }
     }
 
-    func start() {
+    package func start() {
         eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(Int64(Self.lookMilliseconds))) {
             [weak self] _ in self?.look()
         }
@@ -83,7 +83,7 @@ final class UserService: Sendable {
     }
 
     /// Waits for an edit under way. Blocks.
-    func close() { disk.close() }
+    package func close() { disk.close() }
 
     // MARK: The file
 
@@ -105,9 +105,9 @@ final class UserService: Sendable {
     ///
     /// - Returns: whether it was.
     private func reload() -> Bool {
-        let version: UserStore.Version?
+        let version: FileVersion?
         do throws(UserStore.Failure) {
-            version = try store.version()
+            version = try store.fileVersion()
             guard version != state.withLock({ $0.version }) else { return false }
         } catch {
             note("\(error)", from: map.nodeID)
@@ -180,7 +180,8 @@ final class UserService: Sendable {
             state.peers = state.peers.filter { peers[$0.key] != nil }
             state.problems = state.problems.filter { peers[$0.key] != nil || $0.key == map.nodeID }
         }
-        for id in peers.keys.shuffled().prefix(Self.asked) { ask(id, insists: false) }
+        var random = map.surroundings.random
+        for id in peers.keys.shuffled(using: &random).prefix(Self.asked) { ask(id, insists: false) }
     }
 
     private func askAll() {
@@ -229,7 +230,7 @@ final class UserService: Sendable {
 
     // MARK: Answering
 
-    func handle(_ query: UserQuery, call: ServerCall) {
+    package func handle(_ query: UserQuery, call: ServerCall) {
         let node = String(decoding: query.node, as: UTF8.self)
         guard map.peers[node] != nil else {
             return call.reply(.failed(StorageFailure(.refused, "users are shared only with nodes of the cluster")))

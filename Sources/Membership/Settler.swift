@@ -1,25 +1,23 @@
 import ClusterMap
 import Logging
 import NIOCore
-import NIOPosix
-import Storage
-import StorageWire
+package import StorageWire
 import Synchronization
 
 /// Notices when the data has followed the rings, and has the map say so: then what rested may move, until nothing is left to.
 ///
 /// One node does it, the first of the map that is active and answers; the others see that it does and wait. It asks all nodes for the state of
 /// their devices every few seconds while the map waits for data, a few at a time, and stops at the first that is not settled.
-final class Settler: Sendable {
+package final class Settler: Sendable {
     private struct State {
         var isBusy = false
         /// No check before it.
-        var due = NIODeadline.now()
+        var due = NIODeadline.distantPast
         var pause = Settler.interval
     }
 
     private let map: MapService
-    private let handler: NodeHandler
+    private let ownStatus: @Sendable () -> NodeStatus
     private let eventLoop: any EventLoop
     private let state = Mutex(State())
 
@@ -31,13 +29,13 @@ final class Settler: Sendable {
     /// Nodes that are asked at once.
     private static let width = 8
 
-    init(_ map: MapService, handler: NodeHandler) {
+    package init(_ map: MapService, ownStatus: @escaping @Sendable () -> NodeStatus) {
         self.map = map
-        self.handler = handler
+        self.ownStatus = ownStatus
         eventLoop = map.group.next()
     }
 
-    func start() {
+    package func start() {
         eventLoop.scheduleRepeatedTask(initialDelay: Self.interval, delay: Self.interval) { [weak self] _ in
             self?.check()
         }
@@ -46,7 +44,7 @@ final class Settler: Sendable {
     private func check() {
         guard let map = map.map, map.previous != nil, let own = map.node(self.map.nodeID),
             state.withLock({ state in
-                guard !state.isBusy, state.due <= .now() else { return false }
+                guard !state.isBusy, state.due <= eventLoop.now else { return false }
                 state.isBusy = true
                 return true
             })
@@ -87,7 +85,7 @@ final class Settler: Sendable {
     private func status(of node: MapNode) -> EventLoopFuture<NodeStatus?> {
         let promise = eventLoop.makePromise(of: NodeStatus?.self)
         if node.id == map.nodeID {
-            promise.succeed(handler.status())
+            promise.succeed(ownStatus())
         } else if let peer = map.peers[node.id] {
             map.ask(peer.remote, .status, on: eventLoop) { reply in
                 if case .status(let status) = reply { promise.succeed(status) } else { promise.succeed(nil) }
@@ -121,7 +119,7 @@ final class Settler: Sendable {
         state.withLock { state in
             let least = max(Self.interval, Self.pausePerNode * map.nodes.count)
             state.pause = isComplete ? least : min(max(least, state.pause * 2), Self.longestPause)
-            state.due = .now() + state.pause
+            state.due = eventLoop.now + state.pause
             state.isBusy = false
         }
     }

@@ -1,38 +1,42 @@
-import ClusterMap
+package import ClusterMap
 import Daemon
-import Glibc
 import Logging
-import NIOCore
-import NIOPosix
+package import NIOCore
 import Ring
-import StorageWire
+package import StorageWire
 import Synchronization
 
 /// The cluster map of a running node: answers the other members, keeps the newest map and has it changed.
 ///
-/// Decisions are values of the target `ClusterMap`; here are the disk, the clock and the peers. Nothing blocks an event loop: disk and
+/// Decisions are values of the target `ClusterMap`; disk, clock and peers come from `Surroundings`. Nothing blocks an event loop: disk and
 /// changes have threads of their own.
-final class MapService: Sendable {
+package final class MapService: Sendable {
     /// Another node of the map.
-    struct Peer: Sendable {
+    package struct Peer: Sendable {
         var host: String
         var port: Int
-        var remote: RemoteNode
+        package var remote: any PeerLink
     }
 
     /// Where this node is reached.
-    struct Address: Sendable {
+    package struct Address: Sendable {
         var host: String
         var storagePort: Int
         var apiPort: Int
+
+        package init(host: String, storagePort: Int, apiPort: Int) {
+            self.host = host
+            self.storagePort = storagePort
+            self.apiPort = apiPort
+        }
     }
 
     /// The outcome of the last periodic request to another node.
-    struct Probe: Sendable {
+    package struct Probe: Sendable {
         /// Seconds that its clock is ahead; `nil` if it did not respond.
-        var clockOffset: Double?
+        package var clockOffset: Double?
 
-        var isUp: Bool { clockOffset != nil }
+        package var isUp: Bool { clockOffset != nil }
     }
 
     private struct State {
@@ -48,42 +52,49 @@ final class MapService: Sendable {
         var isCorrectionReported = false
     }
 
-    let nodeID: String
-    let group: MultiThreadedEventLoopGroup
+    package let nodeID: String
+    package let group: any EventLoopGroup
     let logger: Logger
+    let surroundings: Surroundings
+    let checks: ChangeChecks
     private let file: MapFile
-    private let credentials: WireCredentials
+    private let clusterID: String
     private let state = Mutex(State())
     /// One thread that writes the file, one that makes changes and waits for peers, and one on which listeners hear of maps.
-    private let disk = WorkerPool(threads: 1)
-    private let changes = WorkerPool(threads: 1)
-    private let followers = WorkerPool(threads: 1)
+    private let disk: WorkerPool
+    private let changes: WorkerPool
+    private let followers: WorkerPool
     /// Messages that wait for one of these threads.
     private let waiting = Atomic<Int>(0)
     /// The newest version that was taken over.
     private let taken = Mutex<UInt64>(0)
 
-    static let answerTimeout = TimeAmount.seconds(2)
+    package static let answerTimeout = TimeAmount.seconds(2)
     private static let spreadInterval = TimeAmount.seconds(2)
     /// Messages may hold a map each.
     private static let maximumWaiting = 64
     /// Nodes that are asked each time.
     private static let asked = 3
     /// A clock that is further off is reported: who has the newest time wins a write.
-    static let tolerableSkew = 2.0
+    package static let tolerableSkew = 2.0
 
-    init(
-        path: String, nodeID: String, group: MultiThreadedEventLoopGroup, credentials: WireCredentials, logger: Logger
+    package init(
+        path: String, nodeID: String, clusterID: String, checks: ChangeChecks, surroundings: Surroundings
     ) throws {
         self.nodeID = nodeID
-        self.group = group
-        self.credentials = credentials
-        self.logger = logger
-        file = try MapFile(path: path)
+        self.clusterID = clusterID
+        self.checks = checks
+        self.surroundings = surroundings
+        group = surroundings.group
+        logger = surroundings.logger
+        disk = surroundings.threads.makeWorker(waitsForPeers: false)
+        changes = surroundings.threads.makeWorker(waitsForPeers: true)
+        followers = surroundings.threads.makeWorker(waitsForPeers: false)
+        file = try MapFile(path: path, storage: surroundings.storage)
         let known = file.current
         if known.version > 0 {
             let map: ClusterMap
-            do { map = try ClusterMap(decoding: known.value) } catch { throw CommandError("\(path): \(error)") }
+            do { map = try ClusterMap(decoding: known.value) } catch { throw MembershipError("\(path): \(error)") }
             state.withLock { $0.map = map }
             connect(map)
         }
@@ -93,10 +104,10 @@ final class MapService: Sendable {
     }
 
     /// The newest map, `nil` before the node has one.
-    var map: ClusterMap? { state.withLock { $0.map } }
+    package var map: ClusterMap? { state.withLock { $0.map } }
 
     /// The nodes that have the devices of the map, by device id; `local` has those of this node.
-    func nodes(local: any StorageNode) -> [UInt16: any StorageNode] {
+    package func nodes(local: any StorageNode) -> [UInt16: any StorageNode] {
         state.withLock { state in
             var nodes: [UInt16: any StorageNode] = [:]
             for device in state.map?.devices ?? [] {
@@ -107,10 +118,10 @@ final class MapService: Sendable {
         }
     }
 
-    var peers: [String: Peer] { state.withLock { $0.peers } }
+    package var peers: [String: Peer] { state.withLock { $0.peers } }
 
     /// The last probe of each other node, by name. A node is missing until it has been probed.
-    var probes: [String: Probe] {
+    package var probes: [String: Probe] {
         state.withLock { state in
             let pairs = (state.map?.nodes ?? []).compactMap { node in state.probes[node.id].map { (node.name, $0) } }
             return Dictionary(pairs) { first, _ in first }
@@ -118,17 +129,29 @@ final class MapService: Sendable {
     }
 
     /// Called after every newer map from now on, on a thread that may block.
-    func onChange(_ listener: @escaping @Sendable () -> Void) {
+    package func onChange(_ listener: @escaping @Sendable () -> Void) {
         state.withLock { $0.listeners.append(listener) }
     }
 
     /// Makes the first map of a cluster. Blocks.
-    func found(_ map: ClusterMap) throws {
+    package func found(_ map: ClusterMap) throws {
         _ = try learn(map.version, map.encoded())
     }
 
+    /// Fetches the newest map of a majority, before the node opens its devices. Blocks.
+    ///
+    /// While the node was away it may have lost partitions. With one more device of the old time it would be a majority that answers for them, and
+    /// knows nothing of what was written since. Where no majority of nodes answers, nothing can have changed.
+    package func hearNewestMap() {
+        do { try MapChanger(self).hearNewest(ofMajority: true) } catch {
+            logger.error("Failed to apply the cluster map from the other nodes", metadata: ["error": "\(error)"])
+        }
+        // Those that start at the same time were not there yet.
+        redial()
+    }
+
     /// Begins to ask other nodes for newer maps, and to have the own address in the map corrected when it is another.
-    func start(at address: Address) {
+    package func start(at address: Address) {
         let eventLoop = group.next()
         eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.spreadInterval) { [weak self] _ in
             self?.correct(address)
@@ -167,7 +190,7 @@ final class MapService: Sendable {
     }
 
     /// Has the map changed; `then` hears of the outcome on a thread that may block.
-    func propose(_ change: MapChange, then: @escaping @Sendable (Result<ChangeResult, any Error>) -> Void) {
+    package func propose(_ change: MapChange, then: @escaping @Sendable (Result<ChangeResult, any Error>) -> Void) {
         changes.submit { [self] state in
             guard case .active = state else { return then(.failure(StorageFailure(.closing))) }
             then(Result { try MapChanger(self).change(change) })
@@ -175,7 +198,7 @@ final class MapService: Sendable {
     }
 
     /// Waits for a change under way. Blocks.
-    func close() {
+    package func close() {
         changes.close()
         disk.close()
         followers.close()
@@ -184,7 +207,7 @@ final class MapService: Sendable {
 
     // MARK: Answering
 
-    func handle(_ request: StorageRequest, call: ServerCall) {
+    package func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {
         case .readMap(let version): call.reply(standing(newerThan: version))
         case .prepareMap(let message):
@@ -258,7 +281,7 @@ final class MapService: Sendable {
     }
 
     private func standing(_ version: UInt64) -> MapStanding {
-        MapStanding(node: Array(nodeID.utf8), version: version, clock: WallClock.system.ticks)
+        MapStanding(node: Array(nodeID.utf8), version: version, clock: surroundings.clock.ticks)
     }
 
     private func standing(newerThan version: UInt64) -> StorageReply {
@@ -273,15 +296,15 @@ final class MapService: Sendable {
     func decide<Answer: Sendable>(_ body: (inout MapAcceptor) -> Answer) throws -> Answer { try file.update(body) }
 
     /// What the own acceptor knows.
-    var acceptor: MapAcceptor { file.current }
+    package var acceptor: MapAcceptor { file.current }
 
     /// Takes over a decided map and tells the listeners. Blocks.
     ///
     /// - Returns: whether it was newer.
-    func learn(_ version: UInt64, _ value: [UInt8]) throws -> Bool {
+    package func learn(_ version: UInt64, _ value: [UInt8]) throws -> Bool {
         guard version > file.current.version else { return false }
         let map = try ClusterMap(decoding: value)
-        guard map.version == version, map.clusterID == String(decoding: credentials.clusterId, as: UTF8.self) else {
+        guard map.version == version, map.clusterID == clusterID else {
             throw ClusterMapError("the map's version or cluster id differs from the announced one")
         }
         guard try file.update({ $0.learn(version: version, value) }) else { return false }
@@ -309,7 +332,7 @@ final class MapService: Sendable {
     /// Makes connections to new nodes, lets go of those to removed ones, and has all encrypt as the map says.
     private func connect(_ map: ClusterMap) {
         let encryption = LinkEncryption(isOn: map.encryptsLinks)
-        let gone: [RemoteNode] = state.withLock { state in
+        let gone: [any PeerLink] = state.withLock { state in
             var peers: [String: Peer] = [:]
             for node in map.nodes where node.id != nodeID {
                 let known = state.peers[node.id]
@@ -342,9 +365,8 @@ final class MapService: Sendable {
     }
 
     /// A node that is reached there.
-    func remote(_ host: String, _ port: Int, _ encryption: LinkEncryption) -> RemoteNode {
-        RemoteNode(
-            host: host, port: port, group: group, credentials: credentials, encryption: encryption, logger: logger)
+    func remote(_ host: String, _ port: Int, _ encryption: LinkEncryption) -> any PeerLink {
+        surroundings.connect(host, port, encryption)
     }
 
     // MARK: Spreading
@@ -352,8 +374,9 @@ final class MapService: Sendable {
     /// Asks some of the other nodes whether they have a newer map, and tells those that have an older one.
     private func spread(on eventLoop: any EventLoop) {
         let version = file.current.version
-        for (id, peer) in peers.shuffled().prefix(Self.asked) {
-            let began = WallClock.system.ticks
+        var random = surroundings.random
+        for (id, peer) in peers.shuffled(using: &random).prefix(Self.asked) {
+            let began = surroundings.clock.ticks
             ask(peer.remote, .readMap(newerThan: version), on: eventLoop) { [weak self] reply in
                 self?.heard(reply, from: id, peer, began: began)
             }
@@ -397,7 +420,7 @@ final class MapService: Sendable {
     }
 
     private func noteClock(_ standing: MapStanding, _ id: String, began: UInt64) {
-        let offset = ClockOffset.seconds(theirs: standing.clock, asked: began, answered: WallClock.system.ticks)
+        let offset = ClockOffset.seconds(theirs: standing.clock, asked: began, answered: surroundings.clock.ticks)
         let isWrong = abs(offset) > Self.tolerableSkew
         let isNews = state.withLock { state in
             state.probes[id] = Probe(clockOffset: offset)
@@ -415,8 +438,8 @@ final class MapService: Sendable {
     }
 
     /// One question, whose answer is heard on `eventLoop`.
-    func ask(
-        _ node: RemoteNode, _ request: StorageRequest, on eventLoop: any EventLoop,
+    package func ask(
+        _ node: any PeerLink, _ request: StorageRequest, on eventLoop: any EventLoop,
         timeout: TimeAmount = MapService.answerTimeout, _ then: @escaping @Sendable (StorageReply) -> Void
     ) {
         eventLoop.execute { node.ask(request, within: timeout, on: eventLoop).whenSuccess(then) }
@@ -424,9 +447,9 @@ final class MapService: Sendable {
 }
 
 /// How far another clock is ahead.
-enum ClockOffset {
+package enum ClockOffset {
     /// Seconds, as good as half the time that the question took. All times in 10-microsecond ticks.
-    static func seconds(theirs: UInt64, asked: UInt64, answered: UInt64) -> Double {
+    package static func seconds(theirs: UInt64, asked: UInt64, answered: UInt64) -> Double {
         let middle = Int64(clamping: asked) + (Int64(clamping: answered) - Int64(clamping: asked)) / 2
         let offset = Double(Int64(clamping: theirs) - middle) / Double(WallClock.ticksPerSecond)
         return (offset * 1000).rounded() / 1000

@@ -1,9 +1,9 @@
-import Access
-import Ring
+package import Access
+package import Ring
 
 /// What a node sends to be let in: `POST /ringfort/v1/join`, as JSON. Nothing in it is secret.
-struct JoinRequest {
-    static let path = "/ringfort/v1/join"
+package struct JoinRequest {
+    package static let path = "/ringfort/v1/join"
     static let maximumBody = 4096
 
     var claim: JoinToken.Claim
@@ -12,7 +12,7 @@ struct JoinRequest {
     var nonce: [UInt8]
     var proof: [UInt8]
 
-    init(token: JoinToken, node: String, nonce: [UInt8]) {
+    package init(token: JoinToken, node: String, nonce: [UInt8]) {
         claim = token.claim
         self.node = node
         self.nonce = nonce
@@ -31,7 +31,7 @@ struct JoinRequest {
         self.proof = proof
     }
 
-    var body: [UInt8] {
+    package var body: [UInt8] {
         JSONValue.object([
             JSONMember("version", .integer(1)), .hex("id", claim.id), JSONMember("role", .integer(Int(claim.role))),
             JSONMember("expiry", .integer(Int(claim.expiry))), JSONMember("node", .string(node)),
@@ -46,23 +46,24 @@ struct JoinRequest {
 }
 
 /// What a new node is told: the secrets of the cluster, and where its members are. Sealed for the holder of the token.
-struct JoinAnswer {
+package struct JoinAnswer {
     struct Member {
         var host: String
         var port: Int
     }
 
-    var identity: ClusterIdentity
+    /// The contents of `cluster.json`.
+    package var identity: JSONValue
     /// The file of the users, as it is.
-    var users: [UInt8]
+    package var users: [UInt8]
     /// The key of the first user, if the node that answers still has it.
-    var firstKey: [UInt8]?
+    package var firstKey: [UInt8]?
     /// Members to ask, who answered first.
     var members: [Member]
 
-    static let maximumBody = 4 << 20
+    package static let maximumBody = 4 << 20
 
-    init(identity: ClusterIdentity, users: [UInt8], firstKey: [UInt8]?, members: [Member]) {
+    init(identity: JSONValue, users: [UInt8], firstKey: [UInt8]?, members: [Member]) {
         self.identity = identity
         self.users = users
         self.firstKey = firstKey
@@ -71,7 +72,7 @@ struct JoinAnswer {
 
     func sealed(for request: JoinRequest, token: JoinToken, nonce: [UInt8]) throws -> [UInt8] {
         let secret = JSONValue.object([
-            JSONMember("identity", identity.json), .hex("users", users), .hex("first_key", firstKey ?? []),
+            JSONMember("identity", identity), .hex("users", users), .hex("first_key", firstKey ?? []),
             JSONMember(
                 "members",
                 .array(
@@ -84,14 +85,14 @@ struct JoinAnswer {
             .encoded
     }
 
-    /// - Throws: `CommandError` when the answer is not from a holder of the cluster's key.
-    init(body: [UInt8], request: JoinRequest, token: JoinToken) throws {
+    /// - Throws: `MembershipError` when the answer is not from a holder of the cluster's key.
+    package init(body: [UInt8], request: JoinRequest, token: JoinToken) throws {
         guard let json = try? JSONValue(parsing: body), json["version"]?.integer == 1,
             let nonce = json.bytes("nonce"), nonce.count == JoinToken.nonceLength, let sealed = json.bytes("sealed"),
             let text = try? token.open(sealed, nonces: request.nonce + nonce),
             let secret = try? JSONValue(parsing: text),
-            let identity = secret["identity"].flatMap({ ClusterIdentity(json: $0) }), let users = secret.bytes("users")
-        else { throw CommandError("the response does not come from the cluster that issued the token") }
+            let identity = secret["identity"], let users = secret.bytes("users")
+        else { throw MembershipError.foreignJoinAnswer }
         self.identity = identity
         self.users = users
         firstKey = secret.bytes("first_key").flatMap { $0.isEmpty ? nil : $0 }

@@ -1,17 +1,15 @@
 import Access
-import ClusterMap
+package import ClusterMap
 import Daemon
-import NIOConcurrencyHelpers
 import NIOCore
-import NIOPosix
-import Proxy
 import Ring
 import StorageWire
 import Synchronization
 
 /// Has the cluster map changed: prepares and accepts on a majority of the members until the change is decided. Blocks its thread.
-struct MapChanger {
+package struct MapChanger {
     private let service: MapService
+    private var surroundings: Surroundings { service.surroundings }
 
     /// After that the change is given up; its outcome may be open then.
     private static let patience = 8.0
@@ -19,19 +17,19 @@ struct MapChanger {
     private static let majorityPatience = 4.0
     private static let longestPause = 400
 
-    init(_ service: MapService) { self.service = service }
+    package init(_ service: MapService) { self.service = service }
 
     /// - Throws: `MapRefusal` in words for who asked.
-    func change(_ change: MapChange) throws -> ChangeResult {
-        let id = String(decoding: ByteText.hex(try RandomBytes.make(8)), as: UTF8.self)
-        let began = MonotonicClock.system.nanoseconds
+    package func change(_ change: MapChange) throws -> ChangeResult {
+        let id = String(decoding: ByteText.hex(try surroundings.random.bytes(8)), as: UTF8.self)
+        let began = surroundings.uptime.nanoseconds
         let end = began + UInt64(Self.patience * 1e9)
         if case .addNode(let node, _, _) = change { try checkReachable(node) }
         try checkFolder(change)
         if case .forgetNodes(let names) = change { return try forget(names, id) }
         var result: ChangeResult?
         var above: UInt64 = 0
-        while MonotonicClock.system.nanoseconds < end {
+        while surroundings.uptime.nanoseconds < end {
             guard let map = service.map else { throw MapRefusal("this node has no cluster map") }
             guard map.node(service.nodeID) != nil else { throw MapRefusal("this node is not in the cluster any more") }
             if let result, map.recentChanges.contains(id) { return result }
@@ -39,12 +37,8 @@ struct MapChanger {
             if case .addNode(let node, _, _) = change, map.node(node.id) != nil {
                 return ChangeResult(version: map.version, moved: [0, 0, 0], unmoved: [0, 0, 0], resting: [0, 0, 0])
             }
-            let changed = try map.applying(change, id: id, now: Int(WallClock.system.seconds))
-            if case .changeSettings(let values) = change {
-                if let problem = Setting.problems(in: values).first { throw MapRefusal(problem) }
-                // Proxies would have to go on without them.
-                do { _ = try SettingsInForce(changed.map.proxySettings) } catch { throw MapRefusal("\(error)") }
-            }
+            let changed = try map.applying(change, id: id, now: Int(surroundings.clock.seconds))
+            if case .changeSettings(let values) = change { try service.checks.settings(values, changed.map) }
             result = changed.result
             let value = changed.map.encoded()
             guard value.count <= DecidedMap.maximumValue else {
@@ -60,13 +54,13 @@ struct MapChanger {
             case .overtaken(let version, let value): _ = try service.learn(version, value)
             case .outbid(let ballot):
                 above = max(above, ballot.round)
-                pause()
+                try pause()
             case .noMajority(let missing):
-                guard MonotonicClock.system.nanoseconds - began < UInt64(Self.majorityPatience * 1e9) else {
+                guard surroundings.uptime.nanoseconds - began < UInt64(Self.majorityPatience * 1e9) else {
                     throw noMajority(map, missing)
                 }
-                pause()
-            case .wait, .accept, .teach: pause()
+                try pause()
+            case .wait, .accept, .teach: try pause()
             }
         }
         if let result, service.map?.recentChanges.contains(id) ?? false { return result }
@@ -75,7 +69,7 @@ struct MapChanger {
                 + "again")
     }
 
-    /// Refuses a device of this node that could not be served. A folder is made, but nothing above it: that would be on another disk than somebody means.
+    /// Refuses a device of this node that could not be served.
     private func checkFolder(_ change: MapChange) throws {
         let folder: String
         switch change {
@@ -84,19 +78,14 @@ struct MapChanger {
         where service.map?.devices.first(where: { $0.id == id })?.node == service.nodeID: folder = path
         default: return
         }
-        let parent = folder.split(separator: "/").dropLast().reduce("") { "\($0)/\($1)" }
-        var facts = stat()
-        guard stat(parent.isEmpty ? "/" : parent, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR else {
-            throw MapRefusal("there is no folder \(parent): is the disk mounted?")
-        }
-        do { try ClusterDirectory.expectUsable(folder) } catch { throw MapRefusal("\(error)") }
+        try service.checks.folder(folder)
     }
 
     /// Two nodes that compete don't wake up together.
-    private func pause() {
-        let milliseconds = Int.random(in: 20...Self.longestPause)
-        let lock = ConditionLock(value: false)
-        _ = lock.lock(whenValue: true, timeoutSeconds: Double(milliseconds) / 1000)
+    private func pause() throws {
+        var random = surroundings.random
+        let milliseconds = Int.random(in: 20...Self.longestPause, using: &random)
+        _ = try surroundings.threads.makeSignal().wait(seconds: Double(milliseconds) / 1000)
     }
 
     private func noMajority(_ map: ClusterMap, _ missing: [String]) -> MapRefusal {
@@ -119,7 +108,7 @@ struct MapChanger {
         if let first = map.nodes.first(where: { answering.contains($0.id) }), first.id != service.nodeID {
             throw MapRefusal("only one node can make this change: run it on \(first.name)")
         }
-        let changed = try map.applying(.forgetNodes(names: names), id: id, now: Int(WallClock.system.seconds))
+        let changed = try map.applying(.forgetNodes(names: names), id: id, now: Int(surroundings.clock.seconds))
         guard try service.learn(changed.map.version, changed.map.encoded()) else {
             throw MapRefusal("the cluster was changed concurrently: check `ringfort status`")
         }
@@ -147,7 +136,7 @@ struct MapChanger {
         for (id, peer) in peers { replies.ask(peer.remote, id, .readMap(newerThan: service.acceptor.version)) }
         var answering: Set<String> = [service.nodeID]
         for _ in peers {
-            guard answering.count < enough, let (id, reply) = replies.next() else { break }
+            guard answering.count < enough, let (id, reply) = try replies.next() else { break }
             switch reply {
             case .mapStanding: answering.insert(id)
             case .map(let standing, let value):
@@ -243,7 +232,7 @@ struct MapAttempt {
         var open = others.count
         var taught: Set<String> = []
         while open > 0 {
-            guard let (id, reply) = replies.next() else { break }
+            guard let (id, reply) = try replies.next() else { break }
             open -= 1
             var action: MapProposal.Action
             if let answer = answer(reply) {
@@ -289,14 +278,17 @@ struct MapAttempt {
 /// Replies to questions to several nodes, for a thread that waits for them.
 final class Replies: Sendable {
     private let service: MapService
-    /// Whether there is a reply that nobody has taken.
-    private let waiting = ConditionLock(value: false)
+    /// Counts the replies that nobody has taken.
+    private let waiting: any Signal
     private let replies = Mutex<[(String, StorageReply)]>([])
 
-    init(_ service: MapService) { self.service = service }
+    init(_ service: MapService) {
+        self.service = service
+        waiting = service.surroundings.threads.makeSignal()
+    }
 
     /// Asks; with `then`, asks that next and only its answer is heard.
-    func ask(_ node: RemoteNode?, _ id: String, _ request: StorageRequest, then next: StorageRequest? = nil) {
+    func ask(_ node: (any PeerLink)?, _ id: String, _ request: StorageRequest, then next: StorageRequest? = nil) {
         guard let node else { return add(id, .failed(StorageFailure(.unreachable, "not connected"))) }
         service.ask(node, request, on: service.group.next()) { [self] reply in
             if let next { ask(node, id, next) } else { add(id, reply) }
@@ -304,24 +296,21 @@ final class Replies: Sendable {
     }
 
     private func add(_ id: String, _ reply: StorageReply) {
-        waiting.lock()
         replies.withLock { $0.append((id, reply)) }
-        waiting.unlock(withValue: true)
+        waiting.post()
     }
 
     /// The next reply; `nil` when none comes in time, which calls with deadlines do not let happen.
-    func next() -> (String, StorageReply)? {
+    func next() throws -> (String, StorageReply)? {
         // A member that has to be taught is asked twice.
         let seconds = Double(MapService.answerTimeout.nanoseconds) / 1e9 * 2 + 1
-        guard waiting.lock(whenValue: true, timeoutSeconds: seconds) else { return nil }
-        let (first, isMore) = replies.withLock { replies in (replies.removeFirst(), !replies.isEmpty) }
-        waiting.unlock(withValue: isMore)
-        return first
+        guard try waiting.wait(seconds: seconds) else { return nil }
+        return replies.withLock { $0.removeFirst() }
     }
 
     /// Asks one node and waits.
-    func one(_ node: RemoteNode, _ request: StorageRequest) throws -> StorageReply {
+    func one(_ node: any PeerLink, _ request: StorageRequest) throws -> StorageReply {
         ask(node, "", request)
-        return next()?.1 ?? .failed(StorageFailure(.deadline))
+        return try next()?.1 ?? .failed(StorageFailure(.deadline))
     }
 }

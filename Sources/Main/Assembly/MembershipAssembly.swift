@@ -1,0 +1,37 @@
+import Access
+import ClusterMap
+import Daemon
+import Glibc
+import Membership
+import Proxy
+
+extension ChangeChecks {
+    /// Checks against this machine's file system and this program's proxy.
+    static let system = ChangeChecks(folder: { try checkFolder($0) }, settings: { try checkSettings($0, in: $1) })
+
+    /// Creates the directory, but not its parent: without a mounted disk, that would be on the wrong one.
+    private static func checkFolder(_ folder: String) throws {
+        let parent = folder.split(separator: "/").dropLast().reduce("") { "\($0)/\($1)" }
+        var facts = stat()
+        guard stat(parent.isEmpty ? "/" : parent, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR else {
+            throw MapRefusal("there is no folder \(parent): is the disk mounted?")
+        }
+        do { try ClusterDirectory.expectUsable(folder) } catch { throw MapRefusal("\(error)") }
+    }
+
+    private static func checkSettings(_ values: [String: String], in map: ClusterMap) throws {
+        if let problem = Setting.problems(in: values).first { throw MapRefusal(problem) }
+        // Proxies would have to go on without them.
+        do { _ = try SettingsInForce(map.proxySettings) } catch { throw MapRefusal("\(error)") }
+    }
+}
+
+extension ClusterDirectory {
+    /// What this node gives to one that joins.
+    func joinSecrets(_ identity: ClusterIdentity) -> JoinService.Secrets {
+        JoinService.Secrets(
+            identity: identity.json, clusterKey: identity.accessKey,
+            usersFile: { try AtomicFile.read(users(identity).path, limit: UserFile.maximumFileSize) ?? [] },
+            firstKey: { try ReadyLine.firstKey(in: self) })
+    }
+}

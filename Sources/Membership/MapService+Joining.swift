@@ -1,0 +1,61 @@
+package import Access
+package import ClusterMap
+import NIOCore
+import Ring
+package import StorageWire
+
+extension MapService {
+    /// The new node's side of a join: has a member propose it, and learns the map that contains it. Blocks.
+    ///
+    /// `ask` sends one request to a member's storage port and waits for the reply.
+    package func join(
+        as node: MapNode, devices: [NewDevice], token: JoinToken, answer: JoinAnswer,
+        ask: (StorageRequest, _ host: String, _ port: Int) throws -> StorageReply
+    ) throws {
+        let used = UsedToken(
+            id: String(decoding: ByteText.hex(token.claim.id), as: UTF8.self), expiry: Int(token.claim.expiry),
+            node: nodeID)
+        var problem = "it has no members"
+        for known in answer.members.prefix(5) {
+            let address = "\(known.host):\(known.port)"
+            guard case .map(_, let present) = try ask(.readMap(newerThan: 0), known.host, known.port) else {
+                problem = "\(address) does not respond"
+                continue
+            }
+            let map = try ClusterMap(decoding: Array(present.readableBytesView))
+            let weight = map.usualWeight(ofNewDevices: devices.count)
+            let weighted = devices.map { NewDevice(name: $0.name, path: $0.path, weight: weight) }
+            let change = MapChange.addNode(node, devices: node.role.hasDevices ? weighted : [], token: used)
+            switch try ask(.changeMap(ByteBuffer(bytes: change.json.encoded)), known.host, known.port) {
+            case .mapChanged:
+                guard case .map(let standing, let value) = try ask(.readMap(newerThan: 0), known.host, known.port)
+                else { throw MembershipError("\(address) accepted this node and then became unreachable") }
+                _ = try learn(standing.version, Array(value.readableBytesView))
+                return
+            case .failed(let failure) where failure.reason == .refused:
+                throw MembershipError("the cluster rejected this node: \(failure.detail)")
+            case .failed(let failure): problem = "\(address): \(failure.reason) \(failure.detail)"
+            default: problem = "\(address) sent an invalid response"
+            }
+        }
+        throw MembershipError(
+            "cannot reach any cluster member on its storage port: \(problem). This node may have joined anyway: "
+                + "run this command again")
+    }
+}
+
+extension NodeRole {
+    /// The role inside a token.
+    package var tokenCode: UInt8 {
+        switch self {
+        case .storage: 1
+        case .proxy: 2
+        case .all: 3
+        }
+    }
+
+    package init?(tokenCode: UInt8) {
+        guard let role = NodeRole.allCases.first(where: { $0.tokenCode == tokenCode }) else { return nil }
+        self = role
+    }
+}
