@@ -80,8 +80,11 @@ else
 # One partly optimized build for all tests (see the end of Package.swift). SwiftPM would compile AMQP last, and Proxy, the
 # slowest target, would wait for it and then keep only one core busy. The packages take the licenses from .build/checkouts.
 CHECK_BUILD := RINGFORT_TEST_BUILD=1 swift build -c release --scratch-path .build/check $(TESTING)
+.PHONY: compile-tests
 build-tests:
 	scripts/install-dependencies test
+	$(MAKE) compile-tests
+compile-tests:
 	swift package resolve
 	$(CHECK_BUILD) --target AMQP
 	$(CHECK_BUILD) --build-tests

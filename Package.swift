@@ -330,6 +330,7 @@ if Context.environment["RINGFORT_TEST_BUILD"] != nil {
         let isStorage = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/Platform/") && path != "Sources/Main"
         let optimization = isStorage || dataPaths.contains(target.name) ? [] : ["-Onone"]
         target.swiftSettings = settings + [.unsafeFlags(["-enable-testing"] + optimization)]
+        if target.name == "Identity" { target.swiftSettings?.append(.define("RINGFORT_CHEAP_PASSWORDS")) }
     }
     // The packages need the Swift runtime linked in, but --static-swift-stdlib would hide the Testing module.
     // The libraries are those that a static Foundation needs.

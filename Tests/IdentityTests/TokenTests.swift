@@ -113,7 +113,7 @@ import Testing
     }
 
     @Test func passwordsAreKeptAsPasslibDoes() throws {
-        let stored = try Password.hash("pässword")
+        let stored = try Password.hash("pässword", cost: Password.releasedCost)
         #expect(stored.hasPrefix("$scrypt$ln=15,r=8,p=1$"))
         #expect(Password.isRight("pässword", for: stored))
         #expect(!Password.isRight("password", for: stored))

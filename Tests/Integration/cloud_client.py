@@ -49,6 +49,14 @@ def run_swift(arguments, environment, directory):
     return run_forked(importlib.import_module("swiftclient.shell").main, ["swift", *arguments], environment, directory)
 
 
+def run_aws(arguments, environment, directory):
+    """The finished process of an `aws` command."""
+    driver = importlib.import_module("awscli.clidriver")
+    # The import has set this.
+    environment = {**environment, "AWS_DATA_PATH": os.environ["AWS_DATA_PATH"]}
+    return run_forked(lambda words: driver.create_clidriver().main(words), arguments, environment, directory)
+
+
 def run_forked(main, arguments, environment, directory="."):
     with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as errors:
         child = os.fork()

@@ -22,12 +22,14 @@ FULL_ONLY = ("test_torture",)
 ALONE = ("test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
-    "test_guest", "test_network", "test_compute", "test_dashboard",
-    "test_simulation", "test_join", "test_manual", "test_s3_clients", "test_identity", "test_reaper", "test_users",
-    "test_s3_notifications", "test_cloud", "test_s3_races", "test_images", "test_gone_clients", "test_encryption",
-    "test_volume", "test_messaging", "test_s3_commands", "test_sync", "test_tls", "test_rebalance", "test_operations",
-    "test_settings", "test_backup", "test_policies", "test_s3_classes", "test_package", "test_outbound", "test_hostile",
-    "test_expiry", "test_durability", "test_buffer_budget", "test_stopped", "test_tombstones", "test_s3_lifecycle",
+    "test_guest", "test_database", "test_network", "test_compute", "test_dashboard", "test_join", "test_manual",
+    "test_simulation", "test_identity", "test_cloud", "test_users", "test_disks", "test_reaper", "test_policies",
+    "test_encryption", "test_images", "test_s3_notifications", "test_s3_races", "test_gone_clients", "test_volume",
+    "test_stack", "test_metering", "test_tls", "test_package", "test_rebalance", "test_sync", "test_operations",
+    "test_s3_clients", "test_settings", "test_backup", "test_outbound", "test_s3_commands", "test_messaging",
+    "test_s3_classes", "test_s3_requests", "test_replication", "test_s3_uploads", "test_expiry", "test_hostile",
+    "test_admin", "test_image_stores", "test_client", "test_large_objects", "test_s3_lifecycle", "test_alarms",
+    "test_durability", "test_stopped", "test_buffer_budget", "test_tombstones", "test_versions", "test_tools",
 )  # fmt: skip
 # What `make build-tests` has built.
 PROGRAM = HERE.resolve().parents[1] / (".build/release/ringfort" if IS_FULL else ".build/check/release/ringfort")

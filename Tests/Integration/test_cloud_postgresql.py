@@ -41,6 +41,7 @@ class IdentityTests(OnPostgreSQL, test_identity.IdentityTests):
     """The same as with files."""
 
 
+@full_only
 class RestartTests(OnPostgreSQL, test_identity.RestartTests):
     """The same as with files."""
 

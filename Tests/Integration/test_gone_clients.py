@@ -14,6 +14,7 @@ import unittest
 
 import raw
 from cluster import Cluster
+from mode import IS_FULL
 
 # What is known of a container is asked for anew after this time.
 FACTS_SECONDS = 2.5
@@ -103,7 +104,7 @@ class GoneClientTests(unittest.TestCase):
                 info = tarfile.TarInfo("new/file")
                 info.size = size
                 tar.addfile(info, io.BytesIO(bytes(size)))
-            for path in ("", "/c"):
+            for path in ("", "/c") if IS_FULL else ("" if size == SIZE else "/c",):
                 self.go_away("PUT", path + "?extract-archive=tar", body=archive.getvalue())
 
     def test_manifests(self):

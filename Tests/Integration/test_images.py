@@ -138,7 +138,7 @@ class ImageTests(unittest.TestCase):
     def test_the_checksum_is_that_of_all_objects(self):
         """The store makes it with their ETags: of a small one, a large one, and a gibibyte with a small or a large one behind it."""
         noise, token = os.urandom(MIB), self.cloud.auth_token
-        for mebibytes, rest in [(0, 0), (0, 1001), (3, 7), (1025, 7)] + [(1024, 1001)] * IS_FULL:
+        for mebibytes, rest in [(0, 0), (0, 1001), (3, 7)] + [(1025, 7), (1024, 1001)] * IS_FULL:
             with self.subTest(mebibytes=mebibytes):
                 pieces, md5 = [noise] * mebibytes + [noise[:rest]], hashlib.md5()
                 for piece in pieces:

@@ -13,6 +13,7 @@ import unittest
 
 import oslo_messaging
 from broker import Broker
+from mode import full_only
 from oslo_config import cfg
 from ringfort import BINARY, free_port
 from test_join import eventually
@@ -225,6 +226,7 @@ class MessagingTests(unittest.TestCase):
         self.assertIn("verification failed", stranger.ask("echo"))
 
 
+@full_only
 class ReplicatedTests(MessagingTests):
     replicated = True
 

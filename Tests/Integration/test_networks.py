@@ -5,6 +5,7 @@ import ipaddress
 import unittest
 import uuid
 
+from mode import IS_FULL
 from network_api import NetworkAPI, address_of, path_of
 from ringfort import ringfort
 from test_cloud_postgresql import OnPostgreSQL
@@ -276,7 +277,13 @@ class RuleTests(NetworkTestCase):
 
 
 class PostgreSQLRuleTests(OnPostgreSQL, RuleTests):
-    pass
+    # These depend on the database's locks, transactions and queries.
+    QUICK = ("test_parallel_creates", "test_a_bulk_request", "test_resources_in_use", "test_pages_filters")
+
+    def setUp(self):
+        if not IS_FULL and not self._testMethodName.startswith(self.QUICK):
+            self.skipTest("only in make test-all")
+        super().setUp()
 
 
 class ClientTests(NetworkTestCase):

@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 import s3
+from mode import full_only
 from ringfort import BINARY, ROOT, Store, free_port
 
 TOOLCHAIN = pathlib.Path(shutil.which("swift") or "/nonexistent/bin/swift").resolve().parents[1]
@@ -114,6 +115,7 @@ class PackageTests(unittest.TestCase):
         self.machine.run("test", "!", "-e", "/usr/bin/ringfort")
         self.machine.run("test", "-s", f"{data}/cluster.json")
 
+    @full_only
     def test_the_tarball(self):
         self.machine.run("tar", "-xzf", self.tarball, "-C", "/usr/local", "--strip-components", "1")
         self.serves_objects_from("/usr/local")

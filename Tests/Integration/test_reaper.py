@@ -7,6 +7,7 @@ import urllib.parse
 import swiftclient
 
 from cluster import Cluster
+from mode import IS_FULL
 from ringfort import Client, Store, call, ringfort, ringfort_json, sign_in
 
 SECONDS = 60
@@ -14,7 +15,7 @@ CONTAINERS = ["plain", "with space", "ünï%2F☃"]
 OBJECTS = 100
 ODD_NAMES = ["a/b", "a//b/", " ", "%2F", "?x#y", "é☃", "tab\there"]
 LARGE = 700_000
-DELAY = 10
+DELAY = 10 if IS_FULL else 5
 
 
 def names():
@@ -27,9 +28,9 @@ def names():
 
 def until(test, condition, message):
     deadline = time.monotonic() + SECONDS
-    while not condition() and time.monotonic() < deadline:
+    while not (holds := condition()) and time.monotonic() < deadline:
         time.sleep(0.2)
-    test.assertTrue(condition(), message)
+    test.assertTrue(holds, message)
 
 
 def add_user(test, data, port, user, role):
@@ -187,7 +188,9 @@ class ClusterReaperTests(unittest.TestCase):
         return {"X-Auth-Token": self.root.token}
 
     def paths(self):
-        return [f"{account}/c/{name}" for account in self.ACCOUNTS for name in [*ODD_NAMES, "large"]]
+        # Each costs a process whenever its replicas are looked at.
+        odd = ODD_NAMES if IS_FULL else ODD_NAMES[:1]
+        return [f"{account}/c/{name}" for account in self.ACCOUNTS for name in [*odd, "large"]]
 
     def states(self):
         """What the primaries of all objects hold."""

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 import urllib.request
 
-from mode import IS_FULL
+from mode import IS_FULL, full_only
 from ringfort import CLIENT
 from s3 import S3TestCase, connect, environment
 from test_join import eventually
@@ -90,6 +90,7 @@ class AWSTests(S3ClientTests):
         self.aws("rb", "--force", other)
         self.assertRefused("404", self.s3.head_bucket, Bucket=other[5:])
 
+    @full_only
     def test_many_files(self):
         self.make_files([self.seeded.randrange(2000) for _ in range(MANY)])
         self.aws("cp", "--recursive", "--only-show-errors", "files", f"s3://{self.name}")
@@ -130,6 +131,7 @@ class UploadTests(S3ClientTests):
 
 
 @unittest.skipUnless(os.access("/dev/fuse", os.R_OK | os.W_OK), "needs /dev/fuse")
+@full_only
 class S3fsTests(S3ClientTests):
     """A bucket as a folder, through FUSE."""
 
@@ -162,6 +164,7 @@ class S3fsTests(S3ClientTests):
         self.assertEqual(self.keys(), [])
 
 
+@full_only
 class DuplicityTests(S3ClientTests):
     def end_agent(self):
         """GnuPG leaves an agent, which deletes its sockets when it notices that their folder is going: it must be first."""
@@ -200,6 +203,7 @@ class RcloneTests(S3ClientTests):
         self.assertRefused("404", self.bucket.head_bucket)
 
 
+@full_only
 class S3cmdTests(S3ClientTests):
     def s3cmd(self, *command):
         host = self.s3.meta.endpoint_url.removeprefix("http://")
@@ -224,6 +228,7 @@ class S3cmdTests(S3ClientTests):
                 self.assertEqual(self.keys(), [])
 
 
+@full_only
 class ResticTests(S3ClientTests):
     def test_backup(self):
         self.make_files()

@@ -1,10 +1,9 @@
 """Every basic operation of the S3 API, called with `aws s3api` as it comes."""
 
 import json
-import subprocess
 import unittest
 
-from ringfort import CLIENT
+from cloud_client import run_aws
 from s3 import S3TestCase, connect, environment
 
 # A part that is not the last one has at least so many bytes.
@@ -20,12 +19,10 @@ class CommandTests(S3TestCase):
 
     def aws(self, operation, *arguments, bucket=None, refusal=None):
         """What an operation answers."""
-        command = [CLIENT.parent / "aws", "s3api", operation, *arguments]
+        command = ["s3api", operation, *arguments]
         if bucket != "":
             command += ["--bucket", bucket or self.name]
-        done = subprocess.run(
-            list(map(str, command)), env=self.environment, cwd=self.work, capture_output=True, text=True, timeout=60
-        )
+        done = run_aws(command, self.environment, self.work)
         if refusal:
             self.assertIn(refusal, done.stderr, command)
             return None

@@ -8,6 +8,7 @@ import unittest
 
 from botocore.exceptions import ClientError
 from broker import Broker
+from mode import IS_FULL
 from ringfort import free_port, ringfort, ringfort_json
 from s3 import S3TestCase
 from test_join import eventually
@@ -201,6 +202,9 @@ class NotificationTests(S3TestCase):
 
         self.put("first")
         self.assertEqual(eventually(told, "the broker hears of it"), "first")
+        # Starting a broker takes long.
+        if not IS_FULL:
+            return
         broker.stop()
         self.put("second")
         broker.start()

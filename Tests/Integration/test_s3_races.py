@@ -19,8 +19,8 @@ from s3 import Bucket, S3TestCase
 
 CLIENTS = 200
 # 1,000 are promised; `RACE_ROUNDS=1000` runs so many.
-ROUNDS = int(os.environ.get("RACE_ROUNDS", 60 if IS_FULL else 9))
-COUNTERS, COUNTED = 16, 20
+ROUNDS = int(os.environ.get("RACE_ROUNDS", 60 if IS_FULL else 6))
+COUNTERS, COUNTED = 16, (20 if IS_FULL else 10)
 # Of them three in a hundred went wrong once.
 VERSION_ROUNDS = 80 if IS_FULL else 20
 # What was done through the other proxy is known by then.

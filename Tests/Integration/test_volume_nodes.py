@@ -6,6 +6,7 @@ import threading
 
 import test_volumes
 from broker import Broker
+from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_cloud_postgresql import OnPostgreSQL
@@ -15,6 +16,7 @@ from volume_api import VolumeAPI
 from volume_export import Volumes
 
 
+@full_only
 class RuleTests(OnPostgreSQL, test_volumes.RuleTests):
     pass
 

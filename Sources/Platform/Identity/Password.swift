@@ -6,14 +6,20 @@ internal import CCrypto
 ///     $scrypt$ln=15,r=8,p=1$salt$digest
 enum Password {
     /// 2 to this power is what it costs: some 32 MiB and 60 ms.
-    private static let cost = 15
+    static let releasedCost = 15
+    #if RINGFORT_CHEAP_PASSWORDS
+        /// Only in the test build (see Package.swift): every test of a service signs in, most of them many times.
+        static let cost = 8
+    #else
+        static let cost = releasedCost
+    #endif
     private static let (blockSize, lanes) = (8, 1)
     private static let digestLength = 32
     private static let mostMemory: UInt64 = 256 << 20
     /// Longer ones are refused when they are set.
     static let longest = 4096
 
-    static func hash(_ password: String) throws(CryptographyError) -> String {
+    static func hash(_ password: String, cost: Int = Password.cost) throws(CryptographyError) -> String {
         let salt = try RandomBytes.make(16)
         let digest = try digest(password, salt, cost: cost, blockSize: blockSize, lanes: lanes)
         return "$scrypt$ln=\(cost),r=\(blockSize),p=\(lanes)$\(text(salt))$\(text(digest))"
