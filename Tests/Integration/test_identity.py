@@ -386,6 +386,8 @@ class IdentityTests(CloudTestCase):
             identity = {"methods": methods, **{name: facts[name] for name in methods}}
             return self.store.ask("POST", "/v3/auth/tokens", body={"auth": {"identity": identity}}, **headers)
 
+        # The receipt is mostly issued in the same second as this change.
+        self.assertEqual(self.store.ask("PATCH", f"/v3/users/{user}", admin, {"user": {"password": "x"}})[0], 200)
         status, headers, answer = sign_in(["password"])
         self.assertEqual((status, answer["required_auth_methods"]), (401, [["password", "totp"]]))
         self.assertEqual(sign_in(["totp"])[0], 401)

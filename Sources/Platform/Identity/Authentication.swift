@@ -225,6 +225,9 @@ struct Authentication: Sendable {
         // Any token can add the secret of a device: its codes would let a thief in after the password was changed.
         guard !factors.isEmpty || proof.methods != [.totp] else { throw Fault.unauthorized }
         guard !factors.isEmpty, !factors.contains(where: { shown.isSuperset(of: $0) }) else { return nil }
+        // A receipt from the second in which the password was changed would be refused.
+        try waitForTokens(of: proof.user, in: .nothing)
+        guard try database.read({ try isStillTrue(proof, $0, now: now()) }) else { throw Fault.unauthorized }
         let receipt = Receipt(user: proof.user, methods: proof.methods, expires: now() + Receipt.lifetime)
         return Reply(
             401,
