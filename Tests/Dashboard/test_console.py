@@ -2,7 +2,7 @@
 
 import isolation
 import test_browser
-from browser import ENTER
+from browser import ENTER, SHIFT, TAB
 from dashboard_client import Cloud
 from guests import BOOT_SECONDS, GUEST, clean_host
 
@@ -50,6 +50,8 @@ class ConsoleTests(test_browser.BrowserTestCase):
         before = browser.run(BRIGHT_PIXELS)
         browser.type("#screen canvas", "typed")
         browser.wait(lambda: browser.run(BRIGHT_PIXELS) > before + 50, "the screen echoes the keys")
+        browser.type("#screen canvas", SHIFT + TAB)
+        self.assertEqual(browser.focused(), "Full screen")
 
         browser.click("Serial")
         browser.see("Connected", "#console-state")

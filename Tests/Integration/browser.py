@@ -8,7 +8,7 @@ from ringfort import call, free_port
 from test_join import eventually
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"
-ENTER, TAB, ESCAPE, DOWN, END = "\ue007", "\ue004", "\ue00c", "\ue015", "\ue010"
+ENTER, TAB, ESCAPE, DOWN, END, SHIFT = "\ue007", "\ue004", "\ue00c", "\ue015", "\ue010", "\ue008"
 FLAGS = [
     "--headless",
     "--no-sandbox",

@@ -244,6 +244,9 @@ class ServerTests(unittest.TestCase):
         user = self.user
         network = user.click(user.do(user.get("networks"), "Create network", name="private"), "private")
         port = user.do(network, "Create port", ip_address="192.168.10.77").row("192.168.10.77")["data-key"]
+        own = user.do(user.get("images"), "Upload image", name="tenant-only", disk_format="raw", file=b"\1" * 512)
+        self.assertNotIn("tenant-only", self.admin.get("servers", action="create").text)
+        user.do(own.row("tenant-only"), "Delete")
         user.do(user.get("key-pairs"), "Create key pair", name="mine")
         first = self.launch(name="first", networks=[], ports=[port], adminPass="secret", flavorRef="m1.tiny")
         self.assertIn("Addresses 192.168.10.77 Image", first.text)

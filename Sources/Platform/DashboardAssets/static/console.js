@@ -116,6 +116,13 @@ async function openScreen(url) {
   const connection = Object.assign(new RFB(screenNode, url), { scaleViewport: true, background: "transparent" });
   connection.addEventListener("connect", () => (showState("Connected", "good"), connection.focus()));
   connection.addEventListener("disconnect", () => showState("Disconnected", "bad"));
+  // noVNC takes every key, so this one is kept from it.
+  screenNode.addEventListener("keydown", (event) => {
+    if (event.key !== "Tab" || !event.shiftKey) return;
+    event.stopPropagation();
+    event.preventDefault();
+    document.getElementById("console-full").focus();
+  }, true);
   document.getElementById("console-reset").onclick = () => connection.sendCtrlAltDel();
 }
 
