@@ -190,14 +190,14 @@ class DatabaseCloud(GuestCloud):
         options += ("--nic", f"net-id={self.network}", "--is-public", "-f", "json")
         return self.openstack("instance", "create", engine.name, *options)["id"]
 
-    def wait(self, instance, status="ACTIVE", health="HEALTHY"):
+    def settle(self, instance, status="ACTIVE", health="HEALTHY"):
         def has_settled():
             shown = self.instance(instance)
             assert shown["status"] != "ERROR" or shown.get("server_id"), "the instance could not be created"
             return (shown["status"], shown["operating_status"]) == (status, health)
 
         try:
-            eventually(has_settled, f"the instance is {status} and {health}", BOOT_SECONDS, pause=0.25)
+            eventually(has_settled, f"the instance is {status} and {health}", BOOT_SECONDS, pause=0.5)
         except AssertionError as error:
             shown = self.instance(instance)
             log = self.api.send("POST", f"servers/{shown.get('server_id')}/action", {"os-getConsoleOutput": {}})

@@ -30,7 +30,7 @@ def host_files(pattern):
 class FirstQueryTests(unittest.TestCase):
     def test_redis_from_create_to_a_query(self):
         cloud.register(Redis)
-        instance = cloud.wait(cloud.begin(Redis))
+        instance = cloud.settle(cloud.begin(Redis))
         client = cloud.client(Redis, instance).wait()
         self.assertEqual(client("SET greeting hello\nGET greeting").split(), ["OK", "hello"])
         self.assertIsNone(cloud.client(Redis, instance, password="wrong").attempt("GET greeting"))
@@ -47,7 +47,7 @@ class EngineTests:
     @classmethod
     def setUpClass(cls):
         cloud.register(cls.engine)
-        cls.instance = cloud.wait(cloud.begin(cls.engine))
+        cls.instance = cloud.settle(cloud.begin(cls.engine))
         cls.addClassCleanup(lambda: cloud.delete(cls.instance))
         cloud.client(cls.engine, cls.instance).wait()(cls.engine.schema)
 
@@ -70,11 +70,11 @@ class EngineTests:
         writer = self.writer()
         first = cloud.back_up(self.instance)
         before = writer.wait_for(20).acknowledged()
-        cloud.wait(self.instance)
+        cloud.settle(self.instance)
         second = cloud.back_up(self.instance, "--parent", first)
         writer.wait_for(20).stop()
-        cloud.delete(cloud.wait(self.instance))
-        type(self).instance = cloud.wait(cloud.begin(self.engine, "--backup", second))
+        cloud.delete(cloud.settle(self.instance))
+        type(self).instance = cloud.settle(cloud.begin(self.engine, "--backup", second))
         self.assert_has(before)
         self.writer().stop()
         assert_faster(writer.longest_pause(), 1, "the longest pause of the writes")
@@ -92,17 +92,17 @@ class EngineTests:
                 host_files("run/boot")[0].write_text("an earlier boot")
                 cloud.start()
             self.assert_has(writer.stop())
-            cloud.wait(self.instance)
+            cloud.settle(self.instance)
 
     def test_the_agent_is_reached_after_a_restart_of_the_node(self):
         cloud.stop()
         cloud.start()
-        users = cloud.openstack("user", "list", cloud.wait(self.instance), "-f", "json")
+        users = cloud.openstack("user", "list", cloud.settle(self.instance), "-f", "json")
         self.assertIn("app", [user["Name"] for user in users])
 
     def test_a_replica_catches_up_and_is_promoted(self):
         primary, writer = self.instance, self.writer()
-        replica = cloud.wait(cloud.begin(self.engine, "--replica-of", primary))
+        replica = cloud.settle(cloud.begin(self.engine, "--replica-of", primary))
         written = writer.wait_for(20).acknowledged()
         copy = self.client(replica).wait()
         eventually(lambda: written <= copy.numbers(), "the replica catches up", BOOT_SECONDS, pause=1)
@@ -112,7 +112,7 @@ class EngineTests:
 
         cloud.openstack("instance", "promote", replica)
         for instance in (replica, primary):
-            cloud.wait(instance)
+            cloud.settle(instance)
         type(self).instance = replica
         self.assert_has(writer.stop())
         cloud.trove("GET", f"instances/{replica}/users/late")
@@ -121,7 +121,7 @@ class EngineTests:
         self.assertIsNone(former.attempt(self.engine.insert.format(2)))
 
         cloud.openstack("instance", "detach", primary)
-        cloud.wait(primary)
+        cloud.settle(primary)
         former(self.engine.insert.format(3))
         self.assertNotIn(3, self.client().numbers())
         cloud.delete(primary)
@@ -134,7 +134,7 @@ class EngineTests:
             cloud.trove("POST", f"{base}/databases", {"databases": grants})
         cloud.trove("POST", f"{base}/users", {"users": [{"name": name, "password": password, "databases": grants}]})
         cloud.openstack("instance", "restart", self.instance)
-        cloud.wait(self.instance)
+        cloud.settle(self.instance)
         client = self.client(user=name, password=password, database=database)
         client(self.engine.schema)
         users = {user["name"]: user["databases"] for user in cloud.trove("GET", f"{base}/users")["users"]}
@@ -155,10 +155,10 @@ class EngineTests:
         group = {"name": "group", "datastore": {"type": self.engine.name}, "values": dict([dynamic, static])}
         group = cloud.trove("POST", "configurations", {"configuration": group})["configuration"]["id"]
         cloud.openstack("configuration", "attach", self.instance, group)
-        cloud.wait(self.instance, "RESTART_REQUIRED")
+        cloud.settle(self.instance, "RESTART_REQUIRED")
         self.assertTrue(root(root.show(dynamic[0])).endswith(str(dynamic[1])))
         cloud.openstack("instance", "restart", self.instance)
-        cloud.wait(self.instance)
+        cloud.settle(self.instance)
         for name, value in (dynamic, static):
             self.assertTrue(root(root.show(name)).endswith(str(value)), name)
         cloud.openstack("root", "disable", self.instance)
@@ -177,7 +177,7 @@ class EngineTests:
         eventually(is_full, "the instance shows that its volume is full", BOOT_SECONDS)
         self.client().add_mebibytes(40, seconds=30)
         cloud.openstack("instance", "resize", "volume", self.instance, 2)
-        self.assertEqual(cloud.instance(cloud.wait(self.instance))["volume"]["size"], 2)
+        self.assertEqual(cloud.instance(cloud.settle(self.instance))["volume"]["size"], 2)
         self.assert_has(written)
         self.assertIsNotNone(self.client().add_mebibytes(4))
 
@@ -185,7 +185,7 @@ class EngineTests:
         """Allocates most of the volume to a file, because an emulated guest takes minutes to write a gibibyte."""
         shown = cloud.instance(self.instance)
         cloud.trove("POST", f"mgmt/instances/{self.instance}/action", {"stop": {}})
-        cloud.wait(self.instance, "SHUTDOWN", "SHUTDOWN")
+        cloud.settle(self.instance, "SHUTDOWN", "SHUTDOWN")
         copy, export = cloud.scratch / "volume.raw", f"nbd+unix:///?socket={shown['volume_id']}.nbd"
 
         def run(*command):
@@ -205,7 +205,7 @@ class EngineTests:
         run("nbdcopy", "--flush", copy, export)
         copy.unlink()
         cloud.openstack("instance", "restart", self.instance)
-        cloud.wait(self.instance)
+        cloud.settle(self.instance)
 
 
 @full_only

@@ -58,7 +58,7 @@ def measure(cloud: Any, engine: Any, sizes: list[int]) -> None:
     print(f"{engine.name}: by hand, the engine answers after {by_hand:.1f} s; the first time {first:.1f} s", flush=True)
 
     began = time.monotonic()
-    primary = cloud.wait(cloud.begin(engine, size=max(sizes) * 2 // 1024 + 1))
+    primary = cloud.settle(cloud.begin(engine, size=max(sizes) * 2 // 1024 + 1))
     client = cloud.client(engine, primary).wait()
     seconds = time.monotonic() - began
     print(f"{engine.name}: request to first query {seconds:.1f} s, {seconds - by_hand:+.1f} s", flush=True)
@@ -74,9 +74,9 @@ def measure(cloud: Any, engine: Any, sizes: list[int]) -> None:
         if client.add_mebibytes(mebibytes - loaded, seconds=3600) is None:
             sys.exit(f"The data could not be loaded: {client.error[-500:]}")
         loaded = mebibytes
-        cloud.wait(primary)
+        cloud.settle(primary)
         began = time.monotonic()
-        replica = cloud.wait(cloud.begin(engine, "--replica-of", primary))
+        replica = cloud.settle(cloud.begin(engine, "--replica-of", primary))
         cloud.client(engine, replica).wait()
         print(f"{engine.name}: a replica of {mebibytes} MiB in {time.monotonic() - began:.1f} s", flush=True)
         cloud.delete(replica)
