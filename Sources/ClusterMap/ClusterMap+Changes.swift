@@ -17,6 +17,7 @@ extension ClusterMap {
         guard mustRebalance else { return .unmoved(next) }
         let mayRest = next.previous != nil
         let resting = next.builders.map { mayRest ? $0.restingPartitions(now: now) : 0 }
+        try next.checkErasureCoding(before: self)
         let moved: PerRing<Int>
         do { moved = try next.rebalance(now: now) } catch { throw MapRefusal("\(error)") }
         // While partitions rest, each has moved once at most since the previous rings, which still tell where its data was.
@@ -218,7 +219,10 @@ extension ClusterMap {
                     + "--force if it is lost")
         }
         devices.remove(at: index)
+        // The rings of erasure-coded policies let go of it when they are rebalanced.
+        let fragmentRings = policies.indices.filter { policies[$0].erasure != nil }.map { ($0, builders.objects[$0]) }
         try changeBuilders { builder throws(RingBuilderError) in try builder.remove(id) }
+        for (index, builder) in fragmentRings { builders.objects[index] = builder }
     }
 
     private mutating func setWeight(_ weight: Double, of id: Int) throws(MapRefusal) {
@@ -268,7 +272,10 @@ extension ClusterMap {
         let container = try rebalance(&builders.container, seed: 2)
         var objects: [Int] = []
         for index in builders.objects.indices {
-            objects.append(try rebalance(&builders.objects[index], seed: UInt64(3 + index)))
+            var builder = builders.objects[index]
+            let canMove = try policies[index].erasure.map { s throws(RingBuilderError) in try prepare(&builder, for: s) }
+            objects.append(canMove == false ? 0 : try rebalance(&builder, seed: UInt64(3 + index)))
+            builders.objects[index] = builder
         }
         return PerRing(account: account, container: container, objects: objects)
     }

@@ -17,29 +17,50 @@ extension ClusterMap {
         }
     }
 
-    /// The failures that this cluster would not ride out with a code, although users may expect it to.
-    package func weaknesses(of scheme: ErasureScheme) -> [String] {
-        var found: [String] = []
-        let counts = nodes.map { node in usableDevices.count { $0.node == node.id } }.filter { $0 > 0 }
-        // The most fragments on one node, if they are spread as evenly as the devices allow.
-        let perNode = (1...scheme.fragments).first { most in counts.reduce(0) { $0 + min($1, most) } >= scheme.fragments
+    /// Refuses to drain devices that a policy needs. Lost ones can always be removed.
+    func checkErasureCoding(before: ClusterMap) throws(MapRefusal) {
+        guard devices.count == before.devices.count, usableDevices.count < before.usableDevices.count else { return }
+        for policy in policies {
+            guard let scheme = policy.erasure, usableDevices.count < scheme.fragments else { continue }
+            throw MapRefusal(
+                "the storage policy \(policy.name) (\(scheme)) needs \(scheme.fragments) devices, and "
+                    + "\(usableDevices.count) would be left: add devices first")
         }
-        guard let perNode else { return [] }
-        let spread =
-            "With \(counts.count) \(counts.count == 1 ? "node" : "nodes"), one node holds \(perNode) of "
-            + "\(scheme.fragments) fragments."
+    }
+
+    /// Prepares the ring of an erasure-coded policy for a rebalance.
+    ///
+    /// - Returns: `false` if there are too few devices. The ring then keeps the removed ones, as if they were down,
+    ///   because a fragment's index is its place in the ring.
+    func prepare(_ builder: inout RingBuilder, for scheme: ErasureScheme) throws(RingBuilderError) -> Bool {
+        guard usableDevices.count >= scheme.fragments else { return false }
+        let present = Set(devices.map(\.id))
+        for case let device? in builder.devices where !present.contains(device.id) { try builder.remove(device.id) }
+        // If the nodes can hold the fragments so that any of them may be lost, that goes before their weights.
+        let counts = nodes.map { node in usableDevices.count { $0.node == node.id } }
+        if counts.reduce(0, { $0 + min($1, scheme.parity) }) >= scheme.fragments {
+            let needed = try builder.requiredOverload()
+            if needed > builder.overload { try builder.setOverload(needed) }
+        }
+        return true
+    }
+
+    /// The failures that a policy with erasure coding does not ride out in this cluster, although users may expect it.
+    package func weaknesses(ofPolicy index: Int) -> [String] {
+        guard let scheme = policies[index].erasure else { return [] }
+        var found: [String] = []
+        if usableDevices.count < scheme.fragments {
+            found.append("It needs \(scheme.fragments) devices, and the cluster has \(usableDevices.count).")
+        }
+        let perNode = mostFragmentsOnOneNode(builders.objects[index].ring())
+        let spread = "One node holds up to \(perNode) of \(scheme.fragments) fragments."
         if perNode > scheme.parity {
             let needed = (scheme.fragments + scheme.parity - 1) / scheme.parity
             found.append("\(spread) Objects are lost with that node; \(scheme) needs \(needed) nodes to survive that.")
-        } else if perNode > 1 {
+        } else if Set(usableDevices.map(\.node)).count <= scheme.fragments, perNode > 1 || scheme.parity == 1 {
             found.append(
-                "\(spread) An object that is written while a device is down may not survive the loss of a node until it "
-                    + "is repaired, and writes may fail while a node is down. \(scheme.fragments) nodes avoid both.")
-        }
-        if scheme.parity == 1, usableDevices.count == scheme.fragments {
-            found.append(
-                "A write needs \(scheme.writeQuorum) fragments and the cluster has \(usableDevices.count) devices, so "
-                    + "large writes fail while any device is down.")
+                "\(spread) While a node is down, large writes may fail, and objects that are written while a device is "
+                    + "down may not survive the loss of a node until they are repaired.")
         }
         let metadata = min(scheme.replicas, Int(builders.container.replicas))
         let tolerated = metadata - Quorum(replicas: metadata).majority
@@ -49,5 +70,15 @@ extension ClusterMap {
                     + "replicas of metadata. Some return 503 while \(tolerated + 1) or more devices are down.")
         }
         return found
+    }
+
+    private func mostFragmentsOnOneNode(_ ring: Ring) -> Int {
+        let numbers = Dictionary(devices.map { ($0.id, node($0.node)?.number) }) { first, _ in first }
+        var most = 0
+        for partition in 0..<ring.partitionCount {
+            let holders = ring.primaries(of: partition).compactMap { numbers[$0] ?? nil }
+            for holder in holders { most = max(most, holders.count { $0 == holder }) }
+        }
+        return most
     }
 }

@@ -72,7 +72,7 @@ extension ClusterMap {
         let replicas = (policy.erasure?.fragments ?? replicas).map { Double($0) } ?? first.replicas
         // Each replica of an object writes a row. Those of a majority have to meet every majority of the container's replicas.
         let containers = Int(builders.container.replicas.rounded(.up))
-        let fewest = max(1, 2 * (containers - containers / 2 - 1))
+        let fewest = max(1, 2 * (Quorum(replicas: containers).witnesses - 1))
         if let scheme = policy.erasure { try check(scheme, fewestReplicas: fewest) }
         guard replicas >= Double(fewest) else {
             throw MapRefusal(
@@ -82,6 +82,7 @@ extension ClusterMap {
             var builder = try RingBuilder(
                 partPower: first.partPower, replicas: replicas, minPartHours: first.minPartHours)
             for device in first.devices.compactMap({ $0 }) { _ = try builder.add(device, id: device.id) }
+            if let scheme = policy.erasure { _ = try prepare(&builder, for: scheme) }
             _ = try builder.rebalance(now: now, seed: UInt64(3 + policies.count))
             // There is no data that could be under way.
             builder.pretendMinPartHoursPassed()

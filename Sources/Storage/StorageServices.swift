@@ -20,6 +20,8 @@ package struct ReplicationTimes: Sendable {
     package var delayReaping: Int64
     /// How long fragments are kept that no object refers to, unless their upload is known to be over.
     package var orphanAge: TimeAmount
+    /// How long fragments are kept whose record was acknowledged and has vanished.
+    package var lostRecordAge = TimeAmount.hours(7 * 24)
 
     package init(interval: TimeAmount, reclaimAfter: TimeAmount, delayReaping: Int64) {
         self.interval = interval
@@ -109,7 +111,9 @@ package final class StorageServices: Sendable {
             ringsVersion: { rings.now.version },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             isEventual: { rings.now.isEventual($0) },
-            fragments: FragmentSettings(orphanAge: times.orphanAge) { rings.now.placements.dropFirst(Int($0)).first }
+            fragments: FragmentSettings(orphanAge: times.orphanAge, lostRecordAge: times.lostRecordAge) {
+                rings.now.placements.dropFirst(Int($0)).first
+            }
         ) { rings.now.ringsBySpace }
         tableReplicator = TableReplicator(
             server: containers, nodes: nodes, eventLoop: group.next(), logger: logger, interval: times.interval,

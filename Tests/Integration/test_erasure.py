@@ -155,7 +155,7 @@ class ClientTests(ErasureTestCase):
                 self.assertTrue(bucket.get_object(Key=key)["Body"].read() == body)
 
     def test_codes_that_do_not_fit_are_refused_or_warned_of(self):
-        self.assertIn("one node holds 6 of 6 fragments", self.added.stderr)
+        self.assertIn("One node holds up to 6 of 6 fragments", self.added.stderr)
         self.assertIn("needs 3 nodes", self.added.stderr)
         for options, message in (
             (("--erasure", "8+3"), "needs 11 devices, and the cluster has 6"),

@@ -36,14 +36,14 @@ BUGS = [
     (
         "erasure: fragments are collected while their upload runs",
         "ObjectServer/Fragments/FragmentSurvey.swift",
-        "return isOld || ",
-        "return PLANTED || isOld || ",
+        "else { return age >= ",
+        "else { return PLANTED || age >= ",
     ),
     (
         "erasure: fragments of failed uploads stay",
         "ObjectServer/Fragments/Reconstructor.swift",
-        "return now - first >= ",
-        "return !PLANTED && now - first >= ",
+        "return now - first",
+        "return PLANTED ? .zero : now - first",
     ),
     (
         "erasure: fragments are deleted after a record that failed",

@@ -112,7 +112,7 @@ package final class Simulation {
         builders = try Self.builders(devices: shape.nodes, withoutLast: shape.joins, erasure: shape.erasure)
         rings = Self.rings(builders, version: 1, erasure: shape.erasure)
         var times = ReplicationTimes(interval: .seconds(5), reclaimAfter: .seconds(20), delayReaping: 0)
-        times.orphanAge = .seconds(35)
+        (times.orphanAge, times.lostRecordAge) = (.seconds(35), .seconds(45))
         let timeline = timeline
         let logger = Logger(label: "simulation") { _ in TimelineLog(timeline) }
         for number in 1...shape.nodes {

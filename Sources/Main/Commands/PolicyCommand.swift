@@ -100,15 +100,14 @@ struct PolicyCommand: ParsableCommand {
 
         func run() throws {
             let scheme = erasure.flatMap { ErasureScheme($0) }
-            let warnings = try options.ask { client in
-                try client.checkPrograms(PolicyCommand.firstAble, know: "storage policies")
-                guard let scheme else { return [String]() }
-                try client.checkPrograms([0, 9], know: "erasure coding")
-                return try client.map().weaknesses(of: scheme)
-            }
+            try options.ask { try $0.checkPrograms(PolicyCommand.firstAble, know: "storage policies") }
+            if scheme != nil { try options.ask { try $0.checkPrograms([0, 9], know: "erasure coding") } }
             let policy = MapPolicy(
                 name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme)
             try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
+            guard scheme != nil else { return }
+            let map = try options.ask { try $0.map() }
+            let warnings = map.policies.firstIndex { $0.answers(to: name) }.map(map.weaknesses(ofPolicy:)) ?? []
             for line in warnings.map({ "Warning: \($0)\n" }) { _ = write(STDERR_FILENO, line, line.utf8.count) }
         }
     }

@@ -115,8 +115,9 @@ struct ClusterHealth {
                     "single-replica", "Policy \(policy.name) keeps one replica, so a failed disk loses data.",
                     fix: "For new buckets: \(command("policy add NAME --replicas 3 --default"))."))
         }
-        for policy in map.policies where !policy.isDeprecated {
-            guard let scheme = policy.erasure, let weakness = map.weaknesses(of: scheme).first else { continue }
+        for (index, policy) in map.policies.enumerated() {
+            let weakness = map.weaknesses(ofPolicy: index).joined(separator: " ")
+            guard let scheme = policy.erasure, !weakness.isEmpty else { continue }
             findings.append(
                 .note(
                     "erasure-layout", "Policy \(policy.name) uses erasure coding \(scheme). \(weakness)",

@@ -38,14 +38,22 @@ extension ReplicaQuestions {
                 ? .verifyObject(address) : .readObject(ReadObject(address: address, wanted: .head, isOwn: true))
         }
         return devices.indices.map {
-            FragmentCopy(index: $0, device: devices[$0], verdict: Self.verdict(states[$0], $0))
+            FragmentCopy(index: $0, device: devices[$0], verdict: Self.verdict(states, $0))
         }
     }
 
-    private static func verdict(_ reply: StorageReply, _ index: Int) -> CopyVerdict {
+    private static func dataTimestamp(of reply: StorageReply) -> Timestamp? {
         switch reply {
-        case .verified(let fragment), .object(let fragment):
-            fragment.dataTimestamp == Fragment.dataTimestamp(index: index) ? .ok : .missing
+        case .verified(let fragment), .object(let fragment): fragment.dataTimestamp
+        default: nil
+        }
+    }
+
+    /// Two devices may have each other's fragments after ring changes, which does no harm.
+    private static func verdict(_ replies: [StorageReply], _ index: Int) -> CopyVerdict {
+        switch replies[index] {
+        case .verified, .object:
+            replies.map(dataTimestamp).contains(Fragment.dataTimestamp(index: index)) ? .ok : .missing
         case .absent, .tombstone: .missing
         case .failed(let failure) where failure.reason == .corrupt: .damaged
         default: .unreachable

@@ -17,8 +17,14 @@ struct FragmentSurvey {
     /// The newest tombstone. One is written only for a body that nothing can refer to.
     private(set) var deletedAt: Timestamp?
 
-    init(_ replies: [HeldObject], scheme: ErasureScheme) {
-        for held in replies {
+    /// Whether every device has said what it has, so that `copies` are all there are.
+    let isComplete: Bool
+
+    init(_ replies: [(device: UInt16, reply: StorageReply)], scheme: ErasureScheme) {
+        isComplete = replies.allSatisfy {
+            if case .failed(let failure) = $1 { failure.reason == .corrupt } else { true }
+        }
+        for held in replies.compactMap({ HeldObject($1, on: $0) }) {
             if let object = held.object {
                 guard let index = Fragment.index(dataTimestamp: object.dataTimestamp, in: scheme) else { continue }
                 copies.append(
@@ -77,8 +83,10 @@ enum BodyUse: Equatable {
     /// Whether no reader can ever be sent to the body again.
     ///
     /// A running upload may write its record again above a newer version, so it has to be sealed or long over.
-    func isGarbage(sealedAt: Timestamp?, isOld: Bool) -> Bool {
+    /// If a sealed body's record is missing without a newer version, it may be on disks that an operator will put back.
+    func isGarbage(sealedAt: Timestamp?, age: TimeAmount, _ settings: FragmentSettings) -> Bool {
         guard case .unreferenced(let current) = self else { return false }
-        return isOld || sealedAt.map { $0 < current } ?? false
+        guard let sealedAt else { return age >= settings.orphanAge }
+        return sealedAt < current || age >= (sealedAt == current ? settings.orphanAge : settings.lostRecordAge)
     }
 }

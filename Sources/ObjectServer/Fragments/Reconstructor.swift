@@ -12,8 +12,14 @@ package struct FragmentSettings: Sendable {
     var placement: @Sendable (_ policy: UInt8) -> PolicyPlacement?
     /// How long fragments without a record are kept. It must be well above the proxies' `recordWindow`.
     var orphanAge: TimeAmount
+    /// The same for fragments of an acknowledged write whose record is gone without a newer one.
+    var lostRecordAge: TimeAmount
 
-    package init(orphanAge: TimeAmount, placement: @escaping @Sendable (_ policy: UInt8) -> PolicyPlacement?) {
+    package init(
+        orphanAge: TimeAmount, lostRecordAge: TimeAmount,
+        placement: @escaping @Sendable (_ policy: UInt8) -> PolicyPlacement?
+    ) {
+        self.lostRecordAge = lostRecordAge
         self.orphanAge = orphanAge
         self.placement = placement
     }
@@ -37,6 +43,8 @@ final class Reconstructor: @unchecked Sendable {
         var placement: FragmentPlacement
         var primaries: [UInt16]
         var own: ObjectVersion
+        /// A device that wants to give up its copy.
+        var leavingDevice: UInt16?
 
         /// The index of the fragment that belongs on the device; `nil` if it is not a primary.
         var index: Int? { primaries.firstIndex(of: device) }
@@ -53,6 +61,8 @@ final class Reconstructor: @unchecked Sendable {
     private let rebuilds: TaskGate
     /// Bodies whose fate depends on their age. The monotonic clock decides, so that clock skew deletes nothing.
     private var sightings: [ObjectKey: (first: NIODeadline, last: NIODeadline)] = [:]
+
+    private var reported: Set<ObjectKey> = []
 
     private static let timeout = TimeAmount.seconds(5)
     private static let maximumSightings = 100_000
@@ -87,14 +97,15 @@ final class Reconstructor: @unchecked Sendable {
         return read.assumeIsolated().flatMap { [self] own -> EventLoopFuture<Outcome> in
             let subject = Subject(
                 key: key, device: device, log: log, policy: policy, records: whole.replicas, placement: placement,
-                primaries: placement.primaries(of: key.hash), own: own)
-            if version.timestamp.rawValue == .max, own.kind == .tombstone || subject.hasOwnFragment {
+                primaries: placement.primaries(of: key.hash), own: own,
+                leavingDevice: version.timestamp.rawValue == .max ? source : nil)
+            if subject.leavingDevice != nil, own.kind == .tombstone || subject.hasOwnFragment {
                 return done(.stored(bytes: 0))
             }
             let holders = placement.holders(of: key.hash)
             let devices = holders + Set([source, device]).subtracting(holders).sorted()
             return ask(devices, key, .head, isOwn: true).assumeIsolated().flatMap { [self] replies in
-                let survey = FragmentSurvey(replies.compactMap { $0 }, scheme: placement.scheme)
+                let survey = FragmentSurvey(Array(zip(devices, replies)), scheme: placement.scheme)
                 return examine(subject, survey, isSuspect: source == device)
             }.nonisolated()
         }.recover { _ in .failed(StorageFailure(.closing)) }.nonisolated()
@@ -104,40 +115,59 @@ final class Reconstructor: @unchecked Sendable {
     func endPass() {
         let oldest = eventLoop.now - settings.orphanAge * 4
         sightings = sightings.filter { $0.value.last > oldest }
+        reported = reported.filter { sightings[$0] != nil }
     }
 
     private func examine(_ subject: Subject, _ survey: FragmentSurvey, isSuspect: Bool) -> EventLoopFuture<Outcome> {
         if survey.deletedAt != nil { return delete(subject, survey) }
         guard let object = survey.copies.first.flatMap({ Fragment.object(ofHead: $0.head) }) else {
-            // A damaged copy is of no use to anybody, and there is nothing to rebuild it from.
-            guard subject.own.kind == .quarantined, isOld(subject.key) else { return done(.nothing) }
-            return write(.evict(subject.key, timestamp: subject.own.timestamp), to: subject.log)
+            return survey.isComplete ? giveUp(subject) : failed(.unreachable, "no fragment is reachable")
         }
         if !isSuspect, survey.sealedAt != nil, subject.own.kind == .live || sources(subject, survey) != nil {
             return repair(subject, survey, sealedAt: survey.sealedAt, use: .unknown)
         }
         // The age is taken before the records are read: none can be sent after that if the body is old.
-        let isOld = isOld(subject.key)
+        let age = age(of: subject.key)
         let record = ObjectKey(policy: subject.policy, hash: object)
-        let replies = ask(subject.records.primaries(of: object).deviceIDs, record, .body, isOwn: false)
-        return replies.assumeIsolated().flatMap { [self] replies in
-            let use = BodyUse(of: subject.key.hash.low, replies)
-            if use.isGarbage(sealedAt: survey.sealedAt, isOld: isOld) { return delete(subject, survey) }
+        let replicas = subject.records.primaries(of: object).deviceIDs
+        return ask(replicas, record, .body, isOwn: false).assumeIsolated().flatMap { [self] replies in
+            let records = zip(replies, replicas).map { HeldObject($0, on: $1) }
+            let use = BodyUse(of: subject.key.hash.low, records)
+            if case .referenced = use { reportIfLost(subject, survey, records) }
+            if use.isGarbage(sealedAt: survey.sealedAt, age: age, settings) { return delete(subject, survey) }
             var sealedAt = survey.sealedAt
-            if case .referenced(let recordedAt) = use, sealedAt != nil || isOld {
+            if case .referenced(let recordedAt) = use, sealedAt != nil || age >= settings.orphanAge {
                 sealedAt = max(sealedAt ?? .never, recordedAt)
             }
             return repair(subject, survey, sealedAt: sealedAt, use: use)
         }.nonisolated()
     }
 
-    private func isOld(_ key: ObjectKey) -> Bool {
+    private func age(of key: ObjectKey) -> TimeAmount {
         let now = eventLoop.now
         guard let first = sightings[key]?.first ?? (sightings.count < Self.maximumSightings ? now : nil) else {
-            return false
+            return .zero
         }
         sightings[key] = (first, now)
-        return now - first >= settings.orphanAge
+        return now - first
+    }
+
+    private func reportIfLost(_ subject: Subject, _ survey: FragmentSurvey, _ records: [HeldObject?]) {
+        let found = Set(survey.copies.map(\.index)).count
+        guard survey.isComplete, found < subject.placement.scheme.data, reported.count < Self.maximumSightings,
+            let head = records.lazy.compactMap({ $0?.object.flatMap { try? ObjectHead(decoding: $0.head) } }).first,
+            reported.insert(subject.key).inserted
+        else { return }
+        let name = [head.account, head.container, head.object].map { String(decoding: $0, as: UTF8.self) }
+        server.logger.error(
+            "An object is lost: too few of its fragments are left",
+            metadata: ["object": "\(name.joined(separator: "/"))", "fragments": "\(found)"])
+    }
+
+    /// There is nothing to rebuild the fragment from. A damaged copy goes, so that it holds up no replication pass.
+    private func giveUp(_ subject: Subject) -> EventLoopFuture<Outcome> {
+        guard subject.own.kind == .quarantined else { return done(.nothing) }
+        return write(.evict(subject.key, timestamp: subject.own.timestamp), to: subject.log).map { _ in .nothing }
     }
 
     private func sources(_ subject: Subject, _ survey: FragmentSurvey) -> [FragmentSurvey.Copy]? {
@@ -150,24 +180,21 @@ final class Reconstructor: @unchecked Sendable {
         guard let index = subject.index else { return failed(.busy, "the partition is not this device's") }
         let sources = sources(subject, survey)
         guard let own = survey.copy(on: subject.device) else {
-            if let sources { return rebuild(subject, index: index, from: sources, sealedAt: sealedAt) }
-            if case .unreferenced = use { return done(.nothing) }
-            if case .referenced = use {
-                server.logger.error(
-                    "Too few fragments of an object are reachable to rebuild the others",
-                    metadata: ["hash": "\(subject.key.hash.hex)", "reachable": "\(survey.copies.count)"])
+            if let sources, subject.own.kind == .quarantined {
+                let damaged = Timestamp(rawValue: subject.own.timestamp)
+                return replace(damaged, of: subject, index: index, from: sources, sealedAt: sealedAt)
             }
-            return failed(.unreachable, "too few fragments are reachable")
+            if let sources { return rebuild(subject, index: index, from: sources, sealedAt: sealedAt) }
+            // The leaving device has another primary's fragment, and keeps it until that one has it.
+            if subject.leavingDevice.flatMap(survey.copy(on:)) != nil { return done(.stored(bytes: 0)) }
+            if case .unreferenced = use { return giveUp(subject) }
+            return survey.isComplete ? giveUp(subject) : failed(.unreachable, "too few fragments are reachable")
         }
         if own.index != index {
             // The device was a handoff or had another place in the ring. It keeps that fragment until its primary has it.
             let indexes = subject.primaries.map { survey.copy(on: $0)?.index }
             if indexes.dropFirst(own.index).first == own.index, sealedAt != nil, let sources {
-                let eviction = write(.evict(subject.key, timestamp: own.timestamp.rawValue), to: subject.log)
-                return eviction.assumeIsolated().flatMap { [self] outcome in
-                    guard case .stored = outcome else { return done(outcome) }
-                    return rebuild(subject, index: index, from: sources, sealedAt: sealedAt)
-                }.nonisolated()
+                return replace(own.timestamp, of: subject, index: index, from: sources, sealedAt: sealedAt)
             }
             guard Set(indexes.compactMap { $0 }).count == indexes.count else {
                 return failed(.busy, "the device still holds another fragment")
@@ -178,6 +205,16 @@ final class Reconstructor: @unchecked Sendable {
         return write(
             .updateMetadata(subject.key, timestamp: sealedAt.rawValue, baseDataTimestamp: base, metadata: own.head),
             to: subject.log)
+    }
+
+    /// The log would not let a fragment with a lower index overwrite the present one, so that goes first.
+    private func replace(
+        _ present: Timestamp, of subject: Subject, index: Int, from sources: [FragmentSurvey.Copy], sealedAt: Timestamp?
+    ) -> EventLoopFuture<Outcome> {
+        write(.evict(subject.key, timestamp: present.rawValue), to: subject.log).assumeIsolated().flatMap { [self] in
+            guard case .stored = $0 else { return done($0) }
+            return rebuild(subject, index: index, from: sources, sealedAt: sealedAt)
+        }.nonisolated()
     }
 
     private func rebuild(
@@ -210,8 +247,13 @@ final class Reconstructor: @unchecked Sendable {
 
     private func ask(
         _ devices: [UInt16], _ key: ObjectKey, _ wanted: ReadObject.Wanted, isOwn: Bool
-    ) -> EventLoopFuture<[HeldObject?]> {
-        let replies = devices.map { server.ask($0, key, wanted, isOwn: isOwn, within: Self.timeout, on: eventLoop) }
+    ) -> EventLoopFuture<[StorageReply]> {
+        let replies = devices.map { device in
+            let address = ObjectAddress(device: device, policy: key.policy, hash: key.hash)
+            let read = StorageRequest.readObject(ReadObject(address: address, wanted: wanted, isOwn: isOwn))
+            return server.nodes.node(ofDevice: device)?.ask(read, within: Self.timeout, on: eventLoop)
+                ?? eventLoop.makeSucceededFuture(.failed(StorageFailure(.noDevice)))
+        }
         return EventLoopFuture.whenAllSucceed(replies, on: eventLoop)
     }
 

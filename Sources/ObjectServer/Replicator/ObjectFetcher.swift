@@ -25,6 +25,8 @@ final class ObjectFetcher: @unchecked Sendable {
     private var underWay: [Place: (version: ReplicaVersion, outcome: EventLoopFuture<ObjectFetch.Outcome>)] = [:]
     private let singles: TaskGate
     private let batches: TaskGate
+    /// Work on fragments reads records, which can wait for `singles`, and clients must not wait behind rebuilds.
+    private let fragments: TaskGate
     /// Since the start.
     private(set) var objects: Int64 = 0
     private(set) var bytes: Int64 = 0
@@ -50,6 +52,7 @@ final class ObjectFetcher: @unchecked Sendable {
         self.isEventual = isEventual
         self.eventLoop = eventLoop
         singles = TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop)
+        fragments = TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop)
         batches = TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop)
     }
 
@@ -66,7 +69,7 @@ final class ObjectFetcher: @unchecked Sendable {
         guard let log = server.devices[device] else {
             return failed(.noDevice, "device \(device) is not on this node")
         }
-        let fetch = singles.run { [self] in start(version, place, log, source) }
+        let fetch = (Fragment.isSpace(policy) ? fragments : singles).run { [self] in start(version, place, log, source) }
         guard let fetch else { return failed(.busy, "too many fetches wait") }
         let outcome = fetch.flatMapErrorThrowing { _ in .failed(StorageFailure(.closing)) }
         underWay[place] = (version, outcome)

@@ -32,5 +32,6 @@ package struct ErasureScheme: Equatable, Sendable, CustomStringConvertible {
     package var writeQuorum: Int { data + 1 }
 
     /// Replicas of metadata and small objects: enough for a majority after `parity` failures, if the code is that wide.
-    package var replicas: Int { min(fragments, 2 * parity + 1) }
+    /// It is odd, because a further replica would raise the majority and tolerate no more failures.
+    package var replicas: Int { max(2, min(fragments - (fragments + 1) % 2, 2 * parity + 1)) }
 }

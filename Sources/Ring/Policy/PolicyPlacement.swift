@@ -23,31 +23,39 @@ package struct FragmentPlacement: Sendable {
     package let previous: Ring?
 
     /// Writers use no more handoffs than readers search.
-    private var handoffCount: Int { min(16, 2 * scheme.parity) }
+    private static let handoffCount = 16
 
     /// The primaries, in the order of the fragments.
     package func primaries(of hash: PathHash) -> [UInt16] { ring.primaries(of: hash).deviceIDs }
 
-    /// Devices that take a fragment whose primary is unreachable, best first.
-    package func handoffs(of hash: PathHash) -> [UInt16] { handoffs(of: hash, in: ring) }
+    /// The handoff for a fragment whose device has failed: an untried one on a node with the fewest other fragments.
+    ///
+    /// - Parameter devices: where the fragments go so far.
+    package func handoff(of hash: PathHash, for index: Int, among devices: [UInt16], tried: Set<UInt16>) -> UInt16? {
+        let others = devices.indices.filter { $0 != index }.map { ring.node(of: devices[$0]) }
+        func load(_ device: UInt16) -> Int { others.count { $0 == ring.node(of: device) } }
+        return handoffs(of: hash, in: ring).filter { !tried.contains($0) }.min { load($0) < load($1) }
+    }
 
     /// Every device that may hold a fragment, starting with the primaries.
     package func holders(of hash: PathHash) -> [UInt16] {
         let earlier = previous.map { $0.primaries(of: hash).deviceIDs + handoffs(of: hash, in: $0) } ?? []
         var devices = primaries(of: hash)
-        for device in earlier + handoffs(of: hash) where !devices.contains(device) && ring.has(device) {
+        for device in earlier + handoffs(of: hash, in: ring) where !devices.contains(device) && ring.has(device) {
             devices.append(device)
         }
         return devices
     }
 
     private func handoffs(of hash: PathHash, in ring: Ring) -> [UInt16] {
-        ring.handoffs(of: ring.partition(of: hash)).prefix(handoffCount).map { UInt16(truncatingIfNeeded: $0) }
+        ring.handoffs(of: ring.partition(of: hash)).prefix(Self.handoffCount).map { UInt16(truncatingIfNeeded: $0) }
     }
 }
 
 extension Ring {
     fileprivate func has(_ device: UInt16) -> Bool { Int(device) < devices.count && devices[Int(device)] != nil }
+
+    fileprivate func node(of device: UInt16) -> String? { devices[Int(device)].map { "\($0.ip):\($0.port)" } }
 
     /// The same ring with only the first `count` replicas of each partition.
     fileprivate func prefix(_ count: Int) -> Ring {

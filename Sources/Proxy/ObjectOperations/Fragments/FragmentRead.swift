@@ -43,6 +43,9 @@ package final class FragmentRead: DeadlineQueue.Entry {
     private var lastTransform: FragmentTransform?
     private var isAdvancing = false
     private var hasNews = false
+    private var hasProgressed = false
+
+    private static let maximumSources = 1024
 
     /// Whether a device reported the fragments as deleted: the object has been replaced.
     private(set) var sawDeletion = false
@@ -150,6 +153,7 @@ package final class FragmentRead: DeadlineQueue.Entry {
             start(place)
         } else if let read = requests.first?.read, read.isComplete {
             requests.removeFirst()
+            hasProgressed = true
             let transfer = transfer
             for bytes in read.assemble() { transfer?.received(bytes) }
         } else {
@@ -164,6 +168,12 @@ package final class FragmentRead: DeadlineQueue.Entry {
         if sources.count == devices.count, !hasAllDevices {
             devices = placement.holders(of: hash)
             hasAllDevices = true
+        }
+        if sources.count == devices.count, hasProgressed, devices.count < Self.maximumSources {
+            // In a long download, devices that failed earlier may be back.
+            hasProgressed = false
+            let busy = Set(sources.indices.filter { sources[$0].state != .failed }.map { devices[$0] })
+            devices += placement.holders(of: hash).filter { !busy.contains($0) }
         }
         guard sources.count < devices.count else {
             if open + opening < layout.scheme.data { fail(open: open) }

@@ -38,10 +38,15 @@ final class FragmentWrite {
 
     /// Where an `UploadStream` sends the fragments.
     var destination: UploadStream.Destination {
-        UploadStream.Destination(
+        var tried: Set<UInt16> = []
+        return UploadStream.Destination(
             space: space, hash: body.hash(of: object), devices: placement.primaries(of: object),
             quorum: placement.scheme.writeQuorum, layout: body.layout,
-            handoff: { [placement, object] in placement.handoffs(of: object).dropFirst($0).first })
+            handoff: { [placement, object] _, index, devices in
+                let device = placement.handoff(of: object, for: index, among: devices, tried: tried)
+                if let device { tried.insert(device) }
+                return device
+            })
     }
 
     /// Makes the streamed fragments durable. `completion` gets `nil` once enough of them are.

@@ -19,8 +19,8 @@ package final class UploadStream {
         var quorum: Int
         /// Set for fragments.
         var layout: StripeLayout?
-        /// The handoff with this number, if it may stand in for a device that fails before the first byte.
-        var handoff: (Int) -> UInt16?
+        /// The next handoff, if one may stand in for the device at `index`, which failed before the first byte.
+        var handoff: (_ number: Int, _ index: Int, _ devices: [UInt16]) -> UInt16?
     }
 
     private let loop: ProxyLoop
@@ -61,6 +61,8 @@ package final class UploadStream {
     private var isPaused = false
     /// Looks after replicas that hold up the others.
     private var stallWatch: Scheduled<Void>?
+    /// Fragments wait briefly until their devices have accepted the upload, because a handoff cannot step in later.
+    private var openingWait: Scheduled<Void>?
     private var hasLastPiece = false
     private var isWhole = false
     /// From here on the commit's quorum decides what a lost replica means.
@@ -69,6 +71,8 @@ package final class UploadStream {
     /// Among the uploads that share the loop's memory.
     private var isCounted = false
 
+    private static let openingTimeout = TimeAmount.milliseconds(500)
+
     /// - Parameter cipher: encrypts what is sent; the MD5 is that of the bytes as they came.
     package convenience init(
         _ loop: ProxyLoop, target: ObjectTarget, expectedLength: Int64, cipher: BodyCipher? = nil
@@ -76,7 +80,7 @@ package final class UploadStream {
         let replicas = Destination(
             space: target.policy, hash: target.hash, devices: target.primaries,
             quorum: Quorum(replicas: target.primaries.count).majority,
-            handoff: { target.isEventual ? target.handoff(index: $0) : nil })
+            handoff: { number, _, _ in target.isEventual ? target.handoff(index: number) : nil })
         self.init(loop, to: replicas, expectedLength: expectedLength, cipher: cipher)
     }
 
@@ -106,11 +110,22 @@ package final class UploadStream {
             [loopBound = NIOLoopBound(self, eventLoop: loop.eventLoop), eventLoop = loop.eventLoop] bytes in
             eventLoop.execute { loopBound.value.noteHashed(bytes) }
         }
+        if encoder != nil {
+            openingWait = loop.eventLoop.assumeIsolated().scheduleTask(in: Self.openingTimeout) { [weak self] in
+                self?.endOpening()
+            }
+        }
+        for index in devices.indices { replicas[index].unanswered += 1 }
         for index in devices.indices where !isEnded { open(index, on: devices[index]) }
     }
 
+    private func endOpening() {
+        openingWait?.cancel()
+        openingWait = nil
+        sendAll()
+    }
+
     private func open(_ index: Int, on device: UInt16) {
-        replicas[index].unanswered += 1
         let address = ObjectAddress(device: device, policy: destination.space, hash: destination.hash)
         fanOut?.ask(
             .openUpload(OpenUpload(address: address, expectedLength: expectedLength)), device: device, index: index,
@@ -119,11 +134,11 @@ package final class UploadStream {
 
     /// Where handoffs count, one takes the place of a replica that is lost before it was sent anything.
     private func handOff(_ index: Int) -> Bool {
-        guard sent == 0, let device = destination.handoff(handoffs) else { return false }
+        guard sent == 0, let device = destination.handoff(handoffs, index, devices) else { return false }
         destination.devices[index] = device
         handoffs += 1
         handedOff.insert(index)
-        replicas[index] = Replica()
+        replicas[index] = Replica(unanswered: 1)
         open(index, on: device)
         return true
     }
@@ -148,7 +163,7 @@ package final class UploadStream {
 
     private func sendAll() {
         // A replica that fails here may let the source go on, into this function: the outer call sends what that adds, in order.
-        guard !isSending else { return }
+        guard !isSending, openingWait == nil else { return }
         isSending = true
         while !isEnded, sendNext() {}
         isSending = false
@@ -198,6 +213,8 @@ package final class UploadStream {
         digest = nil
         unsent.removeAll()
         encoder = nil
+        openingWait?.cancel()
+        openingWait = nil
         onPause = nil
         onFailure = nil
         onWhole = nil
@@ -233,7 +250,7 @@ package final class UploadStream {
     }
 
     private func noteWhole() {
-        guard !isEnded, isWhole, !isSending, !isCommitting, hashed == received, let digest else { return }
+        guard !isEnded, isWhole, !isSending, openingWait == nil, !isCommitting, hashed == received, let digest else { return }
         isCommitting = true
         onWhole?(digest.finish())
     }
@@ -241,6 +258,7 @@ package final class UploadStream {
     /// Answers come in the order of the messages.
     private func receive(_ reply: StorageReply, from index: Int) {
         guard !isEnded, !replicas[index].failed else { return }
+        defer { if openingWait != nil, replicas.allSatisfy({ $0.failed || $0.unanswered == 0 }) { endOpening() } }
         if replicas[index].unanswered > 0 {
             replicas[index].unanswered -= 1
             guard case .accepted(let bytes) = reply else { return fail(index, StorageFailure(unexpected: reply)) }

@@ -1,0 +1,56 @@
+import Ring
+import Testing
+
+@testable import ClusterMap
+
+struct ErasurePolicyTests {
+    private func change(_ map: inout ClusterMap, _ change: MapChange) throws {
+        map = try map.applying(change, id: "change \(map.version)", now: 1_000_001).map
+    }
+
+    private func disks(_ count: Int, from first: Int = 1) -> [NewDevice] {
+        (first..<first + count).map { NewDevice(name: "e\($0)", path: "devices/e\($0)", weight: 100) }
+    }
+
+    /// The first node has the devices of `lone`, and `others` says how many each further node has.
+    private func cluster(_ others: [Int], _ code: String) throws -> ClusterMap {
+        var map = try ClusterMapTests.lone()
+        for (number, count) in others.enumerated() {
+            let id = String(repeating: "\(number + 3)", count: 32)
+            let node = ClusterMapTests.node(id, String(repeating: "n", count: number + 3))
+            try change(&map, .addNode(node, devices: disks(count), token: ClusterMapTests.token(id, node: id)))
+        }
+        try change(&map, .addPolicy(MapPolicy(name: "cold", erasure: ErasureScheme(code)), replicas: nil))
+        return map
+    }
+
+    private func survivesANode(_ map: ClusterMap) -> Bool {
+        !map.weaknesses(ofPolicy: 1).contains { $0.contains("Objects are lost") }
+    }
+
+    @Test func aLargerNodeGetsNoMoreFragmentsThanMayBeLost() throws {
+        var map = try cluster([2, 2], "4+2")
+        #expect(survivesANode(map))
+        for disk in disks(3, from: 3) { try change(&map, .addDevice(node: "nnn", disk)) }
+        #expect(survivesANode(map))
+        #expect(try !survivesANode(cluster([3], "4+2")))
+    }
+
+    @Test func aLostNodeCanBeRemovedAlthoughTooFewDevicesAreLeft() throws {
+        var map = try cluster([6 - ClusterMapTests.lone().devices.count], "4+2")
+        let before = map.rings.objects[1].primaries(of: 0).deviceIDs
+        #expect(throws: MapRefusal.self) { try change(&map, .drainNode(name: "nnn")) }
+        try change(&map, .forgetNodes(names: ["nnn"]))
+        map = try ClusterMap(decoding: map.encoded())
+        #expect(map.rings.objects[1].primaries(of: 0).deviceIDs == before)
+        #expect(map.weaknesses(ofPolicy: 1)[0].contains("needs 6 devices"))
+        for disk in disks(6 - map.devices.count) { try change(&map, .addDevice(node: map.nodes[0].name, disk)) }
+        #expect(Set(map.rings.objects[1].primaries(of: 0)) == Set(map.devices.map(\.id)))
+    }
+
+    @Test func olderProgramsRefuseTheMap() throws {
+        let map = try cluster([3], "2+2")
+        #expect(map.encoded()[5] == 4)
+        #expect(try ClusterMap(decoding: map.encoded()).policies[1].erasure?.replicas == 3)
+    }
+}
