@@ -1,4 +1,4 @@
-package import Ring
+import Ring
 
 /// Whether a cluster is large enough for an erasure code.
 extension ClusterMap {
