@@ -80,7 +80,7 @@ class PlotTests(MeteringTestCase):
     @full_only
     def test_alarms(self):
         admin = self.admin
-        rule = {"metric": "Resident", "threshold": "100.5", "evaluation_periods": "1", "alarm_actions": "log://"}
+        rule = {"metric": "Resident", "threshold": "100.5", "evaluation_periods": "1", "alarm_actions": "log://a"}
         form = admin.click(admin.get("servers", id=self.server), "Create alarm")
         refused = admin.submit(form, threshold="high")
         self.assertEqual([field["name"] for field in refused.all("input") if field["aria-invalid"]], ["threshold"])
@@ -94,7 +94,7 @@ class PlotTests(MeteringTestCase):
         page = admin.do(admin.do(page, "Disable"), "Edit", comparison_operator="Below", alarm_actions="")
         (after,) = self.api("GET", ALARMS)
         self.assertEqual(after[RULE], {**before[RULE], "comparison_operator": "lt"})
-        self.assertEqual((before["alarm_actions"], after["alarm_actions"], after["enabled"]), (["log://"], [], False))
+        self.assertEqual((before["alarm_actions"], after["alarm_actions"], after["enabled"]), (["log://a"], [], False))
         self.assertIn("Enabled Yes", admin.do(admin.do(page, "Mark as OK"), "Enable").text)
         self.assertIsNone(admin.get("alarms", state="alarm").row(MARKUP))
 

@@ -99,6 +99,7 @@ class ServerTests(unittest.TestCase):
         self.assertIsNotNone(self.user.get("servers").control("Launch server (quota reached)"))
         refused = self.user.submit(form, name="kept")
         self.assertRegex(refused.errors[0], "(?i)quota")
+        self.assertNotIn("uses of", refused.text)
         self.assertIn("kept", [field["value"] for field in refused.all("input")])
 
     def test_networks_routers_and_floating_addresses(self):
