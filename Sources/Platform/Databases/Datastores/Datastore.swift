@@ -80,7 +80,7 @@ struct DatastoreVersion: Record {
     var reference: JSONValue {
         [
             "type": datastoreName.stored, "version": name.stored, "version_number": number.stored,
-            "version_id": id.stored,
+            "version_id": id.stored, "capabilities": engine.stored["capabilities"].stored,
         ]
     }
 

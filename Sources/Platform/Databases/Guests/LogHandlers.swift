@@ -52,7 +52,7 @@ private struct GuestLog {
     /// An administrator publishes to another account than the owner.
     private var key: String { "\(request.call.projectID)/\(name)" }
 
-    /// The guest's `cursor`, and the `bytes` and `objects` that have been published.
+    /// The guest's `cursor`, and the number of `bytes` that have been published.
     private func progress() throws -> JSONValue {
         try context.read { try Instance.require(request.instance.id, in: $0).publishedLogs[key] ?? [:] }
     }

@@ -23,8 +23,12 @@ struct InstanceHandlers: Sendable {
             Route("PATCH", "/instances/{id}", .member("instance:edit"), update),
             Route("DELETE", "/instances/{id}", .member("instance:delete"), delete),
             Route("GET", "/instances/{id}/configuration", show) { call in
-                let settings = try context.read { try call.find(Instance.self, in: $0).settings(in: $0) }
-                return Reply(200, ["instance": ["configuration": settings]])
+                try context.read { rows in
+                    let instance = try call.find(Instance.self, in: rows)
+                    var settings: JSONValue = ["port": try instance.version(in: rows).engine.port.stored]
+                    settings += try instance.settings(in: rows)
+                    return Reply(200, ["instance": ["configuration": settings]])
+                }
             },
         ]
     }
@@ -70,7 +74,7 @@ struct InstanceHandlers: Sendable {
             }
             try InstanceActions(context: context).detach(call)
         } else if let access = request.access {
-            try change(access, of: instance, call)
+            try context.waitingForGuest(call) { try change(access, of: instance, call) }
         } else if let version = request.datastoreVersion {
             try InstanceActions(context: context).upgrade(instance, to: version, call)
         } else if given.has("configuration") {

@@ -41,7 +41,8 @@ struct Monitor: Sendable {
     private func probe(_ id: String) throws {
         guard let known = try context.read({ try Instance.find(id, in: $0) }), known.isServing else { return }
         let requestID = "req-\(UUIDText.make())"
-        let status = try? Guest(known, context, requestID).status()
+        // Guests that hang must not hold up the probes of the others.
+        let status = try? Guest(known, context, requestID).status(seconds: known.health.state == .unreachable ? 5 : 20)
         let isAwake = status?.state == .running || status?.state == .failed
         var needsSettings = false
         try context.start { rows in
