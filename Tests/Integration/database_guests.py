@@ -69,9 +69,8 @@ class PostgreSQL(Client):
     def add_mebibytes(self, count, seconds=BOOT_SECONDS):
         return self.attempt("INSERT INTO bulk VALUES (repeat('x', 1 << 20));\n" * count, seconds)
 
-    @staticmethod
-    def show(setting):
-        return f"SELECT setting FROM pg_settings WHERE name = '{setting}';"
+    def setting(self, name):
+        return self(f"SELECT setting FROM pg_settings WHERE name = '{name}';")
 
 
 class MariaDB(Client):
@@ -86,9 +85,8 @@ class MariaDB(Client):
     def add_mebibytes(self, count, seconds=BOOT_SECONDS):
         return self.attempt("INSERT INTO bulk VALUES (repeat('x', 1 << 20));\n" * count, seconds)
 
-    @staticmethod
-    def show(setting):
-        return f"SELECT @@global.{setting};"
+    def setting(self, name):
+        return self(f"SELECT @@global.{name};")
 
 
 class Redis(Client):
@@ -106,9 +104,11 @@ class Redis(Client):
     def add_mebibytes(self, count, seconds=BOOT_SECONDS):
         return self.attempt(f"APPEND bulk {'x' * (1 << 20)}\n" * count, seconds)
 
-    @staticmethod
-    def show(setting):
-        return f"CONFIG GET {setting}"
+    def setting(self, name):
+        """No user may run CONFIG GET."""
+        if name == "databases":
+            return str(self("".join(f"SELECT {number}\n" for number in range(64)) + self.ping).split().count("OK"))
+        return dict(line.split(":") for line in self("INFO clients").split() if ":" in line)[name]
 
 
 class Writer(threading.Thread):

@@ -24,7 +24,9 @@ def setUpModule():
 
 
 def host_files(pattern):
-    return list((cloud.data / "hypervisor").glob(pattern))
+    files = list((cloud.data / "hypervisor").glob(pattern))
+    assert files, pattern
+    return files
 
 
 class FirstQueryTests(unittest.TestCase):
@@ -36,7 +38,7 @@ class FirstQueryTests(unittest.TestCase):
         self.assertIsNone(cloud.client(Redis, instance, password="wrong").attempt("GET greeting"))
         self.assertEqual([user["Name"] for user in cloud.openstack("user", "list", instance, "-f", "json")], ["app"])
         logs = [*host_files("lib/ringfort/*/console.log"), *host_files("log/qemu/*.log"), cloud.log]
-        for file in logs + list(cloud.data.glob("cloud/*.db*")):
+        for file in [*logs, cloud.data / "cloud/databases.db", *cloud.data.glob("cloud/*.db-wal")]:
             self.assertNotIn(PASSWORD.encode(), file.read_bytes(), file)
         cloud.delete(instance)
 
@@ -156,11 +158,11 @@ class EngineTests:
         group = cloud.trove("POST", "configurations", {"configuration": group})["configuration"]["id"]
         cloud.openstack("configuration", "attach", self.instance, group)
         cloud.settle(self.instance, "RESTART_REQUIRED")
-        self.assertTrue(root(root.show(dynamic[0])).endswith(str(dynamic[1])))
+        self.assertEqual(root.setting(dynamic[0]), str(dynamic[1]))
         cloud.openstack("instance", "restart", self.instance)
         cloud.settle(self.instance)
         for name, value in (dynamic, static):
-            self.assertTrue(root(root.show(name)).endswith(str(value)), name)
+            self.assertEqual(root.setting(name), str(value))
         cloud.openstack("root", "disable", self.instance)
         self.assertIsNone(root.attempt(root.ping))
         log = cloud.trove("POST", f"instances/{self.instance}/log", {"name": "error", "publish": True})["log"]
@@ -220,7 +222,18 @@ class MariaDBTests(EngineTests, unittest.TestCase):
 
 @full_only
 class RedisTests(EngineTests, unittest.TestCase):
-    engine, settings = Redis, [("maxclients", 77), ("databases", 4)]
+    engine, settings = Redis, [("maxclients", 77), ("databases", 32)]
+
+    def test_a_restore_keeps_a_setting_that_its_data_needs(self):
+        group = {"name": "many", "datastore": {"type": "redis"}, "values": {"databases": 40}}
+        group = cloud.trove("POST", "configurations", {"configuration": group})["configuration"]["id"]
+        original = cloud.settle(cloud.begin(Redis, "--configuration", group, "--users", f"app:{PASSWORD}"))
+        self.client(original).wait()("SELECT 39\nSET key value")
+        backup = cloud.back_up(original)
+        cloud.delete(cloud.settle(original))
+        restored = cloud.settle(cloud.begin(Redis, "--backup", backup))
+        self.assertEqual(self.client(restored).wait()("DBSIZE\nSELECT 39\nGET key").split(), ["0", "OK", "value"])
+        cloud.delete(restored)
 
 
 if __name__ == "__main__":

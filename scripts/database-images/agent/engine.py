@@ -14,6 +14,8 @@ MEMORY_BYTES = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
 # A request must be answered within a minute.
 QUERY_SECONDS = 50
 PROBE_SECONDS = 15
+# While a request waits for a lock, the next `status` waits too.
+LOCK_SECONDS = 5
 
 # A name and a host.
 Account = tuple[str, str]

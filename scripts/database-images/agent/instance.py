@@ -99,13 +99,21 @@ class Instance:
                 raise Refusal("wrong_state", "The engine is starting.")
             previous = self.state
             try:
-                self._apply({**previous, **fields})
+                self._apply({**previous, "floors": self._floors(previous), **fields})
                 self.volume.save(self.state)
             except (Refusal, OSError):
                 self._apply(previous)
                 raise
         finally:
             self._lock.release()
+
+    def _floors(self, state: JSON) -> JSON:
+        """The highest values so far of the settings that the data may depend on."""
+        floors, settings = dict(state.get("floors", {})), state.get("settings", {})
+        for name in settings:
+            if self.declaration.parameters.get(name, {}).get("only_grows"):
+                floors[name] = max(settings[name], floors.get(name, 0))
+        return floors
 
     def _apply(self, state: JSON) -> None:
         old = self.engine.settings
@@ -135,7 +143,8 @@ class Instance:
         if not found:
             self._initialize()
         secret = found["secret"] if source == "replica" else os.urandom(16).hex()
-        state = {"version": 1, "volume_id": volume_id, "settings": settings, "logs": [], "secret": secret}
+        state: JSON = {"version": 1, "volume_id": volume_id, "settings": settings, "logs": [], "secret": secret}
+        state["floors"] = self._floors(found)
         self.volume.save({**state, "is_new": not primary, "is_writable": not primary, "primary": primary})
         self.start()
 
@@ -164,7 +173,10 @@ class Instance:
         if not state or not self.volume.has_id(state["volume_id"]):
             self.volume.unmount()
             return False
-        self.volume.grow()
+        try:
+            self.volume.grow()
+        except Refusal as error:
+            logs.note(f"The file system could not be grown: {error}")
         self._load(state)
         self._is_stopped, self._backoff = False, 0
         self._launch()
@@ -193,6 +205,7 @@ class Instance:
     def _load(self, state: JSON) -> None:
         self.state, engine = state, self.engine
         engine.settings = {**state["settings"], **{self.declaration.logs[n]["setting"]: True for n in state["logs"]}}
+        engine.settings |= self._floors(state)
         engine.volume_id, engine.secret = state["volume_id"], state["secret"]
         engine.is_writable, engine.primary = state["is_writable"], state["primary"]
         engine.volume_bytes = self.volume.usage()["size_bytes"]
@@ -238,7 +251,7 @@ class Instance:
         elif not self.is_ready:
             self._settle()
         elif now >= self._next_maintenance:
-            self._next_maintenance = now + MAINTENANCE_SECONDS
+            self._next_maintenance, self._problem = now + MAINTENANCE_SECONDS, ""
             try:
                 self.engine.maintain()
             except (Refusal, OSError) as error:

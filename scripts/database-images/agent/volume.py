@@ -77,6 +77,11 @@ class Volume:
         run("mke2fs", "-q", "-F", "-t", "ext4", "-b", "4096", "-m", "1", "-E", options, self.device)
 
     def mount(self) -> None:
+        with open(self.device, "rb", buffering=0) as disk:
+            has_errors = os.pread(disk.fileno(), 1, 1082)[0] & 2
+        # Until it has been checked, a file system that has seen an I/O error cannot grow.
+        if has_errors:
+            subprocess.run(["e2fsck", "-p", self.device])
         run("mount", "-t", "ext4", "-o", "noatime,nosuid,nodev,errors=remount-ro", self.device, MOUNT)
         self.is_mounted = True
 
@@ -121,7 +126,13 @@ class Volume:
                 return
             # Most dirty pages are written while clients still run.
             os.sync()
+            began = time.monotonic()
+            os.sync()
             self._frozen_at = time.monotonic()
+            # Freezing flushes once more while it holds writers, and cannot be interrupted.
+            if self._frozen_at - began > seconds / 4:
+                self._last_pause = {"paused_ms": 0, "expired": True}
+                return
             self._control(FIFREEZE)
             self._timer = threading.Timer(self._frozen_at + seconds - time.monotonic(), self._expire)
             self._timer.start()

@@ -7,13 +7,27 @@ from typing import Any
 
 import pymysql
 from agent import logs
-from agent.engine import DATA, MEMORY_BYTES, PROBE_SECONDS, QUERY_SECONDS, RUN, USER, Account, Engine, unreachable
+from agent.engine import (
+    DATA,
+    LOCK_SECONDS,
+    MEMORY_BYTES,
+    PROBE_SECONDS,
+    QUERY_SECONDS,
+    RUN,
+    USER,
+    Account,
+    Engine,
+    unreachable,
+)
 from agent.rules import JSON, Refusal
 from agent.volume import replace
 
 AGENT, REPLICATION, ROOT = "ringfort_agent", ("ringfort_replication", "%"), ("root", "%")
 # The agent's statements stay out of the logs, and a user's sql_mode does not change how they are parsed.
-SESSION = "SET sql_log_off = 1, slow_query_log = 0, sql_mode = 'NO_AUTO_CREATE_USER', max_statement_time = 0"
+SESSION = (
+    "SET sql_log_off = 1, slow_query_log = 0, sql_mode = 'NO_AUTO_CREATE_USER', max_statement_time = 0,"
+    f" lock_wait_timeout = {LOCK_SECONDS}"
+)
 FIRST_CLIENT_ERROR, LAST_CLIENT_ERROR = 2000, 2999
 
 
@@ -106,8 +120,9 @@ class Driver(Engine):
 
     def assume_role(self) -> bool:
         for replica in query("STOP SLAVE IO_THREAD", "SHOW SLAVE STATUS"):
-            if replica["Slave_SQL_Running"] == "Yes":
-                query(f"DO MASTER_GTID_WAIT({literal(replica['Gtid_IO_Pos'])}, {QUERY_SECONDS - 5})")
+            is_applying = self.is_writable and replica["Slave_SQL_Running"] == "Yes"
+            if is_applying and not self.has_reached(replica["Gtid_IO_Pos"], QUERY_SECONDS - 5):
+                raise Refusal("failed", "The replica is still applying changes before its promotion.")
         query("STOP SLAVE", "RESET SLAVE ALL", f"SET GLOBAL read_only = {literal(not self.is_writable)}")
         if self.primary:
             # Every member logs all that it applies, so its own log says where to go on, also in a fresh clone.
@@ -135,8 +150,8 @@ class Driver(Engine):
                 query(f"PURGE BINARY LOGS TO {literal(file.name)}", seconds=PROBE_SECONDS)
                 return
 
-    def has_reached(self, position: str) -> bool:
-        return bool(query(f"SELECT MASTER_GTID_WAIT({literal(position)}, 0) = 0 AS reached")[0]["reached"])
+    def has_reached(self, position: str, seconds: int = 0) -> bool:
+        return bool(query(f"SELECT MASTER_GTID_WAIT({literal(position)}, {seconds}) = 0 AS reached")[0]["reached"])
 
     def databases(self) -> list[str]:
         return [row["Database"] for row in query("SHOW DATABASES")]

@@ -7,11 +7,23 @@ from collections.abc import Iterator
 from typing import Any
 
 import psycopg2
-from agent.engine import DATA, MEMORY_BYTES, PROBE_SECONDS, QUERY_SECONDS, RUN, USER, Account, Engine, unreachable
+from agent.engine import (
+    DATA,
+    LOCK_SECONDS,
+    MEMORY_BYTES,
+    PROBE_SECONDS,
+    QUERY_SECONDS,
+    RUN,
+    USER,
+    Account,
+    Engine,
+    unreachable,
+)
 from agent.rules import JSON, Refusal
 from agent.volume import replace
 
 AGENT, REPLICATION, ROOT = "ringfort_agent", "ringfort_replication", "root"
+DRAFT = "ringfort_draft"
 ACCESS = f"""
 local all {AGENT} trust
 host all {AGENT},{REPLICATION} all reject
@@ -21,7 +33,7 @@ host all all all scram-sha-256
 # The agent's statements stay out of the log, and use no function that a user has defined.
 SESSION = (
     "-c search_path=pg_catalog -c log_statement=none -c log_min_error_statement=panic -c log_min_duration_statement=-1"
-    " -c standard_conforming_strings=on -c default_transaction_read_only=off -c lock_timeout=0"
+    f" -c standard_conforming_strings=on -c default_transaction_read_only=off -c lock_timeout={LOCK_SECONDS}s"
 )
 POSITION = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END"
 
@@ -104,8 +116,9 @@ class Driver(Engine):
 
     def probe(self) -> JSON:
         row = query(
-            f"SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'"
-            f" AND sender_host = {literal(self.primary)}), ({POSITION})::text,"
+            f"SELECT pg_is_in_recovery() AND EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'"
+            f" AND sender_host = {literal(self.primary)} AND pg_get_wal_replay_pause_state() = 'not paused'),"
+            f" ({POSITION})::text,"
             f" EXISTS (SELECT FROM pg_roles WHERE rolname = '{ROOT}' AND rolcanlogin)",
             seconds=PROBE_SECONDS,
         )[0]
@@ -128,7 +141,7 @@ class Driver(Engine):
         query("SELECT pg_reload_conf()")
 
     def flush(self) -> None:
-        query("CHECKPOINT")
+        query("CHECKPOINT", seconds=PROBE_SECONDS)
 
     def has_reached(self, position: str) -> bool:
         return bool(query(f"SELECT {POSITION} >= {literal(position)}::pg_lsn")[0][0])
@@ -140,12 +153,15 @@ class Driver(Engine):
         options = f" ENCODING {literal(character_set)} LC_CTYPE 'C'" if character_set else ""
         if character_set or collate:
             options += f" LC_COLLATE {literal(collate or 'C')}"
+        # It gets its name last, so that an interruption leaves no database that is open to every user.
         query(
-            f"CREATE DATABASE {identifier(name)} TEMPLATE template0{options}",
-            f"REVOKE ALL ON DATABASE {identifier(name)} FROM PUBLIC",
+            f"DROP DATABASE IF EXISTS {DRAFT} WITH (FORCE)",
+            f"CREATE DATABASE {DRAFT} TEMPLATE template0{options}",
+            f"REVOKE ALL ON DATABASE {DRAFT} FROM PUBLIC",
         )
         # Whoever may connect may create tables.
-        query("GRANT ALL ON SCHEMA public TO PUBLIC", database=name)
+        query("GRANT ALL ON SCHEMA public TO PUBLIC", database=DRAFT)
+        query(f"ALTER DATABASE {DRAFT} RENAME TO {identifier(name)}")
 
     def delete_database(self, name: str) -> None:
         query(f"DROP DATABASE {identifier(name)} WITH (FORCE)")

@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import io
 import socket
+import threading
 from typing import Any
 
 from agent.engine import DATA, MEMORY_BYTES, PROBE_SECONDS, RUN, USER, Account, Engine, unreachable
@@ -13,8 +14,13 @@ from agent.volume import replace
 # The agent is also the user that replicas sign in as.
 AGENT, ROOT, PORT = "ringfort_agent", "default", 6379
 USERS = f"{DATA}/users.acl"
+# Requests and the maintenance both copy users.
+COPYING = threading.Lock()
+# The position of a replica that has not heard from its primary since it started.
+UNKNOWN = "unknown"
 RIGHTS = ["on", "~*", "&*", "+@all", "-@admin"]
-ROOT_RIGHTS = [*RIGHTS, "+config|get", "+client|list", "+client|kill", "+slowlog", "+latency", "+monitor"]
+# CONFIG GET would show the agent's password.
+ROOT_RIGHTS = [*RIGHTS, "+client|list", "+client|kill", "+slowlog", "+latency", "+monitor"]
 # Redis has no command that restores a default.
 DEFAULTS = {
     "maxmemory": MEMORY_BYTES // 2,
@@ -42,7 +48,7 @@ def read_reply(stream: io.BufferedReader) -> Any:
     if not line:
         raise ConnectionResetError("Redis has closed the connection.")
     if kind == b"-":
-        raise Refusal("invalid", rest)
+        raise Refusal("wrong_state" if rest.startswith(("LOADING", "BUSY", "ERR max number")) else "invalid", rest)
     if kind == b"*":
         return [read_reply(stream) for _ in range(int(rest))]
     return stream.read(int(rest) + 2)[:-2].decode(errors="replace") if kind == b"$" and rest != "-1" else rest
@@ -106,9 +112,10 @@ class Driver(Engine):
         # Unlike INFO, it is refused while the data is being loaded.
         self.send("DBSIZE")
         found = self.information()
+        is_known = found.get("master_link_down_since_seconds") != "-1"
         return {
             "connected": found.get("master_link_status") == "up",
-            "position": f"{found['master_replid']}:{found['master_repl_offset']}",
+            "position": f"{found['master_replid']}:{found['master_repl_offset']}" if is_known else UNKNOWN,
             "root_enabled": "on" in self.send("ACL", "GETUSER", ROOT)[1],
         }
 
@@ -135,13 +142,20 @@ class Driver(Engine):
 
     def copy_users(self) -> None:
         """Redis does not replicate its users."""
-        if self.primary and (theirs := self.send("ACL", "LIST", host=self.primary)) != self.send("ACL", "LIST"):
-            self.write_users(theirs)
-            self.send("ACL", "LOAD")
+        with COPYING:
+            if self.primary and (theirs := self.send("ACL", "LIST", host=self.primary)) != self.send("ACL", "LIST"):
+                self.write_users(theirs)
+                self.send("ACL", "LOAD")
 
     def has_reached(self, position: str) -> bool:
-        self.maintain()
         (history, _, offset), found = position.partition(":"), self.information()
+        try:
+            self.copy_users()
+        except Refusal:
+            if found.get("master_link_status") == "up":
+                return False
+        if position == UNKNOWN:
+            return True
         is_ahead = offset.isdecimal() and int(found["master_repl_offset"]) >= int(offset)
         return found["master_replid"] == history and is_ahead and not self.is_rewriting(found)
 
