@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).parent
 # Only in `make test-all`, or when named.
 FULL_ONLY = ("test_torture",)
 # They keep every core busy or measure response times.
-ALONE = ("test_stopped", "test_torture") if IS_FULL else ("test_torture",)
+ALONE = ("test_guest_databases", "test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
     "test_guest", "test_database", "test_network", "test_compute", "test_dashboard", "test_join", "test_manual",
