@@ -35,8 +35,9 @@ final class S3InventoryPut: S3DocumentRequest {
         guard inventory.id == s3.inventoryID else {
             throw S3Error(.invalidArgument, "The id of the request is not that of the configuration")
         }
-        let place = InventoryTable(bucket: container, configuration: inventory).place
-        guard place.count + InventoryTable.longestName <= gateway.constraints.maxObjectNameLength, !place.contains(0)
+        let place = inventory.place(ofBucket: container)
+        guard place.count + InventoryConfiguration.longestName <= gateway.constraints.maxObjectNameLength,
+            !place.contains(0)
         else {
             throw S3Error(.invalidArgument, "The prefix of the destination is too long")
         }

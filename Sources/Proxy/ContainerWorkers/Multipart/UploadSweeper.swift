@@ -217,12 +217,3 @@ package final class UploadSweeper: @unchecked Sendable {
         }.assumeIsolated().whenComplete { _ in then(isDone) }
     }
 }
-
-extension TableRow {
-    /// The upload that an object has its bytes from, if its parts go with it.
-    var upload: [UInt8]? {
-        (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) }.flatMap {
-            $0.whole?.upload ?? $0.body
-        }
-    }
-}

@@ -66,7 +66,7 @@ package final class ContainerSync: @unchecked Sendable {
         else { return done }
         let destination: SyncDestination
         do throws(OperationError) { destination = try SyncDestination(value, settings) } catch {
-            note(String(decoding: error.body, as: UTF8.self), container)
+            note(String(decoding: error.text ?? [], as: UTF8.self), container)
             return done
         }
         let fingerprint = destination.fingerprint

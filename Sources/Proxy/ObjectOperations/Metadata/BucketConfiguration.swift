@@ -73,7 +73,7 @@ extension TableHead {
     ///
     /// Source: Amazon S3 User Guide, "Granting permissions for Amazon S3 Inventory".
     func takes(_ inventory: InventoryConfiguration, ofBucket bucket: [UInt8], account: [UInt8]) -> Bool {
-        let place = InventoryTable(bucket: bucket, configuration: inventory).place
+        let place = inventory.place(ofBucket: bucket)
         return self.account == account || lets("s3.amazonaws.com", put: place, for: bucket, of: account)
     }
 
@@ -119,4 +119,17 @@ enum ObjectOwnership: String {
     case objectWriter = "ObjectWriter"
 
     init?(_ text: [UInt8]) { self.init(rawValue: String(decoding: text, as: UTF8.self)) }
+}
+
+extension InventoryConfiguration {
+    /// Bytes of a name behind `place`, at most.
+    static let longestName = 48
+
+    /// What the names of all files of this inventory begin with: `lists/photos/daily/`.
+    func place(ofBucket source: [UInt8]) -> [UInt8] {
+        let slash = [UInt8(ascii: "/")]
+        let prefix = targetPrefix
+        let start = prefix.isEmpty || prefix.last == slash[0] ? prefix : prefix + slash
+        return start + source + slash + id + slash
+    }
 }

@@ -69,6 +69,13 @@ extension ObjectHead {
 
 /// What a row of a listing says about an object.
 extension TableRow {
+    /// The upload that an object has its bytes from, if its parts go with it.
+    var upload: [UInt8]? {
+        (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) }.flatMap {
+            $0.whole?.upload ?? $0.body
+        }
+    }
+
     /// What readers of the object get as its ETag, without quotes.
     var visibleETag: [UInt8] {
         let value = try? ObjectRowValue(decoding: value)

@@ -72,16 +72,7 @@ struct InventoryTable {
         ]).encoded
     }
 
-    /// Bytes of a name behind `place`, at most.
-    static let longestName = 48
-
-    /// What the names of all files of this inventory begin with: `lists/photos/daily/`.
-    var place: [UInt8] {
-        let slash = [UInt8(ascii: "/")]
-        let prefix = configuration.targetPrefix
-        let start = prefix.isEmpty || prefix.last == slash[0] ? prefix : prefix + slash
-        return start + bucket + slash + configuration.id + slash
-    }
+    var place: [UInt8] { configuration.place(ofBucket: bucket) }
 
     /// The folder of the manifest: `2026-12-23T01-00Z/`.
     static func folder(_ began: Int64) -> [UInt8] {
