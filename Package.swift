@@ -147,7 +147,7 @@ let package = Package(
             "Orchestration", "Platform/Orchestration",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "CCrypto", logging,
-                .product(name: "Yams", package: "Yams"),
+                nioCore, .product(name: "Yams", package: "Yams"),
             ]),
         target(
             "Metering", "Platform/Metering",

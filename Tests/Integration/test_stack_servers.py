@@ -1,12 +1,16 @@
 """Stacks of networks, load balancers and servers, on a host with OVN and libvirt's test driver."""
 
 import base64
+import email
+import json
 import unittest
+import urllib.parse
 
 import isolation
 from compute_api import SIMULATED_HOST, ComputeAPI
 from mode import full_only
 from network_hosts import EXTERNAL_NETWORK, Hypervisor
+from ringfort import call
 from stack_api import Stack, ref, resource, template
 from test_identity import CloudTestCase
 from test_join import eventually
@@ -63,7 +67,18 @@ class ServerStackTests(unittest.TestCase):
 
     def test_the_example_of_web_servers(self):
         user = {"OS_USERNAME": self.api.name, "OS_PROJECT_NAME": self.api.name, "OS_PASSWORD": "secret"}
-        self.openstack("stack", "create", "-t", EXAMPLES / "web.yaml", "--parameter", "image=guest", "web", **user)
+        self.openstack(
+            "stack",
+            "create",
+            "-t",
+            EXAMPLES / "web.yaml",
+            "--parameter",
+            "image=guest",
+            "--parameter",
+            "busy_percent=100",
+            "web",
+            **user,
+        )
         stack = Stack(self.api, "web").find().wait("CREATE_COMPLETE")
 
         def assert_balanced(count):
@@ -139,6 +154,137 @@ class ServerStackTests(unittest.TestCase):
         )
         stack.delete()
         self.assert_nothing_left()
+
+    def test_software_deployments(self):
+        def document(greeting):
+            config = resource("SoftwareConfig", group="script", config="echo", inputs=[{"name": "a", "default": 1}])
+            server = resource(
+                "Nova::Server", image="guest", flavor="m1.tiny", networks=[], user_data_format="SOFTWARE_CONFIG"
+            )
+            deployment = resource(
+                "SoftwareDeployment",
+                config=ref("config"),
+                server=ref("server"),
+                input_values={"b": greeting, "c": {"get_param": "secret"}},
+                actions=["CREATE", "UPDATE", "DELETE"],
+            )
+            return template(
+                {"config": config, "server": server, "deployment": deployment},
+                {"out": {"get_attr": ["deployment", "deploy_stdout"]}},
+                parameters={"secret": {"type": "string", "hidden": True, "default": "s3cret"}},
+            )
+
+        def poll(suffix=""):
+            return call(url.port, "GET", f"{url.path}?{url.query}{suffix}")
+
+        def run_next(code=0):
+            """What the agent in a guest does."""
+            (new,) = eventually(
+                lambda: [one for one in json.loads(poll().body)["deployments"] if one["id"] not in done],
+                "there is work",
+            )
+            done.add(new["id"])
+            inputs = {one["name"]: one["value"] for one in new["inputs"]}
+            self.assertEqual(
+                post(inputs["deploy_signal_id"], {"deploy_status_code": code, "deploy_stdout": "x" * 20_000}), 200
+            )
+            return [inputs[name] for name in ("deploy_action", "a", "b", "c")]
+
+        stack, done = Stack(self.api).create(document("one"), None), set()
+        server = self.admin.server(eventually(lambda: stack.resources()["server"], "the server exists"))
+        (hook,) = email.message_from_bytes(base64.b64decode(server["OS-EXT-SRV-ATTR:user_data"])).get_payload()
+        settings = json.loads(base64.b64decode(hook.get_payload(decode=True).split(b"echo ")[1].split()[0]))
+        url = urllib.parse.urlsplit(settings["os-collect-config"]["request"]["metadata_url"])
+        self.assertEqual(poll("0").status, 401)
+        self.assertEqual(run_next(), ["CREATE", 1, "one", "s3cret"])
+        self.assertEqual(stack.wait("CREATE_COMPLETE").outputs()["out"], "x" * 20_000)
+        shown = json.dumps(stack.get("/resources/server/metadata"))
+        self.assertEqual(("deploy_action" in shown, "s3cret" in shown), (True, False))
+        stack.update(document("two"), None)
+        self.assertEqual(run_next(code=3)[:3], ["UPDATE", 1, "two"])
+        self.assertIn("deploy_status_code: 3", stack.wait("UPDATE_FAILED").reason)
+        stack.delete(None)
+        self.assertEqual(run_next()[0], "DELETE")
+        stack.wait("DELETE_COMPLETE")
+
+    def test_gateways_policies_volume_types_and_quotas(self):
+        def document(rate, projects):
+            project, zones = self.api.project, {"Fn::GetAZs": ""}
+            forward = {
+                "external_port": 2200,
+                "protocol": "tcp",
+                "internal_port_number": rate,
+                "internal_ip_address": "10.1.0.9",
+            }
+            resources = {
+                **NETWORK,
+                "router": resource("Neutron::Router"),
+                "gateway": resource("Neutron::RouterGateway", router_id=ref("router"), network="public"),
+                "interface": resource("Neutron::RouterInterface", router=ref("router"), subnet=ref("subnet")),
+                "policy": resource("Neutron::QoSPolicy"),
+                "limit": resource("Neutron::QoSBandwidthLimitRule", policy=ref("policy"), max_kbps=rate),
+                "mark": resource("Neutron::QoSDscpMarkingRule", policy=ref("policy"), dscp_mark=10),
+                "port": resource(
+                    "Neutron::Port",
+                    network=ref("net"),
+                    qos_policy=ref("policy"),
+                    fixed_ips=[{"ip_address": "10.1.0.9"}],
+                ),
+                "address": resource("Neutron::FloatingIP", floating_network="public"),
+                "forward": resource(
+                    "Neutron::FloatingIPPortForward", floating_ip=ref("address"), internal_port=ref("port"), **forward
+                ),
+                "scope": resource("Neutron::AddressScope"),
+                "share": resource(
+                    "Neutron::RBACPolicy",
+                    object_type="network",
+                    object_id=ref("net"),
+                    action="access_as_shared",
+                    target_tenant=project,
+                ),
+                "type": resource(
+                    "Cinder::VolumeType", name="own", is_public=False, projects=projects, metadata={f"k{rate}": 1}
+                ),
+                "nova": resource("Nova::Quota", project=project, cores=rate),
+                "cinder": resource("Cinder::Quota", project=project, volumes=rate),
+                "neutron": resource("Neutron::Quota", project=project, port=rate),
+            }
+            return template(resources, {"zones": zones}, heat_template_version="2013-05-23")
+
+        def quotas():
+            return [
+                self.admin("GET", f"os-quota-sets/{self.api.project}")["quota_set"]["cores"],
+                self.admin("GET", f"/volume/v3/os-quota-sets/{self.api.project}")["quota_set"]["volumes"],
+                self.admin("GET", f"/networking/v2.0/quotas/{self.api.project}")["quota"]["port"],
+            ]
+
+        def neutron(path):
+            (value, *_) = self.admin("GET", f"/networking/v2.0/{path}").values()
+            return value
+
+        defaults, stack = quotas(), Stack(self.admin).create(document(77, [self.api.project]))
+        ids = stack.resources()
+        volume_type = f"/volume/v3/types/{ids['type']}"
+        self.assertEqual((stack.outputs()["zones"], quotas()), (["nova"], [77] * 3))
+        self.assertEqual(
+            [self.api.status("GET", path) for path in (volume_type, f"/networking/v2.0/networks/{ids['net']}")],
+            [200, 200],
+        )
+        self.assertEqual(stack.update(document(88, [])).act("check", "CHECK_COMPLETE").resources(), ids)
+        self.assertEqual((quotas(), self.api.status("GET", volume_type)), ([88] * 3, 404))
+        self.assertEqual(self.admin("GET", volume_type)["volume_type"]["extra_specs"], {"k88": "1"})
+        self.assertCountEqual(
+            [one.get("max_kbps") or one["dscp_mark"] for one in neutron(f"qos/policies/{ids['policy']}")["rules"]],
+            [88, 10],
+        )
+        self.assertEqual(
+            [one["internal_port"] for one in neutron(f"floatingips/{ids['address']}/port_forwardings")], [88]
+        )
+        stack.delete()
+        self.assertEqual(
+            [neutron(path) for path in ("qos/policies", "address-scopes", f"routers?id={ids['router']}")], [[]] * 3
+        )
+        self.assertEqual((quotas(), self.admin.status("GET", volume_type)), (defaults, 404))
 
     @full_only
     def test_a_server_that_fails_leaves_no_port(self):

@@ -205,6 +205,6 @@ class RefusalTests(StackTestCase):
             with self.subTest(expected):
                 self.assertIn(expected, stack.refusal(document, files={"self.yaml": json.dumps(one("self.yaml"))}))
         self.assertIn("not defined in template", stack.refusal(template(), parameters={"p": 1}))
-        self.assertIn("template_url is not supported", stack.refusal(None, template_url="http://127.0.0.1:1/"))
+        self.assertIn("http or https", stack.refusal(None, template_url="file:///template.yaml"))
         self.assertIn("Invalid stack name", Stack(self.api, "a/b").refusal(template()))
         self.assertEqual([self.store.count("stacks", "stack"), self.store.count("identity", "trust")], [0, 0])

@@ -1,7 +1,9 @@
 """The life cycle of stacks, with the resource types that need no compute or network host."""
 
+import contextlib
 import json
 import pathlib
+import sqlite3
 import urllib.parse
 
 from mode import full_only
@@ -104,6 +106,58 @@ class LifeCycleTests(StackTestCase):
         stack.update(document(volume, True), "ROLLBACK_COMPLETE", disable_rollback=False)
         self.assertEqual((volumes(), stack.resources()["volume"]), ([volume], volume))
         self.assertEqual(stack.get("/template")["resources"]["last"]["properties"], {"fail": False})
+
+    def test_nested_stacks_keep_their_old_resources_until_the_whole_update_has_succeeded(self):
+        source, other = (self.api.make("volume", size=1) for _ in range(2))
+        inner = template(
+            {"volume": resource("Cinder::Volume", name="nested", size=1, source_volid={"get_param": "source"})},
+            parameters={"source": {"type": "string"}},
+        )
+
+        def document(source, count=2, fail=False):
+            member = {"type": "inner.yaml", "properties": {"source": source}}
+            group = resource("ResourceGroup", count=count, resource_def=member)
+            return template({"group": group, "last": resource("TestResource", "group", fail=fail)})
+
+        def volumes():
+            return {one["id"] for one in self.api("GET", "volumes?name=nested")["volumes"]}
+
+        options = {"files": {"inner.yaml": json.dumps(inner)}, "disable_rollback": False}
+        stack = self.create(document(source), **options)
+        before = volumes()
+        # One member's volume is replaced, and the other member is removed.
+        stack.update(document(other, count=1, fail=True), "ROLLBACK_COMPLETE", **options)
+        self.assertEqual(volumes(), before)
+        stack.update(document(other, count=1), **options)
+        self.assertEqual((len(volumes()), volumes() & before), (1, set()))
+        stack.update(document(source, fail=True), "UPDATE_FAILED", **{**options, "disable_rollback": True}).delete()
+        self.assertEqual(volumes(), set())
+
+    def test_a_rollback_returns_the_members_that_a_scaling_group_has_lost(self):
+        def document(size, fail):
+            group = resource(
+                "AutoScalingGroup", min_size=size, max_size=size, resource={"type": "OS::Heat::RandomString"}
+            )
+            last = resource("TestResource", "g", fail=fail)
+            return template({"g": group, "last": last}, {"refs": {"get_attr": ["g", "refs"]}})
+
+        stack = self.create(document(3, False))
+        before = stack.outputs()
+        self.assertEqual(stack.update(document(1, True), "ROLLBACK_COMPLETE", disable_rollback=False).outputs(), before)
+
+    def test_an_update_that_has_begun_to_delete_is_not_rolled_back(self):
+        def document(source):
+            return template({name: resource("Cinder::Volume", size=1, source_volid=source) for name in "ab"})
+
+        stack = self.create(document(None))
+        old = stack.resources()
+        snapshot = self.api.make("snapshot", volume_id=old["a"])
+        new = stack.update(
+            document(self.api.make("volume", size=1)), "UPDATE_FAILED", disable_rollback=False
+        ).resources()
+        self.api.delete("snapshot", snapshot)
+        self.assertEqual(stack.update().resources(), new)
+        self.assertEqual([self.api.status("GET", f"volumes/{one}") for one in old.values()], [404, 404])
 
     def test_a_waiting_stack_can_be_cancelled_updated_or_deleted(self):
         inner = template({"stuck": resource("TestResource", wait_secs=-1)})
@@ -372,6 +426,23 @@ class CrashTests(StackTestCase):
         kill_at(volumes)
         stack.delete()
         self.assertEqual(volumes(), [])
+
+    def test_the_trust_of_a_request_that_fails_is_deleted_after_a_restart(self):
+        def change(script):
+            with contextlib.closing(sqlite3.connect(self.store.data / "cloud/stacks.db", timeout=60)) as database:
+                database.executescript(script)
+
+        def trusts():
+            return self.store.count("identity", "trust")
+
+        eventually(lambda: trusts() == 0, "earlier stacks have given their trusts back")
+        change("CREATE TRIGGER broken BEFORE INSERT ON stack BEGIN SELECT RAISE(ABORT, 'broken'); END")
+        Stack(self.api).refusal(template(), 500)
+        self.store.kill()
+        self.assertEqual(trusts(), 1)
+        change("DROP TRIGGER broken; UPDATE loose_trust SET due_at = 0")
+        self.store.start()
+        eventually(lambda: trusts() == 0, "the trust is deleted")
 
 
 @full_only

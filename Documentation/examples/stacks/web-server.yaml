@@ -7,13 +7,10 @@ parameters:
   subnet: {type: string}
   security_group: {type: string}
   pool: {type: string}
+  script: {type: string}
+  group: {type: string}
 
 resources:
-  config:
-    type: OS::Heat::CloudConfig
-    properties:
-      cloud_config:
-        packages: [nginx]
   server:
     type: OS::Nova::Server
     properties:
@@ -22,7 +19,8 @@ resources:
       networks: [{subnet: {get_param: subnet}}]
       security_groups: [{get_param: security_group}]
       user_data_format: RAW
-      user_data: {get_resource: config}
+      user_data: {get_param: script}
+      metadata: {metering.server_group: {get_param: group}}
   member:
     type: OS::Octavia::PoolMember
     properties:

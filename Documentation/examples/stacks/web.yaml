@@ -1,5 +1,5 @@
 heat_template_version: 2021-04-16
-description: A network, a load balancer and a group of web servers that a signal enlarges.
+description: A network, a load balancer and a group of web servers that grows under load.
 
 parameters:
   image:
@@ -12,6 +12,18 @@ parameters:
   external_network:
     type: string
     default: public
+  min_size: {type: number, default: 2}
+  max_size: {type: number, default: 5}
+  script:
+    description: What a new server runs first.
+    type: string
+    default: |
+      #!/bin/sh
+      apt-get update && apt-get install -y nginx
+  busy_percent:
+    description: The mean CPU use, over two minutes, above which a server is added.
+    type: number
+    default: 80
 
 resources:
   network:
@@ -61,8 +73,8 @@ resources:
   servers:
     type: OS::Heat::AutoScalingGroup
     properties:
-      min_size: 2
-      max_size: 5
+      min_size: {get_param: min_size}
+      max_size: {get_param: max_size}
       resource:
         type: web-server.yaml
         properties:
@@ -71,6 +83,8 @@ resources:
           subnet: {get_resource: subnet}
           security_group: {get_resource: firewall}
           pool: {get_resource: pool}
+          script: {get_param: script}
+          group: {get_param: OS::stack_id}
   scale_out:
     type: OS::Heat::ScalingPolicy
     properties:
@@ -78,6 +92,20 @@ resources:
       adjustment_type: change_in_capacity
       scaling_adjustment: 1
       cooldown: 60
+  busy:
+    type: OS::Aodh::GnocchiAggregationByResourcesAlarm
+    properties:
+      metric: cpu_util
+      resource_type: instance
+      query:
+        str_replace:
+          template: '{"=": {"server_group": "STACK"}}'
+          params: {STACK: {get_param: OS::stack_id}}
+      granularity: 60
+      evaluation_periods: 2
+      comparison_operator: gt
+      threshold: {get_param: busy_percent}
+      alarm_actions: [{get_attr: [scale_out, alarm_url]}]
 
 outputs:
   url:

@@ -14,13 +14,17 @@ final class OrchestrationAssembly: ServiceAssembly {
     let catalog = [CatalogEntry(type: "orchestration", name: "heat", path: "/orchestration/v1/%(project_id)s")]
     let tasks: [PeriodicTask]
     private let orchestration: OrchestrationService
+    private let pages: ServicePages
     private let requests = WorkerPool(named: "orchestration", threads: 4)
 
     init(_ context: ServiceContext) throws {
+        pages = context.proxy.pages()
         let configuration = OrchestrationConfiguration(
-            database: context.database(Self.database), nodeID: context.nodeID, version: Ringfort.version,
+            database: context.database(Self.database), nodeID: context.nodeID, host: context.address,
+            version: Ringfort.version,
             clusterKey: try context.directory.open().accessKey, caller: context.caller, trustToken: context.trustToken,
-            service: { context.service($0) }, objectStore: { try Self.callStore($0, $1, $2, context) })
+            service: { context.service($0) }, objectStore: { try Self.callStore($0, $1, $2, context) },
+            pages: pages, publish: context.events.publish)
         orchestration = try OrchestrationService(configuration, logger: context.logger)
         do {
             try requests.start()
@@ -40,6 +44,7 @@ final class OrchestrationAssembly: ServiceAssembly {
     }
 
     func close() {
+        pages.close()
         for task in tasks { task.stop() }
         requests.close()
         orchestration.close()

@@ -187,7 +187,12 @@ struct Trusts: Sendable {
             throw Fault.invalid("remaining_uses is a number above 0, or null")
         }
         var expires = try expiry(wanted[nonEmpty: "expires_at"])
-        let id = try Resources.makeID()
+        // A service chooses the id, so that it can record it first.
+        let chosen = call.isByService ? wanted["id"]?.string : nil
+        guard chosen.map({ $0.utf8.count == 32 && $0.allSatisfy(\.isHexDigit) }) ?? true else {
+            throw Fault.invalid("id must be 32 hexadecimal digits")
+        }
+        let id = try chosen ?? Resources.makeID()
         return try database.write { rows in
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(trustee)]) != nil else {
                 throw Fault.missing("user", trustee)

@@ -1,5 +1,5 @@
 package import Cryptography
-import JSON
+package import JSON
 package import Logging
 package import PlatformKit
 import SQL
@@ -11,7 +11,7 @@ package struct OrchestrationConfiguration: Sendable {
     package typealias ObjectStore =
         @Sendable (_ method: String, _ path: String, _ headers: [String: String]) throws -> StoreResponse
 
-    let database, nodeID, version: String
+    let database, nodeID, host, version: String
     let clusterKey: ClusterKey
     let caller: @Sendable (_ token: String) throws -> Caller?
     /// Issues a token with the rights of a trust; `nil` if the trust is gone.
@@ -19,14 +19,19 @@ package struct OrchestrationConfiguration: Sendable {
     /// Another service by name; `nil` if it is not running.
     let service: @Sendable (_ name: String) -> LocalService?
     let objectStore: ObjectStore
+    /// Downloads under the address rules for users' URLs.
+    let pages: any WebPages
+    /// Sends a notification; false if it is to be offered again later.
+    let publish: @Sendable (JSONValue) -> Bool
 
     package init(
-        database: String, nodeID: String, version: String, clusterKey: ClusterKey,
+        database: String, nodeID: String, host: String, version: String, clusterKey: ClusterKey,
         caller: @escaping @Sendable (String) throws -> Caller?,
         trustToken: @escaping @Sendable (String) throws -> String?,
         service: @escaping @Sendable (String) -> LocalService?,
-        objectStore: @escaping ObjectStore
+        objectStore: @escaping ObjectStore, pages: any WebPages, publish: @escaping @Sendable (JSONValue) -> Bool
     ) {
+        (self.host, self.pages, self.publish) = (host, pages, publish)
         (self.database, self.nodeID, self.version, self.clusterKey) = (database, nodeID, version, clusterKey)
         (self.caller, self.trustToken, self.service, self.objectStore) = (caller, trustToken, service, objectStore)
     }
@@ -64,20 +69,22 @@ package final class OrchestrationService: Sendable {
     /// Starts the background work. The caller stops the tasks before it closes the service, also if this throws.
     package func startTasks() throws -> [PeriodicTask] {
         try engine.start()
-        let resumer = try PeriodicTask("stack-operations", everySeconds: 2, logger: engine.logger) { [engine] _ in
-            try engine.resumeOperations()
-        }
+        let tasks: [(name: String, seconds: UInt64, run: @Sendable (Engine) throws -> Void)] = [
+            ("stack-operations", 2, { try $0.resumeOperations() }), ("stack-sweeper", 600, { try $0.sweep() }),
+            ("stack-events", 1, { try $0.deliverEvents() }),
+        ]
+        var started: [PeriodicTask] = []
         do {
-            return [
-                resumer,
-                try PeriodicTask("stack-sweeper", everySeconds: 600, logger: engine.logger) { [engine] _ in
-                    try engine.sweep()
-                },
-            ]
+            for (name, seconds, run) in tasks {
+                started.append(
+                    try PeriodicTask(name, everySeconds: seconds, logger: engine.logger) { [engine] _ in try run(engine)
+                    })
+            }
         } catch {
-            resumer.stop()
+            for task in started { task.stop() }
             throw error
         }
+        return started
     }
 
     /// Operations that are in progress go on after the next start, or on another node.

@@ -41,5 +41,13 @@ enum Schema {
             resource_id TEXT NOT NULL REFERENCES resource (id) ON DELETE CASCADE, id TEXT NOT NULL,
             sealed TEXT NOT NULL, created_at INTEGER NOT NULL, PRIMARY KEY (resource_id, id));
         """,
+        Outbox.migration,
+        """
+        ALTER TABLE stack ADD COLUMN cleanup TEXT;
+        CREATE INDEX resource_by_physical_id ON resource (physical_id);
+        CREATE INDEX stack_by_trust ON stack (trust_id);
+        -- Trusts that may exist although no stack uses them.
+        CREATE TABLE loose_trust (id TEXT PRIMARY KEY, due_at INTEGER NOT NULL);
+        """,
     ]
 }

@@ -37,7 +37,17 @@ struct ResourceHandlers {
 
     func metadata(_ call: Call) throws -> Reply {
         let resource = try find(call)
-        return Reply(200, ["metadata": resource.context.secrets.masking(.object(resource.metadata.entries))])
+        var metadata = resource.context.secrets.masking(.object(resource.metadata.entries))
+        if resource.row.kind == Server.type.name, resource["user_data_format"] == "SOFTWARE_CONFIG" {
+            metadata[given: "deployments"] = try Deployment.list(for: resource.row.id, isMasked: true, store)
+        }
+        return Reply(200, ["metadata": metadata])
+    }
+
+    /// What the agent in a server polls, with the signature from its user data.
+    func deployments(_ call: Call) throws -> Reply {
+        try checkSignature(call, prefix: "deployments ")
+        return Reply(200, ["deployments": try Deployment.list(for: call["id"], isMasked: false, store)])
     }
 
     /// The next update replaces a resource that is marked.
@@ -89,16 +99,21 @@ struct ResourceHandlers {
         return Reply(200)
     }
 
-    /// A signal from a server or an alarm, which has the resource's signature instead of a token.
-    func signedSignal(_ call: Call) throws -> Reply {
+    private func checkSignature(_ call: Call, prefix: String = "") throws {
         let given = Array((call.query("signature") ?? call.header("x-auth-token") ?? "").utf8)
-        let expected = Array(store.signature(of: call["id"]).utf8)
+        let expected = Array(store.signature(of: prefix + call["id"]).utf8)
         guard UUIDText.isOne(call["id"]),
             given.withUnsafeBytes({ given in expected.withUnsafeBytes { equalInConstantTime(given, $0) } })
         else {
             throw Fault.unauthorized
         }
-        guard let row = try store.database.read({ try Resource.Row.find(call["id"], in: $0) }), row.isCurrent,
+    }
+
+    /// A signal from a server or an alarm, which has the resource's signature instead of a token.
+    func signedSignal(_ call: Call) throws -> Reply {
+        try checkSignature(call)
+        guard let row = try store.database.read({ try Resource.Row.find(call["id"], in: $0) }),
+            row.isCurrent || row.action == .delete,
             let stack = try store.database.read({ try Stack.find(row.stackID, in: $0) })
         else { throw Fault.notFound("Resource", call["id"]) }
         let session = Session(engine, .stack(rootID: stack.rootID), requestID: call.id)
@@ -109,10 +124,10 @@ struct ResourceHandlers {
         guard let handle = resource.type.signal else {
             throw Fault.unsupported("Sending a signal to \(resource.row.typeName)")
         }
-        guard resource.row.physicalID != nil, resource.row.action != .delete else {
+        guard resource.row.physicalID != nil, resource.row.action != .delete || resource.type.takesResults else {
             throw Fault.unsupported("A signal in the state \(resource.row.state)")
         }
-        guard try body.size() <= Limits.signalBytes else {
+        guard try body.size() <= Limits.signalBytes || resource.type.takesResults else {
             throw Fault(413, "A signal has at most \(Limits.signalBytes) bytes.")
         }
         let secrets = resource.context.secrets

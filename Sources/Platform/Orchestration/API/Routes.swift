@@ -14,7 +14,11 @@ struct Routes {
             ]
             return Reply(300, ["versions": [version]])
         }
-        return [versions, Route("POST", "/signals/{id}", .open, resources.signedSignal)]
+        let signed = [
+            Route("POST", "/signals/{id}", .open, resources.signedSignal),
+            Route("GET", "/deployments/{id}", .open, resources.deployments),
+        ]
+        return [versions] + signed
             + inProject.map { route in
                 route.prefixed("/v1/{project}") { call in
                     guard call["project"] == call.caller?.project?.id else {

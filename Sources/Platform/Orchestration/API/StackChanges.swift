@@ -72,6 +72,9 @@ struct StackChanges {
                 guard stack.status == .inProgress, cancellable.contains(stack.action) else {
                     throw Fault.unsupported("Cancelling a stack in the state \(stack.state)")
                 }
+                guard stack.cleanup == nil || cancellations[names[0]] == .stop else {
+                    throw Fault.unsupported("Rolling back an update that is deleting the old resources")
+                }
                 stack.cancellation = cancellations[names[0]]
                 return try stack.update(in: rows)
             }
@@ -113,32 +116,23 @@ struct StackChanges {
     ) throws {
         let keepsTrust =
             known.projectID != call["project"] && (try? Session(engine, .stack(rootID: known.id)).caller()) != nil
-        let trust = try keepsTrust || !renewsTrust ? nil : makeTrust(call)
+        let trusts = Trusts(engine: engine)
+        let trust = try keepsTrust || !renewsTrust ? nil : trusts.make(for: call)
         do {
             let replaced = try store.database.write { rows -> String? in
                 var stack = try Stack.find(known.id, in: rows) ?? known
                 guard stack.deletedAt == nil else { throw Fault.notFound("Stack", stack.name) }
                 let old = stack.trustID
-                stack.trustID = trust ?? old
+                if let trust { try trusts.install(trust, in: &stack, rows) }
                 try start(&stack, rows)
                 return trust == nil ? nil : old
             }
             engine.wake(known.id)
-            if let replaced { try? engine.deleteTrust(replaced) }
+            // The sweeper repeats a release that fails.
+            if let replaced { try? trusts.release(replaced) }
         } catch let fault as Fault {
-            if let trust { try? engine.deleteTrust(trust) }
+            if let trust { try? trusts.release(trust) }
             throw fault
         }
-    }
-
-    /// The caller is also the trustee, so no service account exists whose password would unlock the trust.
-    private func makeTrust(_ call: Call) throws -> String? {
-        let user = JSONValue(call.caller?.user.id)
-        let trust: JSONValue = [
-            "trustor_user_id": user, "trustee_user_id": user, "project_id": .string(call["project"]),
-            "impersonation": true,
-            "roles": .array((call.caller?.roles ?? []).map { ["name": .string($0)] }),
-        ]
-        return try engine.session(for: call).send("POST", .trusts, body: ["trust": trust])["trust"]?["id"]?.string
     }
 }

@@ -17,8 +17,8 @@ struct StackRequest {
         _ call: Call, _ session: Session, updating existing: Stack? = nil, isPatch: Bool = false,
         isValidation: Bool = false
     ) throws {
-        let body = call.body
-        for key in ["template_url", "files_container", "adopt_stack_data"] where body[given: key] != .none {
+        var body = call.body
+        for key in ["files_container", "adopt_stack_data"] where body[given: key] != .none {
             throw Fault.unsupported(key)
         }
         guard body["converge"] != true else { throw Fault.unsupported("converge") }
@@ -36,6 +36,10 @@ struct StackRequest {
                 baseURL: call.base)
         let old = try existing.map { stack in
             try session.store.database.read { try session.store.definition(of: stack.id, in: $0) }
+        }
+        // As in Heat, a template in the request takes precedence.
+        if body[given: "template"] == .none, let url = body[given: "template_url"] {
+            body[given: "template"] = .string(try session.engine.downloads.text(at: url.requiredString("template_url")))
         }
         var definition = try Self.definition(body, over: isPatch ? old : nil)
         // Resources that still hold an earlier hidden value must not reveal it.

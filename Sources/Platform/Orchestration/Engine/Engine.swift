@@ -27,6 +27,7 @@ final class Engine: Sendable {
     let configuration: OrchestrationConfiguration
     let store: Store
     let logger: Logger
+    let downloads: TemplateDownloads
     private let leases: Leases
     private let callers = WorkerPool(named: "stack resource", threads: callerCount)
     private let state = Mutex(State())
@@ -34,7 +35,8 @@ final class Engine: Sendable {
 
     init(_ configuration: OrchestrationConfiguration, logger: Logger) throws {
         (self.configuration, self.logger) = (configuration, logger)
-        store = try Store(path: configuration.database, key: configuration.clusterKey)
+        store = try Store(path: configuration.database, key: configuration.clusterKey, host: configuration.host)
+        downloads = TemplateDownloads(pages: configuration.pages)
         leases = try Leases(database: store.database, node: configuration.nodeID)
     }
 
@@ -73,13 +75,9 @@ final class Engine: Sendable {
         for id in rows.compactMap({ $0.text("id") }) where state.withLock({ $0.entries[id] == nil }) { wake(id) }
     }
 
-    /// Gives back the trusts of deleted stacks, and forgets stacks that were deleted long ago.
+    /// Gives back unused trusts, and forgets stacks that were deleted long ago.
     func sweep() throws {
-        for stack in try store.database.read({
-            try Stack.all(where: "deleted_at IS NOT NULL AND trust_id IS NOT NULL", in: $0)
-        }) {
-            try releaseTrust(of: stack)
-        }
+        try Trusts(engine: self).sweep()
         let (condition, limit) = (
             "deleted_at < ?", [SQLValue.integer(Int64(now - Limits.retention * microsecondsPerSecond))]
         )
@@ -87,14 +85,8 @@ final class Engine: Sendable {
         try store.database.write { try $0.run("DELETE FROM stack WHERE \(condition)", limit) }
     }
 
-    func releaseTrust(of deleted: Stack) throws {
-        guard let trust = deleted.trustID else { return }
-        try deleteTrust(trust)
-        try store.database.write { try $0.run("UPDATE stack SET trust_id = NULL WHERE id = ?", [.text(deleted.id)]) }
-    }
-
-    func deleteTrust(_ id: String) throws {
-        try Session(self, .caller(.service("orchestration", in: "service"))).sendUnlessGone("DELETE", .trusts, [id])
+    func deliverEvents() throws {
+        try Outbox.deliver(from: store.database, leases: leases, publish: configuration.publish)
     }
 
     /// Calls `work` for each resource, several at a time, and waits for all.

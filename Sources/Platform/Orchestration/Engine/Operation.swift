@@ -40,7 +40,7 @@ final class Operation: @unchecked Sendable {
     private let engine: Engine
     private var steps: Steps?
     private var generation = 0
-    private var phases: [() -> [Job]] = []
+    private var phases: [() throws -> [Job]] = []
     /// Nodes that may start, those that have started, and all that are not done.
     private var ready: ArraySlice<Node> = []
     private var active: [Node] = []
@@ -66,7 +66,7 @@ final class Operation: @unchecked Sendable {
         if now - stack.startedAt > (stack.timeoutMinutes ?? Limits.defaultTimeoutMinutes) * 60 * microsecondsPerSecond {
             return try finish(stack, failure: "Stack \(stack.action.rawValue) timed out")
         }
-        while unfinished.isEmpty, failure == nil, !phases.isEmpty { enqueue(phases.removeFirst()()) }
+        while unfinished.isEmpty, failure == nil, !phases.isEmpty { enqueue(try phases.removeFirst()()) }
         for node in active where node.dueAt > 0 && woken.contains(node.name) && node.delay > 0 { node.dueAt = 0 }
         try round(steps)
         // A check looks at every resource. Anything else stops at the first failure.
@@ -205,28 +205,28 @@ final class Operation: @unchecked Sendable {
     private func finish(_ stack: Stack, failure: String?) throws -> Int? {
         let store = engine.store
         if let failure { steps?.abort("\(stack.action.rawValue) aborted: \(failure.prefix(200))") }
+        let defersCleanup = try failure == nil && stack.cleanup == .deferred && steps?.leftovers().isEmpty == false
         let ended = try store.database.write { rows -> Stack? in
             try lease.check(in: rows)
             guard var stack = try Stack.find(stackID, in: rows), stack.generation == generation else { return nil }
             try steps?.writeChanges(in: rows)
             let changesDefinition = [.create, .update].contains(stack.action)
             guard let failure else {
-                if changesDefinition {
-                    try rows.run("UPDATE definition SET last_good = sealed WHERE stack_id = ?", [.text(stackID)])
-                }
+                if changesDefinition, stack.cleanup == nil { try store.accept(stack, in: rows) }
+                if !defersCleanup { stack.cleanup = nil }
                 if stack.action == .delete { stack.deletedAt = now }
                 try store.set(&stack, .complete, "Stack \(stack.action.rawValue) completed successfully", in: rows)
                 return stack
             }
             try store.cancelNested(in: stack, rows)
             try store.set(&stack, .failed, failure, in: rows)
-            if changesDefinition, stack.cancellation.map({ $0 == .rollBack }) ?? stack.rollsBack {
+            if changesDefinition, stack.cleanup == nil, stack.cancellation.map({ $0 == .rollBack }) ?? stack.rollsBack {
                 try store.begin(.rollback, on: &stack, in: rows)
             }
             return stack
         }
         if let parent = ended?.parentID { engine.wake(parent, resource: ended?.parentResource ?? "") }
-        if let ended, ended.deletedAt != nil { try engine.releaseTrust(of: ended) }
+        if ended?.deletedAt != nil, let trust = ended?.trustID { try Trusts(engine: engine).release(trust) }
         return nil
     }
 }

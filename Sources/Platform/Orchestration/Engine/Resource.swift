@@ -47,6 +47,8 @@ final class Resource: @unchecked Sendable {
     var changed: Set<String> = []
     /// True between recording the intent to create it and the first request.
     var isUnattempted = false
+    /// Whether its nested stack has deferred a cleanup.
+    var awaitsCleanup = false
     private var nested: Scope?
     private var shown: JSONValue?
 

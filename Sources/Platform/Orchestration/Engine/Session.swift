@@ -73,9 +73,11 @@ final class Session: Sendable {
         guard let service = engine.configuration.service(collection.service) else {
             throw Fault(503, "The \(collection.service) service is not running.")
         }
+        // The image service takes a patch without its media type only from a service, which grants nothing else there.
+        let isImagePatch = method == "PATCH" && collection.service == APICollection.images.service
         return try service.send(
             method, collection.path + path, query: query, version: Self.versions[collection.service], body: body,
-            as: caller(), requestID: requestID, isByService: false
+            as: caller(), requestID: requestID, isByService: isImagePatch
         ).body ?? .null
     }
 

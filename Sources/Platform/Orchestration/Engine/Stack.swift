@@ -23,6 +23,14 @@ struct Stack: Record {
     /// A request to end the current operation early.
     enum Cancellation: String, StoredValue { case stop, rollBack }
 
+    /// The last phase of an update, which deletes the resources that were replaced or removed.
+    enum Cleanup: String, StoredValue {
+        /// A nested stack keeps them until its parent cleans up, so that a rollback can return to them.
+        case deferred
+        /// The update has succeeded, and can no longer be rolled back.
+        case started
+    }
+
     let id, name, projectID, rootID: String
     var parentID, parentResource: String?
     var depth = 0
@@ -44,6 +52,7 @@ struct Stack: Record {
     /// The parent's operation that started the latest one here.
     var parentGeneration = 0
     var cancellation: Cancellation?
+    var cleanup: Cleanup?
     var startedAt = now
     var createdAt = now
     var updatedAt, deletedAt: Int?
@@ -54,6 +63,18 @@ struct Stack: Record {
         [("OS::stack_id", id), ("OS::stack_name", name), ("OS::project_id", projectID)].map {
             JSONMember($0.0, .string($0.1))
         }
+    }
+
+    /// Its present state as Heat announces it.
+    var notification: Event {
+        let step = status == .inProgress ? "start" : status == .complete ? "end" : "error"
+        let payload: JSONValue = [
+            "tenant_id": .string(projectID), "username": .string(owner), "stack_identity": .string(id),
+            "stack_name": .string(name), "state": .string(state), "state_reason": .string(reason),
+            "create_at": .time(createdAt), "updated_at": .time(updatedAt),
+            "tags": JSONValue(strings: tags.split(separator: ",").map(String.init)),
+        ]
+        return Event("orchestration.stack.\(action.rawValue.lowercased()).\(step)", payload, isError: status == .failed)
     }
 
     func url(base: String) -> String { "\(base)/v1/\(projectID)/stacks/\(RequestTarget.encoded(name))/\(id)" }
@@ -88,6 +109,10 @@ struct StackContext: Sendable {
     let session: Session
 
     var store: Store { session.store }
+
+    func isRollingBack() throws -> Bool {
+        try store.database.read { try Stack.find(stack.rootID, in: $0)?.action == .rollback }
+    }
 
     /// Completes the definition of the stack that a resource owns, and binds its parameters.
     func nestedScope(_ given: Definition, for resource: Desired, stack: Stack? = nil, allowingMissing: Bool = false)

@@ -58,14 +58,18 @@ final class Steps {
     }
 
     /// Each phase starts when the one before it is done.
-    var phases: [() -> [Job]] {
+    var phases: [() throws -> [Job]] {
         guard [.suspend, .resume, .check].contains(stack.action) else {
             let wanted = { [self] in
                 (plan?.entries ?? []).map { entry in
                     Job(name: entry.name, requires: Array(entry.requires)) { try self.converge(entry) }
                 }
             }
-            return [wanted, leftovers]
+            switch stack.cleanup {
+            case .deferred: return [wanted]
+            case .started: return [leftovers]
+            case nil: return [wanted, startCleanup]
+            }
         }
         let jobs = scope.resources.values.filter { $0.row.physicalID != nil }.map { resource in
             let requires = stack.action == .check ? [] : resource.row.requires.strings
@@ -76,13 +80,39 @@ final class Steps {
         return [{ jobs }]
     }
 
-    private func leftovers() -> [Job] {
-        let wanted = Set(plan?.entries.map(\.name) ?? [])
-        return all.values.joined().filter { !$0.row.isCurrent || !wanted.contains($0.row.name) }.map { resource in
-            Job(name: resource.row.name, requires: resource.row.requires.strings, isReversed: true) { [self] in
-                try delete(resource)
+    /// Deletes the resources that are replaced or no longer wanted, here and in nested stacks.
+    func leftovers() throws -> [Job] {
+        let nested = try store.database.read {
+            try Stack.all(where: "parent_id = ? AND cleanup IS NOT NULL", [.text(stack.id)], in: $0)
+        }
+        let unclean = Set(nested.map(\.id))
+        return all.values.joined().compactMap { resource in
+            let isWanted = resource.row.isCurrent && entries[resource.row.name] != nil
+            guard !isWanted || unclean.contains(resource.id) else { return nil }
+            return Job(name: resource.row.name, requires: resource.row.requires.strings, isReversed: true) { [self] in
+                try isWanted ? cleanUp(below: resource) : delete(resource)
             }
         }
+    }
+
+    private func startCleanup() throws -> [Job] {
+        let jobs = try leftovers()
+        guard !jobs.isEmpty, [.create, .update].contains(stack.action) else { return jobs }
+        try store.database.write { rows in
+            var current = try unsuperseded(in: rows)
+            current.cleanup = .started
+            try current.update(in: rows)
+            try store.accept(current, in: rows)
+        }
+        return jobs
+    }
+
+    /// The stack's latest record. Interrupts an operation that has just been cancelled or superseded.
+    private func unsuperseded(in rows: SQLConnection) throws -> Stack {
+        guard let current = try Stack.find(stack.id, in: rows), current.generation == stack.generation,
+            current.cancellation == nil
+        else { throw Lease.Lost() }
+        return current
     }
 
     // MARK: Decisions
@@ -152,6 +182,22 @@ final class Steps {
             return .done
         }
         return try isPaused(resource, at: "pre-delete") ? .wait : start(.delete, resource)
+    }
+
+    private func cleanUp(below resource: Resource) throws -> Step {
+        guard let child = try store.database.read({ try Stack.find(resource.id, in: $0) }), child.cleanup != nil else {
+            dropOldRequirements(of: resource)
+            return .done
+        }
+        guard child.status != .failed else { throw Fault.conflict(child.reason) }
+        guard child.status == .complete else { return .wait }
+        try store.database.write { rows in
+            _ = try unsuperseded(in: rows)
+            guard var child = try Stack.find(child.id, in: rows), child.cleanup == .deferred else { return }
+            try store.begin(.update, on: &child, cleanup: .started, in: rows)
+        }
+        scope.session.engine.wake(child.id)
+        return .wait
     }
 
     private func act(on resource: Resource) throws -> Step {
@@ -276,13 +322,19 @@ final class Steps {
     }
 
     func complete(_ resource: Resource) {
-        let (action, name) = (resource.row.action, resource.row.name)
+        let action = resource.row.action
         if action == .create || action == .update { resource.changed = [] }
-        if action == .update, let entry = entries[name] { resource.row.requires = JSONValue(strings: entry.sorted()) }
+        if action == .update, !resource.awaitsCleanup { dropOldRequirements(of: resource) }
         set(
             resource, .complete,
             action == .delete && resource.row.deletionPolicy == .retain ? "retained" : "state changed")
         if action == .delete { remove(resource) }
+    }
+
+    private func dropOldRequirements(of resource: Resource) {
+        guard let requires = entries[resource.row.name] else { return }
+        resource.row.requires = JSONValue(strings: requires.sorted())
+        unsaved[resource.row.id] = resource
     }
 
     private lazy var entries = Dictionary((plan?.entries ?? []).map { ($0.name, $0.requires) }) { $1 }

@@ -20,12 +20,14 @@ final class Store: Sendable {
     private static let maxLibraries = 16
 
     let database: Database
+    private let publisher: String
     private let box: SealedBox
     private let signer: MessageAuthenticator
     /// By the id and generation of the root stack.
     private let libraries = Mutex<[String: Library]>([:])
 
-    init(path: String, key: ClusterKey) throws {
+    init(path: String, key: ClusterKey, host: String) throws {
+        publisher = "orchestration.\(host)"
         database = try Database(path: path, migrations: Schema.migrations)
         box = SealedBox(key: key.derive("stacks"))
         signer = MessageAuthenticator(key: key.derive("stack signals"))
@@ -47,11 +49,11 @@ final class Store: Sendable {
 
     // MARK: Reading
 
-    func definition(of stackID: String, in rows: SQLConnection) throws -> Definition {
-        guard
-            let sealed = try rows.row("SELECT sealed FROM definition WHERE stack_id = ?", [.text(stackID)])?.text(
-                "sealed")
-        else { throw Fault.notFound("Stack", stackID) }
+    func definition(of stackID: String, isLastGood: Bool = false, in rows: SQLConnection) throws -> Definition {
+        let query = "SELECT \(isLastGood ? "coalesce(last_good, sealed)" : "sealed") AS chosen FROM definition"
+        guard let sealed = try rows.row(query + " WHERE stack_id = ?", [.text(stackID)])?.text("chosen") else {
+            throw Fault.notFound("Stack", stackID)
+        }
         return try ValueDecoder.decode(
             Definition.self, from: open(sealed, for: stackID), named: "definition", source: .lenientRequest)
     }
@@ -99,7 +101,10 @@ final class Store: Sendable {
     // MARK: Operations
 
     /// Starts an operation that brings a stack to a new definition. The engine does the work.
-    func begin(_ action: Action, on stack: inout Stack, with scope: Scope, plan: Plan, in rows: SQLConnection) throws {
+    func begin(
+        _ action: Action, on stack: inout Stack, with scope: Scope, plan: Plan, cleanup: Stack.Cleanup? = nil,
+        in rows: SQLConnection
+    ) throws {
         let (id, sealed) = (SQLValue.text(stack.id), SQLValue.text(try seal(scope.definition.stored, for: stack.id)))
         stack.description = String(scope.template.description.prefix(10_000))
         if stack.generation == 0 {
@@ -119,11 +124,12 @@ final class Store: Sendable {
         let count = try Resource.Row.count(
             where: "stack_id IN (SELECT id FROM stack WHERE root_id = ?)", [.text(stack.rootID)], in: rows)
         guard count <= 2 * Limits.resources else { throw Fault.tooManyResources }
-        try begin(action, on: &stack, in: rows)
+        try begin(action, on: &stack, cleanup: cleanup, in: rows)
     }
 
     /// Starts an operation on the stack as it is defined. It supersedes one that is running.
-    func begin(_ action: Action, on stack: inout Stack, in rows: SQLConnection) throws {
+    func begin(_ action: Action, on stack: inout Stack, cleanup: Stack.Cleanup? = nil, in rows: SQLConnection) throws {
+        stack.cleanup = cleanup
         let id = SQLValue.text(stack.id)
         if stack.status == .inProgress || action == .delete { try cancelNested(in: stack, rows) }
         if action == .rollback {
@@ -144,6 +150,16 @@ final class Store: Sendable {
             action: stack.action,
             status: status, reason: reason)
         try add(event, in: rows)
+        if stack.parentID == nil { try Outbox.add(stack.notification, from: publisher, in: rows) }
+    }
+
+    /// Makes the present definitions of a stack and its nested stacks those to which a rollback returns.
+    func accept(_ stack: Stack, in rows: SQLConnection) throws {
+        for each in try [stack] + stack.descendants(in: rows) {
+            try rows.run(
+                "UPDATE definition SET last_good = sealed WHERE stack_id = ? AND coalesce(last_good, '') <> sealed",
+                [.text(each.id)])
+        }
     }
 
     /// Asks the nested stacks that are being created or updated to stop. Each of them asks its own.

@@ -58,6 +58,12 @@ struct Function: Sendable {
         "Fn::Base64": Function("Returns its string, as user data is encoded when it is sent.", until: "2014-10-16") {
             text, _ in text
         },
+        "Fn::GetAZs": Function("Lists the availability zones.", until: "2014-10-16") { _, scope in
+            try scope.session.spend(Limits.totalValueSize / (8 * Limits.resources))
+            let zones = try scope.session.send("GET", .zones)["availabilityZoneInfo"]?.elements ?? []
+            return .array(zones.compactMap { $0["zoneName"] })
+        },
+        "Fn::MemberListToMap": Function("Turns a member list into a map.", until: "2014-10-16", memberMap),
         "Fn::Join": Function("Joins a list into a string.", until: "2014-10-16", join),
         "Fn::Split": Function("Splits a string.", until: "2014-10-16", split),
         "Fn::ResourceFacade": Function("Reads the parent resource of a nested stack.", until: "2014-10-16", facade),
@@ -96,6 +102,27 @@ struct Function: Sendable {
             throw Fault.invalid("A key or delimiter must be a string of 1 to \(Limits.patternBytes) bytes.")
         }
         return text
+    }
+
+    /// With `Name` and `Value`, the list `.member.0.Name=a`, `.member.0.Value=b` becomes `{a: b}`.
+    private static func memberMap(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
+        let list = try arguments.list(count: 3...3)
+        let (key, value) = (try list[0].requiredString("The key name"), try list[1].requiredString("The value name"))
+        var members: [Int: [String: String]] = [:]
+        for item in try list[2].list() {
+            let sides = try item.requiredString("An item").split(
+                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let path = sides[0].split(separator: ".", maxSplits: 2)
+            guard sides.count == 2, path.count == 3, path[0] == "member", let index = Int(path[1]) else {
+                throw Fault.invalid("Each item has the form .member.N.NAME=VALUE.")
+            }
+            members[index, default: [:]][String(path[2])] = String(sides[1])
+        }
+        let pairs = members.sorted { $0.key < $1.key }.compactMap { _, fields in
+            fields[key].flatMap { name in fields[value].map { (name, $0) } }
+        }
+        let map = Dictionary(pairs) { $1 }
+        return JSONValue(pairs: map.sorted { $0.key < $1.key }.map { ($0.key, .string($0.value)) })
     }
 
     private static func facade(_ part: JSONValue, _ scope: Scope) throws -> JSONValue {

@@ -49,9 +49,7 @@ final class Scope {
         if let list = expression.array { return .array(try list.map(resolve).filter { $0 != .omitted }) }
         guard let members = expression.members else { return expression }
         if members.count == 1, let call = members.first {
-            if ["yaql", "Fn::GetAZs", "Fn::MemberListToMap"].contains(call.name) {
-                throw Fault.unsupported("The function \(call.name)")
-            }
+            if call.name == "yaql" { throw Fault.unsupported("The function yaql") }
             if let function = Function.all[call.name], function.since <= template.version {
                 return try at(call.name) { try apply(function, call) }
             }

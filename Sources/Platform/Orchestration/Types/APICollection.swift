@@ -21,6 +21,7 @@ struct APICollection: Sendable {
     static let snapshots = APICollection("volume", "v3/snapshots", "snapshot")
     static let backups = APICollection("volume", "v3/backups", "backup")
     static let volumeTypes = APICollection("volume", "v3/types", "volume_type", filters: false)
+    static let volumeQuotas = APICollection("volume", "v3/os-quota-sets", "quota_set")
 
     static let networks = APICollection("networking", "v2.0/networks", "network")
     static let subnets = APICollection("networking", "v2.0/subnets", "subnet")
@@ -32,6 +33,15 @@ struct APICollection: Sendable {
     static let securityGroups = APICollection("networking", "v2.0/security-groups", "security_group")
     static let securityRules = APICollection("networking", "v2.0/security-group-rules", "security_group_rule")
     static let qosPolicies = APICollection("networking", "v2.0/qos/policies", "policy", plural: "policies")
+    static let addressScopes = APICollection("networking", "v2.0/address-scopes", "address_scope")
+    static let rbacPolicies = APICollection("networking", "v2.0/rbac-policies", "rbac_policy", plural: "rbac_policies")
+    static let portForwardings = APICollection(
+        "networking", "v2.0/floatingips/{parent}/port_forwardings", "port_forwarding")
+    static let networkQuotas = APICollection("networking", "v2.0/quotas", "quota")
+
+    static func qosRules(_ kind: String) -> APICollection {
+        APICollection("networking", "v2.0/qos/policies/{parent}/\(kind)_rules", "\(kind)_rule")
+    }
 
     static let loadBalancers = APICollection("load-balancer", "v2/lbaas/loadbalancers", "loadbalancer")
     static let listeners = APICollection("load-balancer", "v2/lbaas/listeners", "listener")
@@ -43,6 +53,8 @@ struct APICollection: Sendable {
     static let flavors = APICollection("compute", "v2.1/flavors", "flavor", filters: false)
     static let keyPairs = APICollection("compute", "v2.1/os-keypairs", "keypair", filters: false, idField: "name")
     static let serverGroups = APICollection("compute", "v2.1/os-server-groups", "server_group", filters: false)
+    static let zones = APICollection("compute", "v2.1/os-availability-zone", "zone")
+    static let computeQuotas = APICollection("compute", "v2.1/os-quota-sets", "quota_set")
 
     static let alarms = APICollection("alarming", "v2/alarms", "alarm", idField: "alarm_id")
 

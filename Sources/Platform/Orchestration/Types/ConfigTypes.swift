@@ -7,7 +7,12 @@ extension ResourceType {
     /// Types that make user data. A server takes the id of one as its `user_data`.
     static let configs = [
         config(
-            "OS::Heat::SoftwareConfig", "A script or other text for a server.", [.string("config"), .string("group")]
+            "OS::Heat::SoftwareConfig", "A script or other text for a server.",
+            [
+                .string("config"), .string("group"), .map("options"),
+                .list("inputs", of: variable + [Property("default", .any)]),
+                .list("outputs", of: variable + [.boolean("error_output").or(false)]),
+            ]
         ) {
             $0.string("config") ?? ""
         },
@@ -24,7 +29,13 @@ extension ResourceType {
                         .string("config").required, .string("filename"), .string("type").oneOf("text", "multipart"),
                         .string("subtype"),
                     ]),
-            ], multipart),
+            ]
+        ) { try multipart($0["parts"]?.elements ?? [], of: $0) },
+    ]
+
+    private static let variable: [Property] = [
+        .string("name").required, .string("description"),
+        .string("type").oneOf("String", "Number", "CommaDelimitedList", "Json", "Boolean").or("String"),
     ]
 
     private static func config(
@@ -41,14 +52,14 @@ extension ResourceType {
         }
     }
 
-    private static func multipart(_ resource: Resource) throws -> String {
+    static func multipart(_ parts: [JSONValue], of resource: Resource) throws -> String {
         let boundary = "=\(resource.row.id)="
         let subtypes = [
             "#!": "x-shellscript", "#cloud-config": "cloud-config", "#cloud-boothook": "cloud-boothook",
             "#include": "x-include-url",
         ]
         var message = "Content-Type: multipart/mixed; boundary=\"\(boundary)\"\nMIME-Version: 1.0\n\n"
-        for part in resource["parts"]?.elements ?? [] {
+        for part in parts {
             let text = try resource.context.config(part["config"]?.plainText ?? "")
             message += "--\(boundary)\n"
             if part["type"] == "multipart" {

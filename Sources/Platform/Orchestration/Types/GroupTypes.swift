@@ -23,7 +23,7 @@ extension ResourceType {
             .string("removal_policies_mode").oneOf("append", "update").or("append").updatable,
         ], attributes: "refs refs_map attributes removed_rsrc_list"
     ).owningStack { resource, old in
-        let removed = try removedMembers(of: resource)
+        let removed = try removedMembers(of: resource, old)
         let names = Array(
             (0...).lazy.map { "\($0)" }.filter { !removed.contains($0) }.prefix(resource.integer("count") ?? 0))
         let policy = try Property.normalize(resource.updatePolicy, resource.type.updatePolicy)[
@@ -62,9 +62,9 @@ extension ResourceType {
     }
 
     /// The names that are not to be used. A removal policy names members or their ids.
-    private static func removedMembers(of group: Resource) throws -> Set<String> {
+    private static func removedMembers(of group: Resource, _ old: Definition?) throws -> Set<String> {
         let scope = try group.nestedScope()
-        var removed = Set(group["removal_policies_mode"] == "append" ? scope?.definition.removed.strings ?? [] : [])
+        var removed = Set(group["removal_policies_mode"] == "append" ? old?.removed.strings ?? [] : [])
         let listed = Set(
             (group["removal_policies"]?.elements ?? []).flatMap { $0["resource_list"]?.elements ?? [] }.map(\.plainText)
         )
@@ -90,8 +90,11 @@ extension ResourceType {
         ], attributes: "outputs outputs_list current_size refs refs_map"
     ).owningStack { group, old in
         let size = group.changed.contains("desired_capacity") || old == nil ? group.integer("desired_capacity") : nil
+        let members = old?.memberNames ?? []
+        let keepsSize = try old != nil && group.context.isRollingBack()
         return try group.scaled(
-            to: size ?? old?.memberNames.count ?? 0, isRolling: old != nil && group.changed.contains("resource"))
+            members, to: keepsSize ? members.count : size ?? members.count,
+            isRolling: old != nil && group.changed.contains("resource"))
     }.with { type in
         type.validate = { properties in
             let sizes = ["min_size", "desired_capacity", "max_size"].compactMap { properties[$0]?.integer }
@@ -162,7 +165,7 @@ extension ResourceType {
             let step = max(Int(share < 1 ? share.rounded(.up) : share), policy.integer("min_adjustment_step") ?? 0)
             wanted = amount < 0 ? size - step : amount > 0 ? size + step : size
         }
-        let definition = try group.scaled(to: wanted, isRolling: false)
+        let definition = try group.scaled(current.definition.memberNames, to: wanted, isRolling: false)
         let (store, seen, count) = (group.context.store, current.context.stack, definition.memberNames.count)
         guard count != size || seen.status == .failed else { return "No scaling: the group stays at \(size)" }
         let scope = try group.context.nestedScope(definition, for: Desired(group), stack: seen)
@@ -192,7 +195,7 @@ extension ResourceType {
 extension Definition {
     fileprivate var memberNames: [String] { template["resources"]?.entries.map(\.name) ?? [] }
 
-    fileprivate init(members names: [String], batches: JSONValue?, _ define: (String) throws -> JSONValue) throws {
+    init(members names: [String], batches: JSONValue?, _ define: (String) throws -> JSONValue) throws {
         var size = 0
         let members = try names.map { name in
             let member = try define(name)
@@ -215,7 +218,7 @@ extension Definition {
 
 extension Resource {
     /// An attribute of each member of a group, or each one's id if `path` is empty.
-    fileprivate func members(_ path: [JSONValue], asMap: Bool) throws -> JSONValue {
+    func members(_ path: [JSONValue], asMap: Bool) throws -> JSONValue {
         guard let scope = try nestedScope() else { return asMap ? [:] : [] }
         let pairs = try scope.template.resources.map { member in
             let name = JSONValue.string(member.name)
@@ -225,10 +228,9 @@ extension Resource {
     }
 
     /// The members of an auto scaling group of this size, within its bounds. Failed ones go first, then the oldest.
-    fileprivate func scaled(to wanted: Int, isRolling: Bool) throws -> Definition {
+    fileprivate func scaled(_ all: [String], to wanted: Int, isRolling: Bool) throws -> Definition {
         let size = min(max(wanted, integer("min_size") ?? 0), integer("max_size") ?? 0)
         let scope = try nestedScope()
-        let all = scope?.definition.memberNames ?? []
         let failed = Set(all.filter { scope?.resources[$0]?.row.status == .failed })
         let kept = Set((all.filter(failed.contains) + all.filter { !failed.contains($0) }).suffix(size))
         let names = all.filter(kept.contains) + (kept.count..<size).map { _ in String(UUIDText.make().suffix(12)) }

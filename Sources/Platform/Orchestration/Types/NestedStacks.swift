@@ -58,14 +58,17 @@ extension ResourceType {
             type.converge = { resource in
                 try resource.drive { child in
                     let (store, id) = (resource.context.store, child.id)
-                    let old =
-                        try child.generation == 0 ? nil : store.database.read { try store.definition(of: id, in: $0) }
+                    let isLastGood = try resource.context.isRollingBack()
+                    let old = try store.database.read { rows -> Definition? in
+                        try child.generation == 0 ? nil : store.definition(of: id, isLastGood: isLastGood, in: rows)
+                    }
                     let scope = try resource.context.nestedScope(
                         define(resource, old), for: Desired(resource), stack: child)
                     let plan = try scope.context.secrets.guarding { try Plan(scope) }
                     return {
                         try store.begin(
-                            $0.generation == 0 ? .create : .update, on: &$0, with: scope, plan: plan, in: $1)
+                            $0.generation == 0 ? .create : .update, on: &$0, with: scope, plan: plan,
+                            cleanup: .deferred, in: $1)
                     }
                 }
             }
@@ -95,6 +98,7 @@ extension Resource {
         let stored = try database.read { try Stack.find(id, in: $0) }
         if let stored, stored.parentGeneration >= parent.generation {
             guard stored.status != .failed else { throw Fault.conflict(stored.reason) }
+            awaitsCleanup = stored.cleanup != nil
             return stored.status == .complete
         }
         if stored?.deletedAt != nil { return true }

@@ -4,7 +4,7 @@ import PlatformKit
 extension ResourceType {
     static let networks = [
         network, providerNetwork, subnet, subnetPool, port, router, routerInterface, floatingIP, floatingIPAssociation,
-        securityGroup, securityRule, trunk, extraRoutes,
+        securityGroup, securityRule, trunk, extraRoutes, routerGateway, portForwarding,
     ]
 
     static let networkCommon: [Property] = [
@@ -60,7 +60,7 @@ extension ResourceType {
             .list("prefixes").required.updatable, .integer("default_prefixlen").updatable,
             .integer("min_prefixlen").updatable,
             .integer("max_prefixlen").updatable, .integer("default_quota").updatable, .boolean("is_default").updatable,
-            .boolean("shared"),
+            .boolean("shared"), .reference("address_scope", .addressScopes).updatable,
         ])
 
     private static let fixedIP: [Property] = [.reference("subnet", .subnets), .string("ip_address")]
@@ -158,6 +158,61 @@ extension ResourceType {
         }
     }
 
+    private static let routerGateway = ResourceType(
+        "OS::Neutron::RouterGateway", "Connects a router to an external network.",
+        [.reference("router", .routers).required, .reference("network", .networks).required]
+    ).with { type in
+        // The id is ROUTER:NETWORK.
+        @Sendable func ends(_ resource: Resource) throws -> (router: String, network: String) {
+            if case let ids = resource.id.pieces(separatedBy: ":"), ids.count == 2 { return (ids[0], ids[1]) }
+            return (
+                try resource.reference("router", in: .routers) ?? "",
+                try resource.reference("network", in: .networks) ?? ""
+            )
+        }
+        @Sendable func gateway(_ resource: Resource) throws -> String? {
+            let router = try resource.session.show(ends(resource).router, in: .routers)
+            return router?["external_gateway_info"]?["network_id"]?.string
+        }
+        @Sendable func find(_ resource: Resource) throws -> String? {
+            let (router, network) = try ends(resource)
+            return try gateway(resource) == network ? "\(router):\(network)" : nil
+        }
+        @Sendable func set(_ info: JSONValue, _ resource: Resource) throws {
+            try resource.session.send(
+                "PUT", .routers, [ends(resource).router], body: ["router": ["external_gateway_info": info]])
+        }
+        (type.service, type.hasNaturalKey, type.conflicts, type.find) = ("networking", true, { _ in true }, find)
+        type.follows = [subnet.name]
+        type.create = { resource in
+            guard try gateway(resource) == nil else { throw Fault.conflict("The router has a gateway already.") }
+            let (router, network) = try ends(resource)
+            try set(["network_id": .string(network)], resource)
+            return "\(router):\(network)"
+        }
+        type.delete = { resource in
+            if try find(resource) != nil { try set([:], resource) }
+            return true
+        }
+        type.check = { resource in
+            guard try find(resource) != nil else { throw Fault.unhealthy("The router has no such gateway.") }
+            return true
+        }
+    }
+
+    private static let portForwarding = RESTResource(
+        collection: .portForwardings, identity: .key(["external_port", "protocol"]),
+        parent: ("floating_ip", .floatingIPs)
+    ).type(
+        "OS::Neutron::FloatingIPPortForward", "Forwards one port of a floating IP address.",
+        [
+            .string("floating_ip").required.unsent, .integer("external_port").required.updatable,
+            .string("protocol").required.updatable, .reference("internal_port", .ports).required.updatable,
+            .string("internal_ip_address").required.updatable,
+            .integer("internal_port_number").sent(as: "internal_port").required.updatable,
+        ]
+    ).with { $0.follows = [routerInterface.name, routerGateway.name] }
+
     private static let floatingIP = RESTResource(
         collection: .floatingIPs, identity: .marker("description"),
         adjust: { resource, body in
@@ -173,13 +228,15 @@ extension ResourceType {
             .string("floating_ip_address"), .reference("port_id", .ports).updatable,
             .string("fixed_ip_address").updatable,
         ], attributes: "router_id tenant_id floating_network_id fixed_ip_address floating_ip_address port_id"
-    ).with { $0.follows = [subnet.name, routerInterface.name] }
+    ).with { $0.follows = [subnet.name, routerInterface.name, routerGateway.name] }
 
     private static let floatingIPAssociation = ResourceType(
         "OS::Neutron::FloatingIPAssociation", "Points a floating IP address at a port.",
         [.string("floatingip_id").required.unsent, .reference("port_id", .ports).required, .string("fixed_ip_address")]
     ).with { type in
-        (type.service, type.follows, type.conflicts) = ("networking", [routerInterface.name], { _ in true })
+        (type.service, type.follows, type.conflicts) = (
+            "networking", [routerInterface.name, routerGateway.name], { _ in true }
+        )
         type.create = { "\($0.string("floatingip_id") ?? ""):\(try $0.reference("port_id", in: .ports) ?? "")" }
         type.converge = { resource in
             let body = try Property.apiBody(resource.properties, resource.type.properties, resource.session)

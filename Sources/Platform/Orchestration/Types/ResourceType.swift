@@ -12,6 +12,7 @@ struct ResourceType: Sendable {
         let families = [
             [databaseInstance],
             basics, configs, signals, groups, volumes, networks, loadBalancers, servers, identity, alarms, [container],
+            networkPolicies, deployments, quotas, [webImage],
         ]
         return Dictionary(families.joined().map { ($0.name, $0) }) { $1 }
     }()
@@ -57,6 +58,8 @@ struct ResourceType: Sendable {
     var reference: @Sendable (Resource) throws -> JSONValue = { .string($0.id) }
     /// Handles a signal, and returns the reason for its event.
     var signal: (@Sendable (Resource, JSONValue) throws -> String)?
+    /// Whether signals report the results of its actions: they may be large, and come during its deletion too.
+    var takesResults = false
     /// For a type that owns a stack: its definition, given the one that it has so far.
     var define: (@Sendable (Resource, Definition?) throws -> Definition)?
     /// For a type that owns a stack: a definition to validate, and how many copies of its resources there may be.

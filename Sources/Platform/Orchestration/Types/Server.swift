@@ -31,6 +31,8 @@ enum Server {
         .list("tags").unsent.updatable, .string("admin_pass").sent(as: "adminPass").secret,
         .string("user_data").unsent.updatable,
         .string("user_data_format").oneOf("RAW", "HEAT_CFNTOOLS", "SOFTWARE_CONFIG").unsent.updatable,
+        .string("software_config_transport").oneOf("POLL_SERVER_CFN", "POLL_SERVER_HEAT", "POLL_TEMP_URL").unsent
+            .updatable,
         .string("user_data_update_policy").oneOf("REPLACE", "IGNORE").or("REPLACE").unsent.updatable,
         .string("flavor_update_policy").oneOf("RESIZE", "REPLACE").or("RESIZE").unsent.updatable,
         .string("image_update_policy").oneOf("REBUILD", "REPLACE").or("REBUILD").unsent.updatable,
@@ -61,7 +63,7 @@ enum Server {
         type.needsReplacement = { properties, changed in
             ["flavor", "image", "user_data"].contains {
                 changed.contains($0) && properties["\($0)_update_policy"] == "REPLACE"
-            }
+            } || changed.contains("user_data_format") && properties["user_data_format"] == "SOFTWARE_CONFIG"
         }
         type.conflicts = { properties in
             let entries = (properties["networks"]?.elements ?? []) + disks(properties)
@@ -80,7 +82,10 @@ enum Server {
         var body = try Property.apiBody(server.properties, properties, server.session)
         (body[given: "name"], body[given: "tags"]) = (.string(server.name), [.string(server.row.id)])
         body[given: "metadata"] = server["metadata"]?.withStringValues
-        if let text = try server.string("user_data").map(server.context.config), !text.isEmpty {
+        let text =
+            try server["user_data_format"] == "SOFTWARE_CONFIG"
+            ? Deployment.userData(of: server) : server.context.config(server.string("user_data") ?? "")
+        if !text.isEmpty {
             body[given: "user_data"] = .string(String(decoding: ByteText.base64(Array(text.utf8)), as: UTF8.self))
         }
         let mappings = try disks(server.properties).enumerated().map { index, entry in

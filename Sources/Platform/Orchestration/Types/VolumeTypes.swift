@@ -2,7 +2,7 @@ import JSON
 import PlatformKit
 
 extension ResourceType {
-    static let volumes = [volume, volumeAttachment]
+    static let volumes = [volume, volumeAttachment, volumeType]
 
     private static let volume: ResourceType = {
         var api = RESTResource(
@@ -85,6 +85,49 @@ extension ResourceType {
             throw Fault.conflict("The backup failed: \(backup?["fail_reason"]?.plainText ?? "")")
         }
         return backup?["status"] == "available"
+    }
+
+    private static let volumeType = RESTResource(
+        collection: .volumeTypes, special: ["metadata", "projects"], extra: applySpecsAndAccess
+    ).type(
+        "OS::Cinder::VolumeType", "A class of volumes.",
+        [
+            .string("name").required.updatable, .string("description").updatable,
+            .boolean("is_public").or(true).updatable, .map("metadata").unsent.updatable,
+            .list("projects").naming(.projects).unsent.updatable,
+        ]
+    ).with { type in
+        type.validate = { properties in
+            guard properties["is_public"] != true || properties["projects"]?.elements.isEmpty ?? true else {
+                throw Fault.invalid("Only a type that is not public has projects.")
+            }
+        }
+        type.find = { resource in
+            let query = [(name: "name", value: resource.row.physicalName), (name: "is_public", value: "None")]
+            return try resource.session.send("GET", .volumeTypes, query: query)["volume_types"]?.elements.first?["id"]?
+                .string
+        }
+    }
+
+    private static func applySpecsAndAccess(_ type: Resource) throws -> Bool {
+        let (session, path, specs) = (
+            type.session, [type.id, "extra_specs"], type["metadata"]?.withStringValues ?? [:]
+        )
+        for old in try type.show()["extra_specs"]?.entries ?? [] where specs[old.name] == .none {
+            try session.sendUnlessGone("DELETE", .volumeTypes, path + [old.name])
+        }
+        if specs != [:] { try session.send("POST", .volumeTypes, path, body: ["extra_specs": specs]) }
+        guard type["is_public"] == false else { return true }
+        let wanted = Set(try (type["projects"]?.elements ?? []).map { try session.id(of: $0.plainText, in: .projects) })
+        let access = try session.send("GET", .volumeTypes, [type.id, "os-volume-type-access"])["volume_type_access"]
+        let present = Set(access?.elements.compactMap { $0["project_id"]?.string } ?? [])
+        for project in wanted.symmetricDifference(present) {
+            let action = wanted.contains(project) ? "addProjectAccess" : "removeProjectAccess"
+            try session.send(
+                "POST", .volumeTypes, [type.id, "action"],
+                body: JSONValue(pairs: [(action, ["project": .string(project)])]))
+        }
+        return true
     }
 
     private static let volumeAttachment = ResourceType(
