@@ -36,7 +36,7 @@ test:
 # The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
 SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
 SLOW_CHECKS += conformance-networks conformance-compute
-SLOW_CHECKS += conformance-orchestration
+SLOW_CHECKS += conformance-orchestration conformance-metering
 SLOW_CHECKS += test-dashboard
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
@@ -189,6 +189,12 @@ bench-databases: release
 bench-metering: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Metering/bench.py $(ARGS)
+
+# Aodh's and Gnocchi's tests, as root. `make conformance-metering ARGS=Negative`.
+.PHONY: conformance-metering
+conformance-metering: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/metering.py $(ARGS)
 
 # Keystone's and Glance's tests of who may do what. `make conformance-access ARGS=test_grant`.
 .PHONY: conformance-access

@@ -26,8 +26,8 @@ from test_stack_servers import SimulatedHypervisor  # noqa: E402
 
 VENV = ROOT / ".build/conformance/stacks"
 LOG = ROOT / ".build/conformance/stacks.log"
-# These wait for a program in a guest, or need software deployments or Zaqar.
-EXCLUDED = "test_os_wait_condition|test_software_config|test_waitcondition|test_event_sinks|softwareconfig_"
+# These wait for a program in a guest, or need Zaqar or the API of software configs and deployments.
+EXCLUDED = "test_os_wait_condition|Zaqar|test_deployments_timeout|test_waitcondition|test_event_sinks|softwareconfig_"
 CONFIGURATION = """[DEFAULT]
 log_file = /dev/null
 [oslo_concurrency]
@@ -88,12 +88,14 @@ def main():
     pattern = parser.parse_args().pattern
     install(VENV, HERE / "stacks-requirements.txt")
     isolation.enter()
-    output = run(pattern)
-    results = [
-        (re.sub(r"heat_tempest_plugin\.tests\.|\[.*", "", test), result) for test, result in RESULT.findall(output)
-    ]
+    return judge(run(pattern), "heat_tempest_plugin.tests.", HERE / "stacks-expected-failures.txt")
+
+
+def judge(output, package, expected_failures):
+    """Prints the totals and what is wrong with the results, and returns whether anything is."""
+    results = [(re.sub(rf"{re.escape(package)}|\[.*", "", test), result) for test, result in RESULT.findall(output)]
     passed, failed, skipped = ({t for t, r in results if r == wanted} for wanted in ("ok", "FAILED", "SKIPPED"))
-    lines = (HERE / "stacks-expected-failures.txt").read_text().splitlines()
+    lines = expected_failures.read_text().splitlines()
     expected = {line for line in lines if line and not line.startswith("#")}
     print(f"{len(passed)} passed, {len(failed)} failed ({len(failed & expected)} as expected), {len(skipped)} skipped")
     problems = [f"unexpected failure: {test}" for test in sorted(failed - expected)]

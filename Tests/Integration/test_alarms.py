@@ -76,10 +76,32 @@ class AlarmTests(MeteringTestCase):
         user("POST", "/volume/v3/volumes", {"volume": {"size": 2}})
         eventually(lambda: user("GET", f"{matching}/state") == "alarm", "the event fires the alarm")
         self.assertEqual({self.api("GET", f"{one}/state") for one in (larger, foreign)}, {"insufficient data"})
-        self.assertEqual((len(stranger("GET", ALARMS)), stranger("GET", f"{matching}/history")), (1, []))
+        self.assertEqual((len(stranger("GET", ALARMS)), stranger.status("GET", f"{matching}/history")), (1, 404))
         self.assertEqual([stranger.status(method, matching) for method in ("GET", "DELETE")], [404, 404])
         self.assertEqual(stranger.status("POST", ALARMS, event_alarm("*", project_id=user.project)), 403)
         self.assertEqual(stranger.status("GET", f"{ALARMS}?q.field=all_projects&q.value=true"), 403)
+
+    def test_history_comes_in_pages(self):
+        alarm = f"{ALARMS}/{self.api('POST', ALARMS, event_alarm('*'))['alarm_id']}"
+        for number in range(210):
+            self.api("PUT", alarm, event_alarm("*", description=str(number)))
+        whole = [one["event_id"] for one in self.api("GET", f"{alarm}/history")]
+        self.assertEqual(len(set(whole)), 211)
+        for order, expected in (("desc", whole), ("asc", whole[::-1])):
+            found, path = [], f"{alarm}/history?limit=70&sort=timestamp:{order}"
+            while page := self.api("GET", path + "".join(f"&marker={one}" for one in found[-1:])):
+                found += [one["event_id"] for one in page]
+            self.assertEqual(found, expected)
+        self.assertEqual(len(self.api("GET", f"{alarm}/history?q.field=type&q.value=creation&limit=1")), 1)
+        found = self.api("POST", "/alarming/v2/query/alarms/history", {"limit": 2})
+        self.assertEqual(len(found), 2)
+
+    def test_a_deleted_project_loses_its_alarms(self):
+        gone, staying = self.api.new_user(), self.api.new_user()
+        alarms = [f"{ALARMS}/{user('POST', ALARMS, event_alarm('*'))['alarm_id']}" for user in (gone, staying)]
+        self.api("DELETE", f"/identity/v3/projects/{gone.project}")
+        eventually(lambda: self.api.status("GET", f"{alarms[0]}/history") == 404, "the alarm is gone", 180)
+        self.assertEqual([self.api.status("GET", alarm) for alarm in alarms], [404, 200])
 
     def test_what_is_not_supported_is_refused(self):
         for fields in (

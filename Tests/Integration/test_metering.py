@@ -220,9 +220,9 @@ class MetricTests(MeteringTestCase):
             "POST", f"{NETWORKING}/subnets", {"subnet": {"network_id": public, "cidr": "192.0.2.0/24", "ip_version": 4}}
         )
         address = user("POST", f"{NETWORKING}/floatingips", {"floatingip": {"floating_network_id": public}})
-        eventually(
-            lambda: {item for item, _ in user.usage()} == {"server", "volume", "floating_ip"}, "usage is counted"
-        )
+        items = {"server", "server_disk", "volume", "floating_ip"}
+        eventually(lambda: {item for item, _ in user.usage()} == items, "usage is counted")
+        self.assertEqual(self.api.usage("project_id=server-disks"), {})
         user("DELETE", f"{NETWORKING}/floatingips/{address['floatingip']['id']}")
         user("DELETE", f"/volume/v3/volumes/{volume}")
         user("DELETE", f"servers/{server}")
@@ -240,6 +240,47 @@ class MetricTests(MeteringTestCase):
         eventually(lambda: user.usage().get(("objects", "")), "the account is sampled", 180)
         metrics = user("GET", f"{V1}/resource/swift_account/{user.project}")["metrics"]
         self.assertEqual(user.read(metrics["storage.objects.size"], "aggregation=last")[-1][1], 1000)
+
+    def test_requests_count_for_the_account_that_serves_them(self):
+        user = self.api.new_user()
+        for method, path, body, token in (
+            ("PUT", "", None, user.token),
+            ("PUT", "/a", b"x" * 1000, user.token),
+            ("GET", "/a", None, "wrong"),
+            ("GET", "/absent", None, user.token),
+            ("GET", "/a", None, user.token),
+        ):
+            call(self.store.port, method, f"/v1/AUTH_{user.project}/c{path}", body, {"X-Auth-Token": token})
+        expected = {
+            ("object_requests", "read"): 1,
+            ("object_requests", "write"): 2,
+            ("object_traffic", "incoming"): 1000,
+        }
+        eventually(lambda: user.usage().items() >= expected.items(), "the successful requests are counted")
+        self.assertGreaterEqual(user.usage()["object_traffic", "outgoing"], 1000)
+
+    def test_images_and_snapshots_count_while_they_exist(self):
+        user = self.api.new_user()
+        image = user.public_image(visibility="private")
+        volume = user("POST", "/volume/v3/volumes", {"volume": {"size": 1}})["volume"]["id"]
+        eventually(lambda: "volume" in dict(user.usage().keys()), "the volume is counted")
+        snapshot = user("POST", "/volume/v3/snapshots", {"snapshot": {"volume_id": volume}})["snapshot"]["id"]
+
+        def counted(item):
+            return self.store.count(
+                "metering", f"usage_span WHERE project_id = '{user.project}' AND item = '{item}' AND ended_at IS NULL"
+            )
+
+        eventually(lambda: counted("snapshot"), "the snapshot is counted")
+        for action, status, count in (
+            ("os-reset_status", "creating", 0),
+            ("os-update_snapshot_status", "available", 1),
+        ):
+            self.api("POST", f"/volume/v3/snapshots/{snapshot}/action", {action: {"status": status}})
+            eventually(lambda count=count: counted("snapshot") == count, f"the status {status} is metered")
+        self.assertTrue(0 < user.usage()["image", ""] < 4096 / 2**30)
+        user("DELETE", f"/image/v2/images/{image}")
+        eventually(lambda: counted("image") == 0, "the image is counted no more")
 
 
 @full_only

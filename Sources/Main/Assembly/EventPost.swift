@@ -12,8 +12,7 @@ final class EventPost: Sendable {
     private let broker: @Sendable () -> BrokerAddress?
     private let local: LocalBus
     private let distant: BrokerBus
-    private let logger: Logger
-    private let recorder = Mutex<(@Sendable (JSONValue) throws -> Void)?>(nil)
+    private let relay = Mutex<EventRelay?>(nil)
 
     /// Follows the proxy's settings, which may change.
     init(host: String, logger: Logger, settingsOf proxy: ProxyAssembly) throws {
@@ -26,7 +25,6 @@ final class EventPost: Sendable {
             }
         }
         self.host = host
-        self.logger = logger
         self.broker = broker
         local = LocalBus(logger: logger)
         distant = try BrokerBus(durability: durability(), logger: logger, broker)
@@ -44,27 +42,22 @@ final class EventPost: Sendable {
         }
     }
 
-    /// Hands every notification to `record` before it is sent. If that throws, an outbox offers it again later.
-    func record(with record: @escaping @Sendable (JSONValue) throws -> Void) { recorder.withLock { $0 = record } }
-
-    private func isRecorded(_ notification: JSONValue) -> Bool {
-        guard let record = recorder.withLock({ $0 }) else { return true }
-        do { try record(notification) } catch {
-            logger.error("Failed to meter an event", metadata: ["reason": "\(error)"])
-            return false
-        }
-        return true
-    }
+    /// Sends notifications through a relay from now on.
+    func use(_ relay: EventRelay) { self.relay.withLock { $0 = relay } }
 
     func tell(_ event: Event, of service: String) {
         let notification = event.notification(from: "\(service).\(host)", time: WallClock.system.seconds)
-        _ = isRecorded(notification)
+        _ = relay.withLock { $0 }?.offer(notification, to: [.metering])
         bus.notify(notification)
     }
 
-    /// Blocks until the broker has confirmed the notification. False if it has not.
+    /// Blocks until metering and the broker have the notification, or it is stored for them. False if it is not.
     func publish(_ notification: JSONValue) -> Bool {
-        guard isRecorded(notification) else { return false }
+        relay.withLock { $0 }?.offer(notification, to: [.metering, .bus]) ?? send(notification)
+    }
+
+    /// Blocks until the broker has confirmed the notification. False if it has not.
+    func send(_ notification: JSONValue) -> Bool {
         guard broker() == nil else { return distant.publish(notification) }
         local.notify(notification)
         return true

@@ -138,6 +138,7 @@ final class ProxyAssembly: Sendable {
 
     /// Who hears what OpenStack's services do.
     var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
+    var accountTally: AccountTally { api.metrics.accounts }
     var cloudBrokerQueues: BrokerQueueType { settings.withLock { $0.settings?.cloudBrokerQueues ?? .transient } }
 
     /// How many bytes of images a node keeps in front of the store.

@@ -4,12 +4,13 @@ import Metering
 import NIOCore
 import PlatformKit
 import Proxy
+import SQL
 
 /// The metric and alarming services with their own request threads.
 ///
 /// It starts before the services whose events it records and closes after them, so that it misses none.
 final class MeteringAssembly: ServiceAssembly {
-    private static let database = "metering"
+    private static let (database, relayDatabase) = ("metering", "events")
     private static let intervalSeconds = 60
 
     let services: [Service]
@@ -19,6 +20,8 @@ final class MeteringAssembly: ServiceAssembly {
     ]
     let tasks: [PeriodicTask]
     private let metering: MeteringService
+    private let relay: EventRelay
+    private let storeRequests: AccountTally
     private let pages: ServicePages
     private let requests = WorkerPool(named: "metering", threads: 3)
 
@@ -31,33 +34,71 @@ final class MeteringAssembly: ServiceAssembly {
             caller: context.caller, service: { context.service($0) },
             post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) })
         let metering = try MeteringService(configuration, logger: context.logger)
-        (self.metering, self.pages) = (metering, pages)
-        do {
-            try requests.start()
-            tasks = try metering.startTasks()
-        } catch {
-            requests.close()
+        (self.metering, self.pages, storeRequests) = (metering, pages, context.proxy.accountTally)
+        do { relay = try EventRelay(database: context.database(Self.relayDatabase), metering: metering, context) } catch
+        {
             metering.close()
             throw error
         }
+        let intake = NotificationIntake(
+            proxy: context.proxy, metering: metering, leases: relay.leases, logger: context.logger)
+        let own: [(name: String, seconds: UInt64, run: @Sendable (() -> Bool) throws -> Void)] = [
+            ("metering-backlog", 2, { [relay] in try relay.catchUp(.metering, goesOn: $0) }),
+            ("broker-backlog", 2, { [relay] in try relay.catchUp(.bus, goesOn: $0) }),
+            ("notification-intake", 2, { try intake.run(goesOn: $0) }),
+            ("store-requests", isTest ? 1 : 10, { [storeRequests] _ in try Self.record(storeRequests, in: metering) }),
+        ]
+        var started: [PeriodicTask] = []
+        do {
+            try requests.start()
+            started = try metering.startTasks()
+            for task in own {
+                started.append(
+                    try PeriodicTask(task.name, everySeconds: task.seconds, logger: context.logger, task.run))
+            }
+        } catch {
+            for task in started { task.stop() }
+            requests.close()
+            relay.leases.close()
+            metering.close()
+            throw error
+        }
+        tasks = started
         services = metering.services.map { [requests] service in
             var service = service
             service.workers = requests
             return service
         }
         context.metering = metering
-        context.events.record { try metering.record($0) }
+        context.events.use(relay)
+        storeRequests.start()
     }
 
     static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
         try MeteringService.move(from: place(database).file, to: place(database).server)
+        let relay = place(relayDatabase)
+        try Database.move(from: relay.file, to: relay.server, migrations: EventRelay.migrations)
     }
 
     func close() {
         pages.close()
         for task in tasks { task.stop() }
+        try? Self.record(storeRequests, in: metering)
         requests.close()
+        relay.leases.close()
         metering.close()
+    }
+
+    private static func record(_ requests: AccountTally, in metering: MeteringService) throws {
+        try requests.collect { accounts in
+            let prefix = "AUTH_".utf8
+            try metering.record(
+                requests: accounts.filter { $0.key.starts(with: prefix) }.map { account, counts in
+                    StoreRequests(
+                        project: String(decoding: account.dropFirst(prefix.count), as: UTF8.self), reads: counts.reads,
+                        writes: counts.writes, receivedBytes: counts.receivedBytes, sentBytes: counts.sentBytes)
+                })
+        }
     }
 
     private static func usage(of project: String, _ assembly: ProxyAssembly) -> StoreUsage? {

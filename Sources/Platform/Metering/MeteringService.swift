@@ -59,10 +59,25 @@ package struct MeteringService: Sendable {
     /// `/metric` and `/alarming`.
     package var services: [Service] { [metric, alarming] }
 
-    /// Records a notification of another service durably. A repeated one has no effect.
-    package func record(_ notification: JSONValue) throws {
-        if let event = Notification(notification) { try collector.record(event) }
+    /// Whether a notification is about a project, so that `record` may have a use for it.
+    package static func concerns(_ notification: JSONValue) -> Bool { Notification(notification) != nil }
+
+    /// Records a notification durably. A repeated one has no effect. Throws only if another attempt may succeed.
+    package func record(_ notification: JSONValue, isExternal: Bool = false) throws {
+        guard var event = Notification(notification) else { return }
+        event.isExternal = isExternal
+        do {
+            guard event.isStorable else { throw Fault.input("an id is too long, or a string contains NUL") }
+            try collector.record(event)
+        } catch let fault as Fault where fault.status < 500 {
+            logger.warning(
+                "Dropping a notification that cannot be metered",
+                metadata: ["type": "\(event.type.prefix(100))", "reason": "\(fault.message)"])
+        }
     }
+
+    /// Adds requests of the object store to the usage of their projects.
+    package func record(requests: [StoreRequests]) throws { try collector.record(requests) }
 
     /// Starts the background work. The caller stops the tasks.
     package func startTasks() throws -> [PeriodicTask] {
@@ -111,6 +126,38 @@ package struct MeteringService: Sendable {
     private func sweep(goesOn: () -> Bool) throws {
         try collector.sweep(goesOn: goesOn)
         try archive.collectGarbage(goesOn: goesOn)
+        try dropAlarmsOfDeletedProjects(goesOn: goesOn)
+    }
+
+    private func dropAlarmsOfDeletedProjects(goesOn: () -> Bool) throws {
+        guard let identity = configuration.service("identity") else { return }
+        let owners = try archive.database.read {
+            try $0.rows("SELECT project_id FROM alarm UNION SELECT project_id FROM alarm_change")
+        }
+        for project in owners.compactMap({ $0.text("project_id") }) where goesOn() {
+            guard try identity.readIfPresent(["v3", "projects", project]) == .none else { continue }
+            try archive.database.write { rows in
+                for table in [Alarm.table, AlarmChange.table, Delivery.table] {
+                    try rows.run("DELETE FROM \(table) WHERE project_id = ?", [.text(project)])
+                }
+            }
+        }
+    }
+
+    /// The same route, refusing other media types than JSON. The usage report has a parameter for its format.
+    private static func speakingJSON(_ route: Route) -> Route {
+        route.prefixed("") { call in
+            if ["POST", "PUT", "PATCH"].contains(route.method), let type = call.header("content-type"),
+                !type.lowercased().hasPrefix("application/json")
+            {
+                throw Fault(415, "The body must be application/json.")
+            }
+            let accepted = call.header("accept")?.lowercased() ?? "*/*"
+            guard ["application/json", "application/*", "*/*"].contains(where: { accepted.contains($0) }) else {
+                throw Fault(406, "Responses are application/json.")
+            }
+            return try route.handler(call)
+        }
     }
 
     private static func links(_ url: String) -> JSONValue { [["rel": "self", "href": .string(url)]] }
@@ -130,10 +177,11 @@ package struct MeteringService: Sendable {
         let routes: [[Route]] = [
             discovery, PolicyHandlers(database: database).routes, MetricHandlers(archive: archive).routes,
             ResourceTypeHandlers(database: database).routes, ResourceHandlers(database: database).routes,
-            AggregateHandlers(archive: archive).routes, UsageReport(database: database).routes,
+            AggregateHandlers(archive: archive).routes,
         ]
         return Service(
-            name: "metric", routes: Array(routes.joined()), caller: configuration.caller,
+            name: "metric", routes: routes.joined().map(Self.speakingJSON) + UsageReport(database: database).routes,
+            caller: configuration.caller,
             challenge: { _ in "Keystone" },
             render: { fault, title in
                 var description = JSONValue.string(fault.message)
@@ -147,7 +195,13 @@ package struct MeteringService: Sendable {
     private var alarming: Service {
         let discovery = [
             Route("GET", "/", .open) { call in
-                let version: JSONValue = ["id": "v2", "status": "stable", "links": Self.links("\(call.base)/v2")]
+                let version: JSONValue = [
+                    "id": "v2", "status": "stable", "links": Self.links("\(call.base)/v2"),
+                    "updated": "2013-02-13T00:00:00Z",
+                    "media-types": [
+                        ["base": "application/json", "type": "application/vnd.openstack.telemetry-v2+json"]
+                    ],
+                ]
                 return Reply(200, ["versions": ["values": [version]]])
             },
             Route("GET", "/v2/capabilities", .anybody("telemetry:get_capabilities")) { _ in

@@ -2,7 +2,7 @@ import PlatformKit
 
 /// The tables of the service. Released migrations never change; add new ones at the end.
 enum Schema {
-    static let migrations = [Leases.migration, series, resources, collection, alarms]
+    static let migrations = [Leases.migration, series, resources, collection, alarms, tallies]
 
     /// Times are microseconds since 1970 in all tables.
     private static let series = """
@@ -77,6 +77,17 @@ enum Schema {
             id TEXT PRIMARY KEY, project_id TEXT NOT NULL, url TEXT NOT NULL, body TEXT NOT NULL,
             attempts INTEGER NOT NULL, due_at INTEGER NOT NULL);
         CREATE INDEX delivery_due ON delivery (project_id, due_at);
+        """
+
+    private static let tallies = """
+        -- Bytes and requests by the hour.
+        CREATE TABLE tally (
+            project_id TEXT NOT NULL, starts_at INTEGER NOT NULL, item TEXT NOT NULL, variant TEXT NOT NULL,
+            amount INTEGER NOT NULL, PRIMARY KEY (project_id, starts_at, item, variant));
+        INSERT INTO tally SELECT project_id, starts_at, 'traffic', direction, bytes FROM traffic;
+        DROP TABLE traffic;
+        CREATE INDEX alarm_change_by_alarm ON alarm_change (alarm_id, created_at);
+        CREATE INDEX alarm_change_by_time ON alarm_change (created_at);
         """
 }
 

@@ -8,6 +8,7 @@ package final class ProxyMetrics: Sendable {
     private let durations: [Histogram]
     package let bytesIn: Counter
     package let bytesOut: Counter
+    package let accounts = AccountTally()
     let recorder: RequestRecorder
     private let operations = Mutex<[RequestOperation: OperationMetrics]>([:])
 

@@ -118,7 +118,7 @@ struct SnapshotHandlers: Sendable {
             }
             snapshot.status = request.status
             snapshot.progress = try Validation.text(request.progress, "progress") ?? snapshot.progress
-            try change.save(snapshot)
+            try change.save(snapshot, event: "update.end")
         }
         return .accepted
     }

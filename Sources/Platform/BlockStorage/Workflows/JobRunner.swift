@@ -163,6 +163,7 @@ struct JobRunner: Sendable {
             backup.failReason = problem
             // An administrator can get rid of a backup whose target is gone for good.
             try job.isForced ? backup.delete(in: change.rows) : change.save(backup)
+            if job.isForced { try change.notify("delete.end", of: backup) }
         }
         if var volume = try held(Volume.self, job.resourceID, in: change.rows) {
             let statuses: [Job.Kind: Volume.Status] = [
@@ -171,7 +172,7 @@ struct JobRunner: Sendable {
             ]
             try volume.settle(as: statuses[job.kind], in: change.rows)
             if job.kind == .retype { volume.migrationStatus = "error" }
-            try change.save(volume)
+            try change.save(volume, event: "update.end")
         }
         try release(change)
         if problem != Self.superseded.message { try Message.add(problem, about: job, change) }

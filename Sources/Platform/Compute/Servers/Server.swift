@@ -169,7 +169,9 @@ struct Server: Record {
             "disk_gb": .integer(flavor.disk + flavor.ephemeral), "created_at": Timestamp.view(createdAt),
             "launched_at": Timestamp.view(launchedAt), "deleted_at": Timestamp.view(deletedAt),
         ]
-        return identity + usage
+        let local = disks.filter { $0.isLocal && [.root, .ephemeral, .swap].contains($0.role) }
+        let size = local.filter { $0.state == .attached }.reduce(0) { $0 + $1.size }
+        return identity + usage + ["local_disk_gb": .integer(size)]
     }
 }
 

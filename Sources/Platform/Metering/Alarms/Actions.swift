@@ -27,7 +27,7 @@ struct Actions: Sendable {
         guard action.utf8.count <= Self.maxURLBytes else {
             throw Fault.input("an action has at most \(Self.maxURLBytes) bytes")
         }
-        if action.hasPrefix("log://") || HTTPURL(action) != nil { return nil }
+        if action.hasPrefix("log:") || action.hasPrefix("test:") || HTTPURL(action) != nil { return nil }
         guard action.hasPrefix("trust+"), let url = HTTPURL(String(action.dropFirst("trust+".count))),
             let path = stackPath(url), path.last == "signal", let stacks = configuration.service("orchestration"),
             let caller = call.caller

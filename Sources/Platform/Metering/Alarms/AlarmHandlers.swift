@@ -29,12 +29,8 @@ struct AlarmHandlers: Sendable {
             },
             Route("PUT", "/v2/alarms/{id}/state", write, setState),
             Route("GET", "/v2/alarms/{id}/history", read, history),
-            Route("POST", "/v2/query/alarms", read) { call in
-                try search(call, alarms(call, all: call.rights.readsAll), key: "alarm_id", fields: Self.alarmFields)
-            },
-            Route("POST", "/v2/query/alarms/history", read) { call in
-                try search(call, changes(call), key: "event_id", fields: Self.changeFields)
-            },
+            Route("POST", "/v2/query/alarms", read) { try search($0, isHistory: false) },
+            Route("POST", "/v2/query/alarms/history", read) { try search($0, isHistory: true) },
         ]
     }
 
@@ -100,13 +96,6 @@ struct AlarmHandlers: Sendable {
         }.map(\.document)
     }
 
-    private func changes(_ call: Call) throws -> [JSONValue] {
-        var (condition, values) = ("1 = 1", [SQLValue]())
-        if !call.rights.readsAll { (condition, values) = ("project_id = ?", [.text(call.rights.project)]) }
-        if !call["id"].isEmpty { (condition, values) = (condition + " AND alarm_id = ?", values + [.text(call["id"])]) }
-        return try database.read { try AlarmChange.all(where: condition, values, in: $0) }.map(\.document)
-    }
-
     /// The triples of `q.field`, `q.op` and `q.value`.
     private func conditions(_ call: Call) throws -> [(field: String, op: String, value: String)] {
         let (fields, operators, values) = (call.values("q.field"), call.values("q.op"), call.values("q.value"))
@@ -121,38 +110,60 @@ struct AlarmHandlers: Sendable {
         }
     }
 
-    private func page(_ call: Call, _ documents: [JSONValue], key: String, fields: [String]) throws -> Reply {
+    private func matcher(_ call: Call, fields: [String]) throws -> (JSONValue) -> Bool {
         let filters = try conditions(call).filter { $0.field != "all_projects" }.map {
             try Filter(.object([JSONMember($0.op, .object([JSONMember($0.field, .string($0.value))]))]), fields: fields)
         }
-        let found = documents.filter { document in filters.allSatisfy { $0.matches(document) } }
-        return try Listing(key: key, order: ["timestamp:desc"]).page(found, call)
+        return { document in filters.allSatisfy { $0.matches(document) } }
     }
 
     private func list(_ call: Call) throws -> Reply {
-        let all = try conditions(call).contains { condition in
-            condition.field == "all_projects" && ValueDecoder.boolean(condition.value) == true
-                || condition.field == "project_id" && condition.value != call.rights.project
+        var all = call.isWanted("all_projects")
+        for (field, op, value) in try conditions(call) {
+            guard field != "timestamp", field != "project_id" || op == "eq" else {
+                throw Fault.input("alarms cannot be listed by timestamp, and by project_id only with eq")
+            }
+            if field == "all_projects", ValueDecoder.boolean(value) == true { all = true }
+            guard field == "project_id", value != call.rights.project else { continue }
+            // Aodh has 401 for this, and 403 for all_projects.
+            guard call.rights.readsAll else {
+                throw Fault(401, "Not authorized to access project \(value.prefix(100))")
+            }
+            all = true
         }
-        return try page(
-            call, alarms(call, all: all || call.isWanted("all_projects")), key: "alarm_id", fields: Self.alarmFields)
+        for term in call.values("sort") where !Self.alarmFields.contains(String(term.prefix { $0 != ":" })) {
+            throw Fault.invalid("Invalid pagination: cannot sort by \(term.prefix(100))")
+        }
+        let found = try alarms(call, all: all).filter(matcher(call, fields: Self.alarmFields))
+        return try Listing(key: "alarm_id", order: ["timestamp:desc"]).page(found, call)
     }
 
     private func history(_ call: Call) throws -> Reply {
-        try page(call, changes(call), key: "event_id", fields: Self.changeFields)
+        let history = AlarmHistory(database: database, rights: call.rights, alarmID: call["id"])
+        if try history.isEmpty() { _ = try database.read { try find(call, in: $0) } }
+        let found = try history.page(
+            order: call.values("sort"), marker: call.query("marker"), limit: call.query("limit").flatMap { Int($0) },
+            where: matcher(call, fields: Self.changeFields))
+        return try Listing(key: "event_id", order: ["timestamp:desc"]).page(found, call)
     }
 
-    private func search(_ call: Call, _ documents: [JSONValue], key: String, fields: [String]) throws -> Reply {
+    private func search(_ call: Call, isHistory: Bool) throws -> Reply {
         let body = call.body == .null ? JSONValue.object([]) : call.body
         try body.allow(["filter", "orderby", "limit"])
         func embedded(_ name: String) throws -> JSONValue {
             try JSONValue(embedded: body.optionalString(name, max: Limits.filterBytes) ?? "null")
         }
-        let filter = try Filter(embedded("filter"), fields: fields)
+        let filter = try Filter(embedded("filter"), fields: isHistory ? Self.changeFields : Self.alarmFields)
         let order = try (embedded("orderby").array ?? []).flatMap { try $0.entries() }.map {
             "\($0.name):\($0.value.plainText.lowercased())"
         }
-        let found = try Listing(key: key, order: ["timestamp:desc"]).sorted(documents.filter(filter.matches), by: order)
-        return Reply(200, .array(Array(found.prefix(try body.optionalInteger("limit", in: 1...Int.max) ?? .max))))
+        let limit = min(try body.optionalInteger("limit", in: 1...Int.max) ?? .max, isHistory ? Limits.page : .max)
+        let found =
+            try isHistory
+            ? AlarmHistory(database: database, rights: call.rights).page(
+                order: order, limit: limit, where: filter.matches)
+            : alarms(call, all: call.rights.readsAll).filter(filter.matches)
+        let listing = Listing(key: isHistory ? "event_id" : "alarm_id", order: ["timestamp:desc"])
+        return Reply(200, .array(Array(try listing.sorted(found, by: order).prefix(limit))))
     }
 }

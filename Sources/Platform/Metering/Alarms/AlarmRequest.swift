@@ -54,7 +54,10 @@ enum AlarmRequest {
         var signals: [String: String] = [:]
         for field in Alarm.actionFields {
             var urls: [String] = []
-            for url in try body.list(field, max: Limits.actions).map(\.plainText) where !urls.contains(url) {
+            for given in try body.list(field, max: Limits.actions).map(\.plainText) {
+                // Aodh shows these without their empty authority.
+                let url = ["log://", "test://"].contains(given) ? String(given.dropLast(2)) : given
+                guard !urls.contains(url) else { continue }
                 signals[url] = try old?.signals[url] ?? actions.check(url, call)
                 urls.append(url)
             }

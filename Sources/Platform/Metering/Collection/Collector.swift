@@ -9,6 +9,8 @@ struct Notification: Sendable {
     let time: Int
     /// The payload; for networking, the resource inside it.
     let subject: JSONValue
+    /// Whether it comes from another system, through the message broker.
+    var isExternal = false
 
     /// Fails for notifications that concern no project.
     init?(_ message: JSONValue) {
@@ -21,6 +23,15 @@ struct Notification: Sendable {
             return nil
         }
         (self.id, self.type, self.project, self.time, self.subject) = (id, type, project, time, subject)
+    }
+
+    /// Whether its strings fit into the tables.
+    var isStorable: Bool {
+        func hasNUL(_ value: JSONValue) -> Bool {
+            value.string?.utf8.contains(0) ?? (value.array ?? value.members?.map(\.value) ?? []).contains(where: hasNUL)
+        }
+        let keys = [id, type, project, resourceID ?? ""]
+        return keys.allSatisfy { $0.utf8.count <= 255 && !$0.utf8.contains(0) } && !hasNUL(subject)
     }
 
     var kind: String { String(type.prefix { $0 != "." }) }
@@ -194,7 +205,7 @@ struct Collector: Sendable {
                 for (direction, reading) in [("incoming", port.receivedBytes), ("outgoing", port.sentBytes)]
                 where reading > 0 {
                     let bytes = try advance("\(port.portID)/\(direction)", to: reading).increase
-                    try UsageReport.addTraffic(bytes, direction, project: server.projectID ?? "", at: now, in: rows)
+                    try UsageReport.add(bytes, "traffic", direction, project: server.projectID ?? "", at: now, in: rows)
                 }
             }
         }
@@ -218,12 +229,27 @@ struct Collector: Sendable {
         }
     }
 
+    func record(_ requests: [StoreRequests]) throws {
+        let now = Time.now
+        try database.write { rows in
+            for counts in requests {
+                for (amount, item, variant) in [
+                    (counts.reads, "object_requests", "read"), (counts.writes, "object_requests", "write"),
+                    (counts.receivedBytes, "object_traffic", "incoming"),
+                    (counts.sentBytes, "object_traffic", "outgoing"),
+                ] {
+                    try UsageReport.add(amount, item, variant, project: counts.project, at: now, in: rows)
+                }
+            }
+        }
+    }
+
     /// Drops what is past its retention.
     func sweep(goesOn: () -> Bool) throws {
         let now = Time.now
         let expiries = [
             ("seen_event WHERE seen_at", Limits.eventRetention), ("counter WHERE read_at", Limits.usageRetention),
-            ("usage_span WHERE ended_at", Limits.usageRetention), ("traffic WHERE starts_at", Limits.usageRetention),
+            ("usage_span WHERE ended_at", Limits.usageRetention), ("tally WHERE starts_at", Limits.usageRetention),
         ]
         for (rows, retention) in expiries {
             let limit = [SQLValue.int(now - retention)]

@@ -11,7 +11,18 @@ package struct StoreUsage: Sendable {
     }
 }
 
-/// Samples the accounts of projects. A sample counts until the next one.
+/// The requests that a project's account has served.
+package struct StoreRequests: Sendable {
+    let project: String
+    let reads, writes, receivedBytes, sentBytes: Int
+
+    package init(project: String, reads: Int, writes: Int, receivedBytes: Int, sentBytes: Int) {
+        (self.project, self.reads, self.writes) = (project, reads, writes)
+        (self.receivedBytes, self.sentBytes) = (receivedBytes, sentBytes)
+    }
+}
+
+/// Samples the accounts and images of projects. A sample counts until the next one.
 struct StoreSampler: Sendable {
     let collector: Collector
     let configuration: MeteringConfiguration
@@ -35,18 +46,60 @@ struct StoreSampler: Sendable {
             }
             try collector.record(usage, of: project)
         }
+        try reconcileImages(goesOn: goesOn)
+    }
+
+    /// The image service has no outbox, so a crash can lose one of its events.
+    private func reconcileImages(goesOn: () -> Bool) throws {
+        guard let service = configuration.service("image") else { return }
+        let database = collector.database
+        let open = try database.read {
+            try UsageSpan.all(where: "item = 'image' AND ended_at IS NULL", in: $0)
+        }.filter { $0.resourceID.hasPrefix(UsageSpan.imagePrefix) }
+        var suspects = Set(open.map { String($0.resourceID.dropFirst(UsageSpan.imagePrefix.count)) })
+        for isHidden in ["false", "true"] {
+            var marker: [(name: String, value: String)] = []
+            while goesOn() {
+                let query = [("visibility", "all"), ("os_hidden", isHidden), ("limit", "200")] + marker
+                let page = try service.read(["v2", "images"], query: query)
+                let images = page.field("images").array ?? []
+                suspects.formSymmetricDifference(
+                    images.filter { UsageSpan.storedBytes(ofImage: $0) > 0 }.map { $0.field("id").plainText })
+                guard page.has("next"), let last = images.last else { break }
+                marker = [("marker", last.field("id").plainText)]
+            }
+        }
+        // Each is read again, because it may have changed since it was listed.
+        for id in suspects where goesOn() {
+            let image = try service.readIfPresent(["v2", "images", id]) ?? .null
+            let span = UsageSpan(
+                id: UUIDText.make(), resourceID: UsageSpan.imagePrefix + id, projectID: image["owner"]?.string ?? "",
+                item: "image", variant: "", quantity: UsageSpan.storedBytes(ofImage: image), startedAt: Time.now)
+            try database.write { try span.replaceOpen(isCounted: span.quantity > 0, in: $0) }
+        }
     }
 
     private func projects() throws -> [String] {
         guard let identity = configuration.service("identity") else { return [] }
         var ids: [String] = []
         while true {
-            let page = try identity.send(
-                "GET", ["v3", "projects"], query: ids.suffix(1).map { (name: "marker", value: $0) },
-                as: .service("metering", in: "service"), requestID: "req-\(UUIDText.make())")
-            let more = (page.body?["projects"]?.array ?? []).map { $0.field("id").plainText }
+            let page = try identity.read(["v3", "projects"], query: ids.suffix(1).map { (name: "marker", value: $0) })
+            let more = (page["projects"]?.array ?? []).map { $0.field("id").plainText }
             ids += more
-            if more.isEmpty || page.body?["links"]?["next"]?.string == nil { return ids }
+            if more.isEmpty || page["links"]?["next"]?.string == nil { return ids }
         }
+    }
+}
+
+extension LocalService {
+    /// A GET with the rights of the metering service.
+    func read(_ path: [String], query: [(name: String, value: String)] = []) throws -> JSONValue {
+        try send(
+            "GET", path, query: query, as: .service("metering", in: "service"), requestID: "req-\(UUIDText.make())"
+        ).body ?? .null
+    }
+
+    func readIfPresent(_ path: [String]) throws -> JSONValue? {
+        do { return .some(try read(path)) } catch let fault as Fault where fault.status == 404 { return .none }
     }
 }

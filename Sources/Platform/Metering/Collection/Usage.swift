@@ -7,23 +7,49 @@ import SQL
 /// A period in which a project had a resource of one size.
 struct UsageSpan: Record {
     static let table = "usage_span"
+    /// Users choose the ids of images, which must not take the place of anything else.
+    static let imagePrefix = "image/"
 
     let id, resourceID, projectID, item, variant: String
-    /// Bytes for objects, GiB for other storage, and otherwise 1.
+    /// Bytes for objects and images, GiB for other storage, and otherwise 1.
     let quantity: Int
     var startedAt: Int
     var endedAt: Int?
 
     /// Applies what a notification says about its resource.
     static func record(_ event: Notification, in rows: SQLConnection) throws {
-        guard let resourceID = event.resourceID else { return }
+        guard var resourceID = event.resourceID else { return }
         let subject = event.subject
+        // The servers, volumes and backups behind databases are counted as those databases, for their owner.
+        let owner = DatabaseProject.owner(of: event.project)
+        guard owner == nil || event.kind == "floatingip" else { return }
+        func apply(_ id: String, _ item: String, _ variant: String, _ quantity: Int, isCounted: Bool) throws {
+            // Other systems' events can overtake each other, and a late one must not reopen what has ended.
+            let later = "resource_id = ? AND coalesce(ended_at, started_at) > ?"
+            if event.isExternal, !event.isDeletion,
+                try count(where: later, [.text(id), .int(event.time)], in: rows) > 0
+            {
+                return
+            }
+            let span = UsageSpan(
+                id: UUIDText.make(), resourceID: id, projectID: owner ?? event.project, item: item, variant: variant,
+                quantity: quantity, startedAt: event.time)
+            // A server's local disks count with the server, for its owner.
+            let isBilled = quantity > 0 && event.project != VolumeClient.serverDiskProject
+            try span.replaceOpen(isCounted: isCounted && isBilled && !event.isDeletion, in: rows)
+        }
         var (item, variant, quantity) = (event.kind, "", 1)
         var isCounted = !["creating", "downloading", "error"].contains(subject.field("status").plainText)
         switch event.kind {
         case "compute":
             (item, variant) = ("server", subject.field("instance_type").plainText)
-            isCounted = subject["launched_at"]?.string != nil && subject["state"]?.string != "shelved_offloaded"
+            let isLaunched = subject["launched_at"]?.string?.isEmpty == false
+            isCounted = isLaunched && subject["state"]?.string != "shelved_offloaded"
+            let size = (subject["local_disk_gb"] ?? subject["disk_gb"])?.integer ?? 0
+            try apply("disks/\(resourceID)", "server_disk", "", size, isCounted: isLaunched)
+        case "image":
+            resourceID = (event.isExternal ? "external " : "") + imagePrefix + resourceID
+            (quantity, isCounted) = (storedBytes(ofImage: subject), true)
         case "volume": (variant, quantity) = (subject["volume_type"]?.string ?? "", subject["size"]?.integer ?? 0)
         case "snapshot": quantity = subject["volume_size"]?.integer ?? 0
         case "backup": quantity = subject["size"]?.integer ?? 0
@@ -32,20 +58,15 @@ struct UsageSpan: Record {
             (item, quantity) = ("database_backup", subject["size"]?.integer ?? 0)
         case "trove":
             (item, variant) = ("database", subject.field("instance_type").plainText)
-            let volume = UsageSpan(
-                id: UUIDText.make(), resourceID: "\(resourceID)/volume", projectID: event.project,
-                item: "database_volume", variant: "", quantity: subject["volume_size"]?.integer ?? 0,
-                startedAt: event.time)
-            try volume.replaceOpen(isCounted: !event.isDeletion, in: rows)
+            try apply(
+                "\(resourceID)/volume", "database_volume", "", subject["volume_size"]?.integer ?? 0, isCounted: true)
         default: return
         }
-        // The servers, volumes and backups behind databases are counted as those databases, for their owner.
-        let owner = DatabaseProject.owner(of: event.project)
-        guard owner == nil || event.kind == "floatingip" else { return }
-        let span = UsageSpan(
-            id: UUIDText.make(), resourceID: resourceID, projectID: owner ?? event.project, item: item,
-            variant: variant, quantity: quantity, startedAt: event.time)
-        try span.replaceOpen(isCounted: isCounted && !event.isDeletion, in: rows)
+        try apply(resourceID, item, variant, quantity, isCounted: isCounted)
+    }
+
+    static func storedBytes(ofImage image: JSONValue) -> Int {
+        ["active", "deactivated"].contains(image.field("status").plainText) ? image["size"]?.integer ?? 0 : 0
     }
 
     /// Ends the resource's open span unless it counts the same, and starts this one if `isCounted`.
@@ -69,16 +90,19 @@ struct UsageReport: Sendable {
 
     var routes: [Route] { [Route("GET", "/v1/usage", .reader("metric:get_usage"), report)] }
 
-    static func addTraffic(_ bytes: Int, _ direction: String, project: String, at time: Int, in rows: SQLConnection)
+    /// Adds bytes or requests to the hour of `time`.
+    static func add(
+        _ amount: Int, _ item: String, _ variant: String, project: String, at time: Int, in rows: SQLConnection
+    )
         throws
     {
-        guard bytes > 0 else { return }
+        guard amount > 0 else { return }
         let project = DatabaseProject.owner(of: project) ?? project
-        let key: [SQLValue] = [.text(project), .int(Time.floor(time, to: 3600)), .text(direction)]
-        try rows.run("INSERT OR IGNORE INTO traffic VALUES (?, ?, ?, 0)", key)
         try rows.run(
-            "UPDATE traffic SET bytes = bytes + ? WHERE project_id = ? AND starts_at = ? AND direction = ?",
-            [.int(bytes)] + key)
+            """
+            INSERT INTO tally VALUES (?, ?, ?, ?, ?) ON CONFLICT (project_id, starts_at, item, variant)
+            DO UPDATE SET amount = tally.amount + excluded.amount
+            """, [.text(project), .int(Time.floor(time, to: 3600)), .text(item), .text(variant), .int(amount)])
     }
 
     private func report(_ call: Call) throws -> Reply {
@@ -107,11 +131,11 @@ struct UsageReport: Sendable {
     private func lines(of project: String?, from start: Int, to stop: Int) throws -> [JSONValue] {
         let scope = project == nil ? "" : " AND project_id = ?"
         let values: [SQLValue] = [.int(stop), .int(start)] + (project.map { [SQLValue.text($0)] } ?? [])
-        let (spans, traffic) = try database.read { rows in
+        let (spans, tallies) = try database.read { rows in
             (
                 try UsageSpan.all(
                     where: "started_at < ? AND (ended_at IS NULL OR ended_at > ?)" + scope, values, in: rows),
-                try rows.rows("SELECT * FROM traffic WHERE starts_at < ? AND starts_at >= ?" + scope, values)
+                try rows.rows("SELECT * FROM tally WHERE starts_at < ? AND starts_at >= ?" + scope, values)
             )
         }
         // Seconds are summed, and become hours only at the end.
@@ -119,17 +143,18 @@ struct UsageReport: Sendable {
         for span in spans {
             let seconds = min(stop, span.endedAt ?? stop) / Time.second - max(start, span.startedAt) / Time.second
             let unit = ["server", "floating_ip", "database"].contains(span.item) ? "hours" : "GiB-hours"
+            let isInBytes = ["objects", "image"].contains(span.item)
             totals[[span.projectID, span.item, span.variant, unit], default: 0] +=
-                Double(seconds) * Double(span.quantity) / (span.item == "objects" ? 0x1p30 : 1)
+                Double(seconds) * Double(span.quantity) / (isInBytes ? 0x1p30 : 1)
         }
-        for row in traffic {
-            let key = [row.text("project_id") ?? "", "traffic", row.text("direction") ?? "", "bytes"]
-            totals[key, default: 0] += Double(row.int("bytes"))
+        for row in tallies {
+            let key = ["project_id", "item", "variant"].map { row.text($0) ?? "" }
+            totals[key + [key[1] == "object_requests" ? "requests" : "bytes"], default: 0] += Double(row.int("amount"))
         }
         return totals.filter { $0.value > 0 }.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { key, total in
             [
                 "project_id": .string(key[0]), "item": .string(key[1]), "variant": .string(key[2]),
-                "amount": .number(key[3] == "bytes" ? total : total / 3600), "unit": .string(key[3]),
+                "amount": .number(key[3].hasSuffix("hours") ? total / 3600 : total), "unit": .string(key[3]),
             ]
         }
     }

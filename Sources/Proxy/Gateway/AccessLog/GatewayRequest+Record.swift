@@ -11,6 +11,11 @@ extension GatewayRequest {
         let sentBytes = head.method == .head ? 0 : exchange.sentBytes
         metrics.record(
             status: status, nanoseconds: nanoseconds, receivedBytes: exchange.receivedBytes, sentBytes: sentBytes)
+        if status < 400, head.method != .options, let account {
+            gateway.metrics.accounts.count(
+                account, isRead: head.method == .get || head.method == .head, receivedBytes: exchange.receivedBytes,
+                sentBytes: sentBytes)
+        }
         if status >= 400, let (reason, user) = call.failedSignIn(of: self, status: status) {
             gateway.metrics.recorder.signInFailed(
                 api: metrics.api, client: exchange.clientAddress?.ipAddress,

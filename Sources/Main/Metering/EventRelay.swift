@@ -1,0 +1,115 @@
+import JSON
+import Logging
+import Metering
+import PlatformKit
+import SQL
+
+/// Hands the services' notifications to metering and to the message bus. What one of them cannot take waits in a backlog
+/// of its own, in order, so that its outage costs the other nothing.
+struct EventRelay: Sendable {
+    enum Consumer: String, CaseIterable { case metering, bus }
+
+    private struct BrokerUnreachable: Error, CustomStringConvertible {
+        let description = "the message broker is not accepting events"
+    }
+
+    static let migrations = [
+        Leases.migration,
+        """
+        CREATE TABLE backlog (
+            consumer TEXT NOT NULL, number INTEGER NOT NULL, notification TEXT NOT NULL,
+            PRIMARY KEY (consumer, number));
+        """,
+    ]
+    /// Beyond this the bus loses its oldest events, and those for metering stay in the services' outboxes.
+    private static let capacity: [Consumer: Int64] = [.metering: 1_000_000, .bus: 100_000]
+    private static let batchSize = 100
+
+    let leases: Leases
+    private let database: Database
+    private let metering: MeteringService
+    private let send: @Sendable (JSONValue) -> Bool
+    private let logger: Logger
+
+    /// The caller closes `leases`.
+    init(database path: String, metering: MeteringService, _ context: ServiceContext) throws {
+        database = try Database(path: path, migrations: Self.migrations)
+        leases = try Leases(database: database, node: context.nodeID)
+        (self.metering, logger) = (metering, context.logger)
+        send = { [weak events = context.events] in events?.send($0) ?? false }
+    }
+
+    /// Returns whether every consumer has the notification or will get it.
+    func offer(_ notification: JSONValue, to consumers: [Consumer]) -> Bool {
+        do {
+            for consumer in consumers where consumer == .bus || MeteringService.concerns(notification) {
+                if try waiting(for: consumer, limit: 1).isEmpty, (try? hand(notification, to: consumer)) != nil {
+                    continue
+                }
+                guard try database.write({ try keep(notification, for: consumer, in: $0) }) else { return false }
+            }
+            return true
+        } catch {
+            logger.error("Failed to store an event for later delivery", metadata: ["reason": "\(error)"])
+            return false
+        }
+    }
+
+    /// Delivers a consumer's backlog, on one node at a time.
+    func catchUp(_ consumer: Consumer, goesOn: () -> Bool) throws {
+        guard try !waiting(for: consumer, limit: 1).isEmpty, let lease = try leases.acquire(consumer.rawValue) else {
+            return
+        }
+        defer { lease.release() }
+        while lease.isHeld, goesOn(), case let batch = try waiting(for: consumer, limit: Self.batchSize), !batch.isEmpty
+        {
+            var last: SQLValue?
+            let outcome = Result {
+                for row in batch {
+                    try hand(JSONValue(parsing: Array((row.text("notification") ?? "").utf8)), to: consumer)
+                    last = row["number"]
+                }
+            }
+            if let last {
+                try database.write { rows in
+                    try lease.check(in: rows)
+                    try drop(through: last, of: consumer, in: rows)
+                }
+            }
+            try outcome.get()
+        }
+    }
+
+    private func hand(_ notification: JSONValue, to consumer: Consumer) throws {
+        switch consumer {
+        case .metering: try metering.record(notification)
+        case .bus: guard send(notification) else { throw BrokerUnreachable() }
+        }
+    }
+
+    private func waiting(for consumer: Consumer, limit: Int) throws -> [SQLRow] {
+        try database.read {
+            try $0.rows(
+                "SELECT * FROM backlog WHERE consumer = ? ORDER BY number LIMIT \(limit)", [.text(consumer.rawValue)])
+        }
+    }
+
+    private func keep(_ notification: JSONValue, for consumer: Consumer, in rows: SQLConnection) throws -> Bool {
+        let name = SQLValue.text(consumer.rawValue)
+        func end(_ function: String) throws -> Int64 {
+            try rows.row("SELECT \(function)(number) AS n FROM backlog WHERE consumer = ?", [name])?.integer("n") ?? 0
+        }
+        let number = try end("max") + 1
+        let excess = number - (Self.capacity[consumer] ?? 0)
+        if try excess >= end("min") {
+            guard consumer == .bus else { return false }
+            try drop(through: .integer(excess), of: consumer, in: rows)
+        }
+        try rows.run("INSERT INTO backlog VALUES (?, ?, ?)", [name, .integer(number), .text(notification.text)])
+        return true
+    }
+
+    private func drop(through number: SQLValue, of consumer: Consumer, in rows: SQLConnection) throws {
+        try rows.run("DELETE FROM backlog WHERE consumer = ? AND number <= ?", [.text(consumer.rawValue), number])
+    }
+}

@@ -1,0 +1,48 @@
+import AMQP
+import JSON
+import Logging
+import Metering
+import PlatformKit
+
+/// Meters the notifications that OpenStack's services send to the topic `ringfort` at the message broker. One node at a
+/// time takes them, in order, and acknowledges each once it is recorded.
+struct NotificationIntake: Sendable {
+    /// oslo.messaging binds it to the sender's exchange.
+    private static let queueName = "ringfort.info"
+    private static let maxBytes = 1 << 20
+
+    let proxy: ProxyAssembly
+    let metering: MeteringService
+    let leases: Leases
+    let logger: Logger
+
+    func run(goesOn: () -> Bool) throws {
+        guard let address = proxy.cloudBroker, let lease = try leases.acquire("intake") else { return }
+        defer { lease.release() }
+        let type = proxy.cloudBrokerQueues
+        let queue = BrokerQueue(Self.queueName, isDurable: type != .transient, isReplicated: type == .quorum)
+        let connection = try BrokerConnection(address, patience: .seconds(5), heartbeat: 15)
+        try connection.declare(queue)
+        try connection.consume(queue, atOnce: 100)
+        while goesOn(), lease.isHeld, proxy.cloudBroker == address {
+            guard let delivery = try connection.receive(atMost: Self.maxBytes, milliseconds: 500, bell: -1) else {
+                continue
+            }
+            if let notification = delivery.body.flatMap(Self.open) {
+                try metering.record(notification, isExternal: true)
+            } else {
+                logger.warning("Dropping a malformed or oversized notification", metadata: ["queue": "\(queue.name)"])
+            }
+            try connection.acknowledge(delivery, isCertain: false)
+        }
+        connection.close()
+    }
+
+    /// The notification in a message, with or without oslo.messaging's envelope.
+    private static func open(_ body: [UInt8]) -> JSONValue? {
+        guard let outer = try? JSONValue(parsing: body) else { return .none }
+        guard let text = outer["oslo.message"]?.string else { return .some(outer) }
+        guard outer["oslo.version"]?.string == "2.0" else { return .none }
+        return try? JSONValue(parsing: Array(text.utf8))
+    }
+}
