@@ -158,7 +158,7 @@ class MetricTests(MeteringTestCase):
         first = user.send("GET", f"{V1}/resource/generic?limit=1")
         following = urllib.parse.urlsplit(first.headers["Link"].split(">")[0][1:])
         self.assertEqual(json.loads(first.body) + user("GET", f"{following.path}?{following.query}"), [given, own])
-        self.assertEqual(len(user("GET", f"{V1}/metric")), 2)
+        self.assertEqual([len(user("GET", f"{V1}/metric{query}")) for query in ("", "?status=delete")], [2, 0])
         self.assertEqual(stranger("GET", f"{V1}/metric") + stranger("GET", f"{V1}/resource/generic"), [])
         metric = given["metrics"]["a"]
         for who, method, path, body, status in (

@@ -90,7 +90,8 @@ class ScalingTests(unittest.TestCase):
             lambda: cloud.count("metering", "usage_span WHERE item <> 'image' AND ended_at IS NULL") == 0,
             "billing ends",
         )
-        self.assertEqual(list((cloud.data / "hypervisor").glob(f"**/*{server}*")), [])
+        # libvirt keeps its log of each guest.
+        self.assertEqual({path.parent.parent.name for path in cloud.data.glob(f"hypervisor/**/*{server}*")}, {"log"})
         self.assertEqual(cloud.northbound("lb-list"), "")
 
     def assert_measured(self, api, server):

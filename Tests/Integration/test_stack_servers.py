@@ -337,11 +337,14 @@ class ServerStackTests(unittest.TestCase):
     @full_only
     def test_a_flavor(self):
         def specs(**wanted):
-            return template({"flavor": resource("Nova::Flavor", ram=64, vcpus=1, extra_specs=wanted)})
+            access = {"is_public": False, "tenants": [self.api.project] if "a" in wanted else []}
+            return template({"flavor": resource("Nova::Flavor", ram=64, vcpus=1, extra_specs=wanted, **access)})
 
         stack = Stack(self.admin).create(specs(a=1))
         path = f"flavors/{stack.resources()['flavor']}"
+        self.assertEqual(self.api.status("GET", path), 200)
         stack.update(specs(b=2))
+        self.assertEqual(self.api.status("GET", path), 404)
         self.assertEqual(self.admin("GET", path)["flavor"]["extra_specs"], {"b": "2"})
         stack.delete()
         self.assertNotIn(path.split("/")[1], [one["id"] for one in self.admin("GET", "flavors")["flavors"]])
@@ -355,6 +358,7 @@ class ServerStackTests(unittest.TestCase):
             networks=[{"subnet": ref("subnet")}],
             block_device_mapping_v2=[{"image": "guest", "volume_size": 1, "delete_on_termination": True}],
             user_data=ref("script"),
+            diskConfig="AUTO",
         )
         resources = {
             "prefixes": resource("Neutron::SubnetPool", prefixes=["10.64.0.0/16"]),
@@ -376,6 +380,7 @@ class ServerStackTests(unittest.TestCase):
         ids, shown = stack.resources(), self.admin.server(stack.resources()["server"])
         self.assertEqual(stack.outputs()["cidr"], "10.64.0.0/26")
         self.assertEqual(base64.b64decode(shown["OS-EXT-SRV-ATTR:user_data"]), b"#!/bin/sh")
+        self.assertEqual(shown["OS-DCF:diskConfig"], "AUTO")
         self.assertEqual((shown["image"], len(shown["os-extended-volumes:volumes_attached"])), ("", 1))
         self.assertEqual(
             len(self.admin("GET", f"/identity/v3/role_assignments?role.id={ids['role']}")["role_assignments"]), 1

@@ -162,7 +162,11 @@ class LifeCycleTests(StackTestCase):
     def test_a_waiting_stack_can_be_cancelled_updated_or_deleted(self):
         inner = template({"stuck": resource("TestResource", wait_secs=-1)})
         stuck = template(
-            {"a": resource("Stack", template=json.dumps(inner)), "b": resource("None"), "c": resource("None", "a")}
+            {
+                "a": resource("Stack", template=json.dumps(inner), timeout=90),
+                "b": resource("None"),
+                "c": resource("None", "a"),
+            }
         )
 
         def waiting(stack):
@@ -182,6 +186,7 @@ class LifeCycleTests(StackTestCase):
         )
         stack = waiting(self.create(stuck, None))
         child = stack.nested("a")
+        self.assertEqual(child.get()["stack"]["timeout_mins"], 90)
         stack.delete()
         child.wait("DELETE_COMPLETE")
 

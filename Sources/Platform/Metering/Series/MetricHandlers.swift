@@ -55,6 +55,8 @@ struct MetricHandlers: Sendable {
             "resource_id": "resource_id",
             "user_id": "creator_user", "project_id": "creator_project",
             "creator": "creator_user || ':' || creator_project",
+            // A deleted metric is gone at once, so none has the status `delete`.
+            "status": "'active'",
         ]
         for (name, value) in call.query where !["limit", "marker", "sort", "details"].contains(name) {
             guard let column = columns[name] else { throw Fault.input("metrics have no filter \(name.prefix(100))") }

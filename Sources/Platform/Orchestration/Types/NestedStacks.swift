@@ -29,6 +29,7 @@ extension ResourceType {
         }
         let properties: [Property] = [
             Property("template", .any).required.updatable, .map("parameters").or([:]).updatable.secret,
+            .integer("timeout").within(1...525_600).updatable,
             .map("context", [.string("region_name").oneOf("RegionOne")]).updatable,
         ]
         return ResourceType(
@@ -104,10 +105,11 @@ extension Resource {
         if stored?.deletedAt != nil { return true }
         let child = stored ?? parent.child(id: id, name: row.physicalName, resource: row.name)
         let start = try prepare(child)
+        let timeout = (type.name == ResourceType.stack.name ? integer("timeout") : nil) ?? parent.timeoutMinutes
         try database.write { rows in
             var child = try Stack.find(id, in: rows) ?? child
             guard child.parentGeneration < parent.generation else { return }
-            (child.parentGeneration, child.timeoutMinutes) = (parent.generation, parent.timeoutMinutes)
+            (child.parentGeneration, child.timeoutMinutes) = (parent.generation, timeout)
             try start(&child, rows)
         }
         session.engine.wake(id)

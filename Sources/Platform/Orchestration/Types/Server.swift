@@ -27,7 +27,7 @@ enum Server {
         .list("security_groups").naming(.securityGroups).unsent.updatable,
         .list("block_device_mapping", of: disk).unsent, .list("block_device_mapping_v2", of: disk).unsent,
         .string("availability_zone"), .map("scheduler_hints").unsent, .boolean("config_drive"),
-        .map("metadata").updatable,
+        .map("metadata").updatable, .string("diskConfig").oneOf("AUTO", "MANUAL").sent(as: "OS-DCF:diskConfig"),
         .list("tags").unsent.updatable, .string("admin_pass").sent(as: "adminPass").secret,
         .string("user_data").unsent.updatable,
         .string("user_data_format").oneOf("RAW", "HEAT_CFNTOOLS", "SOFTWARE_CONFIG").unsent.updatable,

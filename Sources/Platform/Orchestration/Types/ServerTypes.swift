@@ -65,7 +65,7 @@ extension ResourceType {
     ).with { $0.conflicts = { $0["name"] != .none } }
 
     private static let flavor: ResourceType = {
-        var api = RESTResource(collection: .flavors, identity: .key(["name"]), special: ["extra_specs"])
+        var api = RESTResource(collection: .flavors, identity: .key(["name"]), special: ["extra_specs", "tenants"])
         api.adjust = { flavor, body in
             guard flavor.row.physicalID == nil else { return }
             (body[given: "name"], body[given: "id"]) = (.string(flavor.name), body["id"] ?? .string(flavor.row.id))
@@ -76,6 +76,14 @@ extension ResourceType {
                 try flavor.session.sendUnlessGone("DELETE", .flavors, path + [old.name])
             }
             if wanted != [:] { try flavor.session.send("POST", .flavors, path, body: ["extra_specs": wanted]) }
+            guard flavor["is_public"] == false else { return true }
+            let access = try flavor.session.send("GET", .flavors, [flavor.id, "os-flavor-access"])["flavor_access"]
+            let present = access?.elements.compactMap { $0["tenant_id"]?.string } ?? []
+            for (project, isAdded) in try flavor.projectChanges("tenants", from: present) {
+                let action = isAdded ? "addTenantAccess" : "removeTenantAccess"
+                let body = JSONValue(pairs: [(action, ["tenant": .string(project)])])
+                try flavor.session.send("POST", .flavors, [flavor.id, "action"], body: body)
+            }
             return true
         }
         let properties: [Property] = [
@@ -83,9 +91,11 @@ extension ResourceType {
             .integer("disk").or(0),
             .integer("swap"), .integer("ephemeral").sent(as: "OS-FLV-EXT-DATA:ephemeral"),
             .boolean("is_public").sent(as: "os-flavor-access:is_public"), .map("extra_specs").unsent.updatable,
+            .list("tenants").naming(.projects).unsent.updatable,
         ]
         return api.type("OS::Nova::Flavor", "A size of servers.", properties, attributes: "is_public extra_specs").with
         { type in
+            type.validate = { try $0.requirePrivate(toHave: "tenants") }
             type.conflicts = { $0["name"] != .none || $0["flavorid"] != .none }
             type.find = { try $0.session.show($0.string("flavorid") ?? $0.row.id, in: .flavors)?["id"]?.string }
             type.attribute = { flavor, name, _ in
@@ -95,7 +105,23 @@ extension ResourceType {
     }()
 }
 
+extension JSONValue {
+    /// Throws if a flavor or volume type is public and lists projects.
+    func requirePrivate(toHave projects: String) throws {
+        let isPublic = self["is_public"] == .none || self["is_public"] == true
+        guard !isPublic || self[projects]?.elements.isEmpty ?? true else {
+            throw Fault.invalid("\(projects) needs is_public to be false.")
+        }
+    }
+}
+
 extension Resource {
+    /// The projects to add and to remove, so that exactly those in a property have access.
+    func projectChanges(_ property: String, from present: [String]) throws -> [(project: String, isAdded: Bool)] {
+        let wanted = Set(try (self[property]?.elements ?? []).map { try session.id(of: $0.plainText, in: .projects) })
+        return wanted.symmetricDifference(present).map { ($0, wanted.contains($0)) }
+    }
+
     /// Makes a request that a server refuses while it is busy with another task, and waits in that case.
     func waitingForServer(_ request: (Session) throws -> Void) throws {
         do { try request(session) } catch let fault as Fault

@@ -97,11 +97,7 @@ extension ResourceType {
             .list("projects").naming(.projects).unsent.updatable,
         ]
     ).with { type in
-        type.validate = { properties in
-            guard properties["is_public"] != true || properties["projects"]?.elements.isEmpty ?? true else {
-                throw Fault.invalid("Only a type that is not public has projects.")
-            }
-        }
+        type.validate = { try $0.requirePrivate(toHave: "projects") }
         type.find = { resource in
             let query = [(name: "name", value: resource.row.physicalName), (name: "is_public", value: "None")]
             return try resource.session.send("GET", .volumeTypes, query: query)["volume_types"]?.elements.first?["id"]?
@@ -118,11 +114,10 @@ extension ResourceType {
         }
         if specs != [:] { try session.send("POST", .volumeTypes, path, body: ["extra_specs": specs]) }
         guard type["is_public"] == false else { return true }
-        let wanted = Set(try (type["projects"]?.elements ?? []).map { try session.id(of: $0.plainText, in: .projects) })
         let access = try session.send("GET", .volumeTypes, [type.id, "os-volume-type-access"])["volume_type_access"]
-        let present = Set(access?.elements.compactMap { $0["project_id"]?.string } ?? [])
-        for project in wanted.symmetricDifference(present) {
-            let action = wanted.contains(project) ? "addProjectAccess" : "removeProjectAccess"
+        let present = access?.elements.compactMap { $0["project_id"]?.string } ?? []
+        for (project, isAdded) in try type.projectChanges("projects", from: present) {
+            let action = isAdded ? "addProjectAccess" : "removeProjectAccess"
             try session.send(
                 "POST", .volumeTypes, [type.id, "action"],
                 body: JSONValue(pairs: [(action, ["project": .string(project)])]))
