@@ -109,6 +109,10 @@ class BrokerTests(MeteringTestCase):
         self.send(4, "compute.instance.delete.end", launched_at="set", state="deleted", **server)
         self.send(1, "compute.instance.create.end", repeated, launched_at="set", **server)
         self.send(2, "compute.instance.exists", launched_at="set", **server)
+        overtaken = {"volume_id": str(uuid.uuid4()), "size": 1}
+        self.send(6, "volume.delete.end", status="deleting", **overtaken)
+        self.send(5, "volume.create.end", status="available", **overtaken)
+        self.send(7, "volume.exists", status="deleted", **overtaken)
         self.send(23, "floatingip.create.end", id=str(uuid.uuid4()))
         expected = {("server", "big"): 3, ("server_disk", ""): 30, ("floating_ip", ""): 1}
         period = f"start={self.start}&stop={self.start + 86400}"

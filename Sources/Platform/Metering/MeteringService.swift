@@ -68,6 +68,7 @@ package struct MeteringService: Sendable {
         event.isExternal = isExternal
         do {
             guard event.isStorable else { throw Fault.input("an id is too long, or a string contains NUL") }
+            guard !isExternal || event.time < Time.now + Time.hour else { throw Fault.input("it is from the future") }
             try collector.record(event)
         } catch let fault as Fault where fault.status < 500 {
             logger.warning(

@@ -86,6 +86,7 @@ enum Schema {
             amount INTEGER NOT NULL, PRIMARY KEY (project_id, starts_at, item, variant));
         INSERT INTO tally SELECT project_id, starts_at, 'traffic', direction, bytes FROM traffic;
         DROP TABLE traffic;
+        DELETE FROM usage_span WHERE project_id = 'server-disks';
         CREATE INDEX alarm_change_by_alarm ON alarm_change (alarm_id, created_at);
         CREATE INDEX alarm_change_by_time ON alarm_change (created_at);
         """

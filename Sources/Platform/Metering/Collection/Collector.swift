@@ -38,9 +38,11 @@ struct Notification: Sendable {
     var resourceID: String? {
         subject[kind == "compute" ? "instance_id" : "\(kind)_id"]?.string ?? subject["id"]?.string
     }
+    /// Another system's ids are kept apart, so that its events cannot change this cloud's resources.
+    var resourceKey: String? { resourceID.map { isExternal ? "external-\($0)" : $0 } }
     var isDeletion: Bool {
         ["\(kind).delete.end", "compute.instance.delete.end", "image.delete"].contains(type)
-            || subject["state"]?.string == "deleted"
+            || subject["state"]?.string == "deleted" || subject["status"]?.string == "deleted"
     }
 
     /// What event alarms can ask about: the common traits, and the subject's fields except those for administrators.
@@ -99,7 +101,7 @@ struct Collector: Sendable {
         case "image": measures = [measure("image.size", "B", "size")]
         default: return
         }
-        guard let id = event.resourceID else { return }
+        guard let id = event.resourceKey else { return }
         // Users choose the ids of images, so an image must not take the place of anything else.
         if type == "image", let other = try Resource.find(Resource.id(for: id, .collector), in: rows),
             other.isCollected, other.type != type

@@ -18,7 +18,7 @@ struct UsageSpan: Record {
 
     /// Applies what a notification says about its resource.
     static func record(_ event: Notification, in rows: SQLConnection) throws {
-        guard var resourceID = event.resourceID else { return }
+        guard var resourceID = event.resourceKey else { return }
         let subject = event.subject
         // The servers, volumes and backups behind databases are counted as those databases, for their owner.
         let owner = DatabaseProject.owner(of: event.project)
@@ -37,6 +37,12 @@ struct UsageSpan: Record {
             // A server's local disks count with the server, for its owner.
             let isBilled = quantity > 0 && event.project != VolumeClient.serverDiskProject
             try span.replaceOpen(isCounted: isCounted && isBilled && !event.isDeletion, in: rows)
+            if event.isExternal, event.isDeletion {
+                // An empty span records the end of a resource whose start has not arrived yet.
+                var end = span
+                end.endedAt = end.startedAt
+                try end.insert(in: rows)
+            }
         }
         var (item, variant, quantity) = (event.kind, "", 1)
         var isCounted = !["creating", "downloading", "error"].contains(subject.field("status").plainText)
@@ -48,7 +54,7 @@ struct UsageSpan: Record {
             let size = (subject["local_disk_gb"] ?? subject["disk_gb"])?.integer ?? 0
             try apply("disks/\(resourceID)", "server_disk", "", size, isCounted: isLaunched)
         case "image":
-            resourceID = (event.isExternal ? "external " : "") + imagePrefix + resourceID
+            resourceID = (event.isExternal ? "external/" : "") + imagePrefix + resourceID
             (quantity, isCounted) = (storedBytes(ofImage: subject), true)
         case "volume": (variant, quantity) = (subject["volume_type"]?.string ?? "", subject["size"]?.integer ?? 0)
         case "snapshot": quantity = subject["volume_size"]?.integer ?? 0
