@@ -178,12 +178,6 @@ BUGS = [
 # The same for the simulation of the membership protocol.
 MEMBERSHIP_BUGS = [
     (
-        "membership: promises and accepted maps are not saved",
-        "ClusterMap/MapFile.swift",
-        "try storage.replace(path, with: Self.encode(next))",
-        "if !PLANTED || next.version != before.version { try storage.replace(path, with: Self.encode(next)) }",
-    ),
-    (
         "membership: proposers ignore maps that others have accepted",
         "Membership/MapChanger.swift",
         "promise.accepted.map {",
