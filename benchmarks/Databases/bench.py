@@ -39,7 +39,7 @@ def boot_by_hand(cloud: Any, engine: Any) -> tuple[float, float]:
     server = api.launch(image, block_device_mapping_v2=disks, **fields)
 
     def send(method: str, **arguments: Any) -> Any:
-        body = json.dumps({"request": {"id": method, "method": method, "arguments": arguments}, "seconds": 60})
+        body = json.dumps({"request": {"id": method, "method": method, "arguments": arguments}, "seconds": 20})
         response = call(api.port, "POST", f"/compute/v2.1/servers/{server}/guest-channel", body, headers)
         return json.loads(response.body).get("response", {})
 
