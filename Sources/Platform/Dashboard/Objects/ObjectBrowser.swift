@@ -96,7 +96,7 @@ struct ObjectBrowser {
         }
         let kept = [("id", id), ("q", search)]
         let resources = Resources(page: page, panel: try page.panel(Self.panel), scope: page.scope)
-        var table = try resources.table(Array(all.prefix(size)))
+        var table = resources.table(Array(all.prefix(size)))
         let filter: View = ["text": search, "id": id, "hint": "Search by prefix"]
         table.set("search", all.isEmpty && search == nil ? nil : filter)
         table.set("isSearch", search != nil)

@@ -54,7 +54,8 @@ struct ActionPages {
         guard let fault = failed.first?.fault else { return try finish(done) }
         guard action.hasForm else { throw fault }
         let text = failed.map { (targets.count > 1 ? "\($0.scope["$name"].plain): " : "") + $0.fault.message }
-        let note = done.isEmpty ? [] : ["\(done.count) of \(targets.count) were deleted. These were not:"]
+        let (deleted, chosen) = (doneEarlier + done.count, doneEarlier + targets.count)
+        let note = deleted == 0 ? [] : ["\(deleted) of \(chosen) were deleted. These were not:"]
         let refusal = [culprit(of: fault.message, among: values): (note + text).joined(separator: "\n")]
         return try form(failed.map(\.scope), errors: refusal, status: fault.status == 401 ? 403 : fault.status)
     }

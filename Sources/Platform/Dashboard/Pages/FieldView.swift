@@ -25,6 +25,8 @@ struct FieldView {
             "name": field.name, "label": field.label, "help": field.help, "error": error,
             "isRequired": field.isRequired, "value": entered.first, "example": field.example?.text(in: scope),
         ]
+        // Otherwise a browser could fill in the password of the dashboard, even in a folded field.
+        view.set("isPassword", field.kind == .password)
         switch field.kind {
         case .text, .password, .date, .file: view.set("input", field.kind.rawValue)
         case .number:
@@ -32,7 +34,9 @@ struct FieldView {
             view.set("min", "\(field.range.lowerBound)")
             view.set("max", "\(field.range.upperBound)")
         case .checkbox: view.set("isCheckbox", true)
-        case .textarea, .pairs: view.set("isTextarea", true)
+        case .textarea, .pairs:
+            view.set("isTextarea", true)
+            view.set("value", entered.joined(separator: "\n"))
         case .select, .checks:
             view.set(field.kind == .select ? "isSelect" : "isChecks", true)
             var listed: [Choice] = []

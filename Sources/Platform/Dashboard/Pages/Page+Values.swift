@@ -5,14 +5,14 @@ import PlatformKit
 /// How values and actions are shown.
 extension Page {
     private static let goodStates: Set = [
-        "active", "available", "in-use", "online", "up", "ok", "enabled", "running", "healthy",
+        "active", "available", "in-use", "online", "up", "ok", "enabled", "running", "healthy", "completed",
     ]
     private static let badStates: Set = [
-        "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded", "alarm",
+        "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded", "alarm", "blocked",
     ]
     private static let busyStates: Set = [
         "build", "reboot", "hard_reboot", "resize", "revert_resize", "rebuild", "backing-up", "restoring-backup",
-        "reserved", "behind",
+        "reserved", "behind", "new", "backup", "promote", "eject", "detach", "upgrade",
     ]
 
     /// The pieces of a table cell or a fact: one for each element of an array.

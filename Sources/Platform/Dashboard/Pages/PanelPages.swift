@@ -29,7 +29,7 @@ struct PanelPages {
         var kept: [(String, String?)] = [("q", search), ("all", all), ("parent", resources.parent)] + days
         kept += chosen.map { ($0.name, $0.value.string) }
         let isSearch = search != nil || !chosen.isEmpty
-        var table = try resources.table(items)
+        var table = resources.table(items)
         if period == nil, !items.isEmpty || isSearch || canListAll {
             let inputs = filters.map {
                 FieldView(field: $0, page: page, scope: resources.scope, isFilter: true).view(error: nil)
@@ -61,7 +61,7 @@ struct PanelPages {
         if panel.group == nil {
             heading.set("crumbs", views(of: crumbs(in: resources.scope, id: "").filter { $0.title != panel.title }))
         }
-        let summary = try blocks(of: panel.summary, in: try resources.loadedScope(), id: "")
+        let summary = try blocks(of: panel.summary, in: resources.loadedScope(), id: "")
         return try page.render(heading, summary + [table], panel: panel, isLive: panel.isLive)
     }
 
@@ -125,7 +125,7 @@ struct PanelPages {
             var resources = Resources(page: page, panel: panel, scope: page.scope)
             if !id.isEmpty { resources.belong(to: scope.item, "\(self.panel.id)/\(id)") }
             let (items, next) = try resources.list()
-            var table = try resources.table(items)
+            var table = resources.table(items)
             table.set("toolbar", resources.toolbar(isPrimary: false))
             table.set("isCompact", true)
             table.set("next", next.map { Address.of(name, [("parent", resources.parent), ("marker", $0)]) })

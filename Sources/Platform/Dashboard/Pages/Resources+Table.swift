@@ -10,11 +10,11 @@ extension Resources {
         return panel.columns + [Labeled(label: "Project", template: owner)]
     }
 
-    /// With the response of the panel's `load`.
-    func loadedScope() throws -> Scope {
+    /// With the response of the panel's `load`, whose failure does not take the list with it.
+    func loadedScope() -> Scope {
         var scope = scope
         if let load = panel.load, load.condition?.holds(in: scope) ?? true {
-            scope["$loaded"] = try page.api.perform(load, in: scope)
+            scope["$loaded"] = (try? page.api.perform(load, in: scope)) ?? JSONValue.null
         }
         return scope
     }
@@ -26,8 +26,8 @@ extension Resources {
             query: [("parent", parent)], isPrimary: isPrimary)
     }
 
-    func table(_ items: [JSONValue]) throws -> View {
-        let scope = try loadedScope()
+    func table(_ items: [JSONValue]) -> View {
+        let scope = loadedScope()
         let (columns, actions) = (columns, panel.actions.filter { !$0.isForList })
         let removal = actions.first(where: \.removes).flatMap { action in
             items.contains { !page.offered([action], in: scope.with($0)).isEmpty } ? action : nil
@@ -75,7 +75,7 @@ extension Resources {
         }
         let (items, next) = try list(search: search, limit: Self.maxExportedRows)
         guard next == nil else { throw Fault(413, "An export has at most 10,000 rows. Narrow it with a search.") }
-        let (scope, columns) = (try loadedScope(), panel.exported.isEmpty ? columns : panel.exported)
+        let (scope, columns) = (loadedScope(), panel.exported.isEmpty ? columns : panel.exported)
         let rows = items.map { item in line([key(of: item)] + columns.map { $0.template.text(in: scope.with(item)) }) }
         let text = line(["ID"] + columns.map(\.label)) + rows.joined()
         return .attachment("\(panel.id).csv", type: "text/csv; charset=utf-8", body: Array(text.utf8))
