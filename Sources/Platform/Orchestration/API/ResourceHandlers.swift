@@ -39,7 +39,9 @@ struct ResourceHandlers {
         let resource = try find(call)
         var metadata = resource.context.secrets.masking(.object(resource.metadata.entries))
         if resource.row.kind == Server.type.name, resource["user_data_format"] == "SOFTWARE_CONFIG" {
-            metadata[given: "deployments"] = try Deployment.list(for: resource.row.id, isMasked: true, store)
+            let list = try Deployment.list(for: resource.row.id, isMasked: true, store)
+            let maySignal = call.caller?.roles.contains("member") == true
+            metadata[given: "deployments"] = .some(maySignal ? list : Deployment.withoutSignalURLs(list))
         }
         return Reply(200, ["metadata": metadata])
     }
@@ -116,6 +118,9 @@ struct ResourceHandlers {
             row.isCurrent || row.action == .delete,
             let stack = try store.database.read({ try Stack.find(row.stackID, in: $0) })
         else { throw Fault.notFound("Resource", call["id"]) }
+        if let run = call.query("run"), run != String(row.generation) {
+            throw Fault.conflict("A later run of the deployment has superseded this one.")
+        }
         let session = Session(engine, .stack(rootID: stack.rootID), requestID: call.id)
         return try deliver(call.body, to: Resource(row, store.emptyScope(of: stack, session: session).context))
     }

@@ -79,6 +79,15 @@ enum Deployment {
         return .array(entries.sorted { $0["name"]?.plainText ?? "" < $1["name"]?.plainText ?? "" })
     }
 
+    /// The same list without the URLs that take results.
+    static func withoutSignalURLs(_ list: JSONValue) -> JSONValue {
+        .array(
+            list.elements.map { entry in
+                let inputs = (entry["inputs"]?.elements ?? []).filter { $0["name"]?.string != "deploy_signal_id" }
+                return entry.with([JSONMember("inputs", .array(inputs))])
+            })
+    }
+
     /// User data that tells `os-collect-config` where to poll, followed by the template's own.
     static func userData(of server: Resource) throws -> String {
         let signature = server.context.store.signature(of: "deployments \(server.row.id)")
@@ -163,7 +172,7 @@ enum Deployment {
         ]
         if deployment["signal_transport"] != "NO_SIGNAL" {
             (given[given: "deploy_signal_id"], given[given: "deploy_signal_verb"]) = (
-                .string(deployment.signedURL), "POST"
+                .string("\(deployment.signedURL)&run=\(row.generation)"), "POST"
             )
         }
         let values = (deployment["input_values"] ?? [:]).with(given.entries)

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import SQL
 
 extension ResourceType {
     /// Deleting one returns the project to the service's default quotas.
@@ -31,6 +32,13 @@ extension ResourceType {
                 return true
             }
             type.delete = { quota in
+                // A resource that has taken over, as after a change of name, keeps its quotas.
+                let key: [SQLValue] = [.text(quota.id), .text(quota.row.kind), .text(quota.row.stackID)]
+                let condition = "physical_id = ? AND kind = ? AND stack_id = ? AND action <> 'DELETE'"
+                let others = try quota.context.store.database.read {
+                    try Resource.Row.count(where: condition, key, in: $0)
+                }
+                guard others == 0 else { return true }
                 // Quotas that the stack was not allowed to set are not the stack's to reset.
                 if quota.data["is_set"] == true { try quota.session.sendUnlessGone("DELETE", collection, [quota.id]) }
                 return true
