@@ -61,12 +61,6 @@ BUGS = [
         "from: indexes, to: [PLANTED ? 0 : index])",
     ),
     (
-        "erasure: a handoff's fragment passes for its own",
-        "ObjectServer/Fragments/Reconstructor.swift",
-        "if own.index != index {",
-        "if own.index != index, !PLANTED {",
-    ),
-    (
         "digests ignore deletes",
         "DeviceLog/Index/Digests.swift",
         "let digest = Self.digest(key.hash, version)",

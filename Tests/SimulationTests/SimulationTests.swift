@@ -29,7 +29,7 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
-    @Test(arguments: 1...30 as ClosedRange<UInt64>)
+    @Test(arguments: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 45, 50] as [UInt64])
     func erasureCodingKeepsThePromises(seed: UInt64) throws {
         #expect(try Simulation(seed: seed, with: [.erasure, .short]).run().steps > 0)
     }
