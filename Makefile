@@ -38,6 +38,7 @@ SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conform
 SLOW_CHECKS += conformance-networks conformance-compute
 SLOW_CHECKS += conformance-orchestration conformance-metering
 SLOW_CHECKS += test-dashboard
+SLOW_CHECKS += layers
 test-all:
 	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
 
@@ -236,6 +237,14 @@ lint:
 	scripts/install-dependencies test
 	scripts/lint
 	scripts/tidy
+
+# Compiles the lower folders of Sources/Proxy without the higher ones, and each API without the other.
+.PHONY: layers
+layers:
+	scripts/install-dependencies build
+	for omitted in "Gateway SwiftAPI S3API" "ContainerWorkers SwiftAPI" "ContainerWorkers S3API"; do \
+		RINGFORT_PROXY_WITHOUT="$$omitted ProxyRouter.swift" swift build --target Proxy $(FAST) || exit; \
+	done
 
 # Micro-benchmarks against benchmarks/Thresholds. `make bench ARGS="--filter ring,device.commit"`.
 bench:

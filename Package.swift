@@ -27,6 +27,9 @@ func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Ta
         name: name, path: "Sources/CSystem/\(name)", pkgConfig: pkgConfig, providers: [.apt([debian])])
 }
 
+// `make layers` compiles Proxy without some of its folders, to prove that the others do not need them.
+let omittedProxyLayers = (Context.environment["RINGFORT_PROXY_WITHOUT"] ?? "").split(separator: " ").map { String($0) }
+
 let package = Package(
     name: "ringfort",
     products: [
@@ -113,13 +116,14 @@ let package = Package(
         target("Hypervisor", "Platform/Hypervisor", [nioCore]),
         target("Libvirt", "Platform/Libvirt", ["Daemon"]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
-        target(
-            "Proxy", "Proxy",
-            [
+        .target(
+            name: "Proxy",
+            dependencies: [
                 "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
                 "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding",
                 nioCore, nioPosix, logging,
-            ]),
+            ],
+            path: "Sources/Proxy", exclude: omittedProxyLayers, swiftSettings: settings),
 
         // Floor 3
         target(

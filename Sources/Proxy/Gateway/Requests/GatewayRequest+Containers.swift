@@ -155,3 +155,33 @@ extension GatewayRequest {
         }
     }
 }
+
+extension GatewayRequest {
+    /// Deletes a container that is empty; fails with `conflict` if it is not.
+    func remove(_ target: TableTarget, then: @escaping (Result<Void, OperationError>) -> Void) {
+        remove(target, again: true, then: then)
+    }
+
+    /// - Parameter again: whether what uploads have left may go first.
+    private func remove(_ target: TableTarget, again: Bool, then: @escaping (Result<Void, OperationError>) -> Void) {
+        ContainerChanges.remove(loop, target) { [self] outcome in
+            gateway.facts.remove(target.hash)
+            switch outcome {
+            case .stored: then(.success(()))
+            case .missing, .deleted: then(.failure(OperationError(.notFound)))
+            case .notEmpty where again:
+                removeUploads(of: target) { [self] result in
+                    switch result {
+                    case .failure(let error): then(.failure(error))
+                    case .success(false): then(.failure(OperationError(.conflict)))
+                    case .success(true): remove(target, again: false, then: then)
+                    }
+                }
+            case .notEmpty, .policyConflict: then(.failure(OperationError(.conflict)))
+            case .unavailable(let failure):
+                log(failure)
+                then(.failure(OperationError(.unavailable)))
+            }
+        }
+    }
+}
