@@ -64,6 +64,7 @@ final class MemoryIndex: IndexStore {
 
     func scanRows(
         _ table: TableKey, kind: StoredRow.Kind, from start: ScanStart, reverse: Bool,
+        passing: (UnsafeRawBufferPointer, Int) -> ScanStep,
         _ visit: (UnsafeRawBufferPointer, borrowing RowView) -> ScanStep
     ) {
         let sorted = SortedRows()

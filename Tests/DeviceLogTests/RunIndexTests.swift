@@ -117,7 +117,8 @@ struct RunIndexTests {
         func walk(_ store: any IndexStore) throws -> [String] {
             var jumps = SeededGenerator(seed: seed)
             var seen: [String] = []
-            try store.scanRows(table, kind: kind, from: start, reverse: reverse) { name, row in
+            try store.scanRows(table, kind: kind, from: start, reverse: reverse, passing: { _, _ in .next }) {
+                name, row in
                 seen.append("\(String(decoding: name, as: UTF8.self)) \(row.timestamp) \(row.value.count)")
                 switch Int.random(in: 0..<8, using: &jumps) {
                 case 0: return .seek(to: LayerWriter.name(.random(in: 0..<LayerWriter.names, using: &jumps)))

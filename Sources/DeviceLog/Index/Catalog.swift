@@ -15,6 +15,7 @@ final class Catalog: Sendable {
         var nextPending: UInt64 = 1
         /// Blobs whose records are superseded, to be removed.
         var retiredBlobs: [UInt64] = []
+        var gaps = RowGaps()
 
         static func emptyLayer(firstPending: UInt64) -> MemoryLayer {
             MemoryLayer(rows: 1 << 16, firstPending: firstPending)
@@ -106,7 +107,10 @@ final class Catalog: Sendable {
                     change.key, to: change.new,
                     hides: old == change.new.kind ? [] : old.map { StoredRow.Kinds($0) } ?? [])
                 if change.old?.kind == .live { memory.counters.rows -= 1 }
-                if change.new.kind == .live { memory.counters.rows += 1 }
+                if change.new.kind == .live {
+                    memory.counters.rows += 1
+                    memory.gaps.noteLive(change.key)
+                }
             }
             for change in changes.tables { active.tables[change.key] = change.state }
             for (id, entry) in changes.pending {

@@ -18,8 +18,11 @@ protocol IndexStore: AnyObject, Sendable {
     /// Tables from `key` on in the order of kind and hash, until the visit says false.
     func scanTables(from key: TableKey, _ visit: (TableKey, TableState) -> Bool) throws(DeviceLogError)
     /// Rows of one kind of a table.
+    ///
+    /// - Parameter passing: called within long runs of removal markers, with the latest name and how many were passed.
     func scanRows(
         _ table: TableKey, kind: StoredRow.Kind, from start: ScanStart, reverse: Bool,
+        passing: (UnsafeRawBufferPointer, Int) -> ScanStep,
         _ visit: (UnsafeRawBufferPointer, borrowing RowView) -> ScanStep
     ) throws(DeviceLogError)
     /// Evicted rows of all tables from `key` on, nil for the first, in the order of tables and names, until the visit says false.

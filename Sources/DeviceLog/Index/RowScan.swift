@@ -22,6 +22,8 @@ struct RowScan {
     private var horizon: [UInt8]?
     private var restart: ScanStart?
     private var isStopped = false
+    /// Only of a scan of live rows.
+    private var gaps: GapFinder?
 
     init(_ catalog: Catalog, _ table: TableKey, kind: StoredRow.Kind, until end: [UInt8]? = nil, reverse: Bool) {
         self.catalog = catalog
@@ -34,6 +36,17 @@ struct RowScan {
     typealias Visit = (_ name: UnsafeRawBufferPointer, _ row: borrowing RowView) -> ScanStep
 
     mutating func run(from start: ScanStart, _ visit: Visit) throws(DeviceLogError) {
+        guard kind == .live else { return try runPages(from: start, visit) }
+        let watch = catalog.memory.withLock { [table] in $0.gaps.beginScan(of: table) }
+        gaps = GapFinder(known: watch.known, reverse: reverse)
+        var found: [RowGap] = []
+        defer { catalog.memory.withLock { [found] in $0.gaps.endScan(watch, found: found) } }
+        try runPages(from: start, visit)
+        gaps?.endRun()
+        found = gaps?.found ?? []
+    }
+
+    private mutating func runPages(from start: ScanStart, _ visit: Visit) throws(DeviceLogError) {
         var start = start
         var pageSize = Self.firstPage
         while true {
@@ -42,9 +55,14 @@ struct RowScan {
             var visited = 0
             // A closure of the index cannot hold `self`, which is inout.
             var page = self
-            try catalog.index.scanRows(table, kind: kind, from: start, reverse: reverse) { name, row in
+            try catalog.index.scanRows(table, kind: kind, from: start, reverse: reverse) { name, count in
+                page.step(name, isLast: false, visit) { $0?.skip(count, through: [UInt8](name)) ?? .next }
+            } _: { name, row in
                 visited += 1
-                return page.step(name, row, isLast: visited >= Self.transactionRows, visit)
+                return page.step(name, isLast: visited >= Self.transactionRows, visit) { gaps in
+                    gaps?.endRun()
+                    return visit(name, row)
+                }
             }
             self = page
             if isStopped { return }
@@ -60,8 +78,10 @@ struct RowScan {
 
     /// A row of the index comes up: what memory has before it goes first, and what memory has instead of it goes
     /// instead.
+    ///
+    /// - Parameter take: handles the entry of the index, if it counts.
     private mutating func step(
-        _ name: UnsafeRawBufferPointer, _ row: borrowing RowView, isLast: Bool, _ visit: Visit
+        _ name: UnsafeRawBufferPointer, isLast: Bool, _ visit: Visit, take: (inout GapFinder?) -> ScanStep
     ) -> ScanStep {
         while next < rows.count, order(rows[next].name, name) < 0 {
             if let target = emitNext(visit) {
@@ -80,7 +100,7 @@ struct RowScan {
         if next < rows.count, order(rows[next].name, name) == 0 {
             target = emitNext(visit)
         } else {
-            target = settle(visit(name, row), at: name)
+            target = settle(take(&gaps), at: name)
         }
         if isStopped || restart != nil { return .stop }
         if isLast {
@@ -99,7 +119,11 @@ struct RowScan {
     private mutating func emitNext(_ visit: Visit) -> [UInt8]? {
         let element = rows[next]
         next += 1
-        guard element.row.kind == kind else { return nil }
+        guard element.row.kind == kind else {
+            guard let step = gaps?.skip(1, through: element.name) else { return nil }
+            return element.name.withUnsafeBytes { settle(step, at: $0) }
+        }
+        gaps?.endRun()
         return element.name.withUnsafeBytes { name in
             let step = element.row.value.withUnsafeBytes { value in
                 visit(

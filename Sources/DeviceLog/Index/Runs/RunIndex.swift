@@ -229,11 +229,12 @@ final class RunIndex: IndexStore, @unchecked Sendable {
 
     func scanRows(
         _ table: TableKey, kind: StoredRow.Kind, from start: ScanStart, reverse: Bool,
+        passing: (UnsafeRawBufferPointer, Int) -> ScanStep = { _, _ in .next },
         _ visit: (UnsafeRawBufferPointer, borrowing RowView) -> ScanStep
     ) throws(DeviceLogError) {
         let space: IndexSpace = kind == .live ? .rows : .deletedRows
         let scan = TableScan(try version.runs, prefix: space.key(table), reverse: reverse)
-        try noting { () throws(DeviceLogError) in try scan.run(from: start, visit) }
+        try noting { () throws(DeviceLogError) in try scan.run(from: start, passing: passing, visit) }
     }
 
     func scanEvictedRows(from key: RowKey?, _ visit: (RowKey, StoredRow) -> Bool) throws(DeviceLogError) {

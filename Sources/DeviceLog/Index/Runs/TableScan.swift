@@ -5,6 +5,9 @@ struct TableScan {
     private let prefix: [UInt8]
     private let reverse: Bool
 
+    /// Removal markers in a row between two calls of `passing`.
+    private static let removalStride = 32
+
     typealias Visit = (_ name: UnsafeRawBufferPointer, _ row: borrowing RowView) -> ScanStep
 
     init(_ runs: [Run], prefix: [UInt8], reverse: Bool) {
@@ -13,15 +16,22 @@ struct TableScan {
         self.reverse = reverse
     }
 
-    func run(from start: ScanStart, _ visit: Visit) throws(DeviceLogError) {
+    func run(
+        from start: ScanStart, passing: (UnsafeRawBufferPointer, Int) -> ScanStep, _ visit: Visit
+    ) throws(DeviceLogError) {
         try seek(to: start)
+        var removals = 0
         while let entry = cursor.entry, let name {
+            let step: ScanStep
             if entry.isRemoved {
-                try cursor.move()
-                continue
+                removals += 1
+                step = removals.isMultiple(of: Self.removalStride) ? passing(name, Self.removalStride) : .next
+            } else {
+                guard let view = IndexCoding.rowView(entry.value) else { throw .corrupt }
+                removals = 0
+                step = visit(name, view)
             }
-            guard let view = IndexCoding.rowView(entry.value) else { throw .corrupt }
-            switch visit(name, view) {
+            switch step {
             case .stop: return
             case .next: try cursor.move()
             case .seek(let target):
