@@ -6,6 +6,31 @@ import Testing
 @Suite struct XMLTests {
     private func parse(_ text: String) throws -> XMLElement { try XMLElement.parse(Array(text.utf8)) }
 
+    @Test func valuesAreWrittenAndEscaped() throws {
+        var xml = XMLWriter("R", hasNamespace: false, capacity: 0)
+        xml.add("A", epochSeconds: 1_255_369_830)
+        xml.add("B", quoted: Array("abc-2".utf8))
+        xml.add("C", quoted: Array("<".utf8))
+        for number in [0, 9, 10, -1, Int64.max] { xml.add("N", number) }
+        xml.add("U", UInt64.max)
+        xml.add("E", [UInt8]())
+        let expected =
+            "<R><A>2009-10-12T17:50:30.000Z</A><B>&quot;abc-2&quot;</B><C>&quot;&lt;&quot;</C><N>0</N><N>9</N>"
+            + "<N>10</N><N>-1</N><N>9223372036854775807</N><U>18446744073709551615</U><E></E></R>"
+        #expect(String(buffer: xml.finish()) == XMLWriter.declaration + expected)
+    }
+
+    @Test func everyByteIsWrittenAsXMLAllows() throws {
+        for byte in UInt8.min...UInt8.max {
+            let start = Array(repeating: UInt8(ascii: "a"), count: Int(byte) % 70)
+            var xml = XMLWriter("R")
+            xml.add("K", start + [byte])
+            let isCarried = (32..<128).contains(byte) || [9, 10, 13].contains(byte)
+            let read = try XMLElement.parse(Array(buffer: xml.finish())).value(of: "K")
+            #expect(read == start + (isCarried ? [byte] : Array("\u{FFFD}".utf8)))
+        }
+    }
+
     @Test func elementsAreFoundWithAndWithoutNamespace() throws {
         for start in ["<Delete>", "<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"] {
             let root = try parse(start + "<Object><Key>a &amp; b&#10;</Key></Object><Quiet> true </Quiet></Delete>")

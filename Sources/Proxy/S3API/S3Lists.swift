@@ -130,7 +130,8 @@ final class S3ObjectList: GatewayRequest {
         var rows = 0
         var last: [UInt8] = []
         var prefixes: [[UInt8]] = []
-        var xml = XMLWriter("ListBucketResult", capacity: 1024 + entries.readableBytes * 3)
+        var objects = S3ListedObjects(loop.cluster)
+        var xml = XMLWriter("ListBucketResult", capacity: 1024 + entries.readableBytes * 4)
         xml.add("Name", table.container)
         xml.add("Prefix", encoding(page.query.prefix))
         xml.add("MaxKeys", limit)
@@ -150,7 +151,7 @@ final class S3ObjectList: GatewayRequest {
                 last = row.name
                 xml.add("Contents") { xml in
                     xml.add("Key", encoding(row.name))
-                    xml.add(row, in: loop.cluster)
+                    objects.add(row, to: &xml)
                     if page.showsOwner { xml.addOwner(table.account) }
                 }
             }
@@ -169,18 +170,6 @@ final class S3ObjectList: GatewayRequest {
             if isPartial, !page.query.delimiter.isEmpty { xml.add("NextMarker", encoding(last)) }
         }
         respond(xml.finish())
-    }
-}
-
-extension XMLWriter {
-    /// What a listing tells of an object, but for its name.
-    mutating func add(_ row: TableRow, in cluster: Cluster) {
-        let type = StoredType((try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
-        add("LastModified", SwiftTimestamp.s3((type.modified ?? row.timestamp).ticks))
-        add("ETag", Preconditions.quoted(row.visibleETag))
-        if let kind = type.checksum { add(kind) }
-        add("Size", type.link?.size ?? type.size(of: row.bytes))
-        add("StorageClass", cluster.storageClass(of: type))
     }
 }
 
@@ -278,6 +267,7 @@ final class S3VersionList: GatewayRequest {
         encoding.add(to: &xml)
         xml.add("IsTruncated", isPartial)
         let shown = items.prefix(query.limit)
+        var objects = S3ListedObjects(loop.cluster)
         for item in shown {
             switch item {
             case .subdirectory(let name): xml.add("CommonPrefixes") { $0.add("Prefix", encoding(name)) }
@@ -292,7 +282,7 @@ final class S3VersionList: GatewayRequest {
                     if isMark {
                         xml.add("LastModified", SwiftTimestamp.s3(row.timestamp.ticks))
                     } else {
-                        xml.add(row, in: loop.cluster)
+                        objects.add(row, to: &xml)
                     }
                     xml.addOwner(table.account)
                 }

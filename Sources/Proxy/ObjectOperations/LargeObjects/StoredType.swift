@@ -191,6 +191,9 @@ package struct StoredType: Equatable, Sendable {
     /// Bytes of what a reader gets of an object that has so many of its own.
     package func size(of own: Int64) -> Int64 { version?.size ?? whole?.size ?? own }
 
+    /// The ETag that listings show instead of that of the object's own bytes.
+    var listedETag: [UInt8]? { whole?.etag ?? version?.largeETag ?? version?.etag ?? link?.largeETag ?? link?.etag }
+
     /// Whether a reader gets what a manifest stands for.
     package var isLarge: Bool { whole != nil || version?.largeETag != nil }
 

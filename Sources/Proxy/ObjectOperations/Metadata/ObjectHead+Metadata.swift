@@ -79,10 +79,7 @@ extension TableRow {
     /// What readers of the object get as its ETag, without quotes.
     var visibleETag: [UInt8] {
         let value = try? ObjectRowValue(decoding: value)
-        let type = StoredType(value?.contentType ?? [])
-        let link = type.link?.largeETag ?? type.link?.etag
-        return type.whole?.etag ?? type.version?.largeETag ?? type.version?.etag ?? link
-            ?? ByteText.hex(value?.etag ?? [])
+        return StoredType(value?.contentType ?? []).listedETag ?? ByteText.hex(value?.etag ?? [])
     }
 
     /// Of a part.

@@ -47,6 +47,6 @@ enum PercentEncoding {
     private static let digits = Array("0123456789ABCDEF".utf8)
 
     private static func isUnreserved(_ byte: UInt8) -> Bool {
-        ASCII.isDigit(byte) || ASCII.isLetter(byte) || [45, 46, 95, 126].contains(byte)
+        ASCII.isDigit(byte) || ASCII.isLetter(byte) || byte == 45 || byte == 46 || byte == 95 || byte == 126
     }
 }
