@@ -50,10 +50,12 @@ extension ObjectRequest {
     ///
     /// - Parameter isBetter: of two attempts of a part, whether the first one counts.
     func listParts(
-        _ id: [UInt8], by isBetter: @escaping (TableRow, TableRow) -> Bool, then: @escaping ([TableRow]) -> Void
+        _ id: [UInt8], after number: Int = 0, limit: Int? = nil, by isBetter: @escaping (TableRow, TableRow) -> Bool,
+        then: @escaping ([TableRow]) -> Void
     ) {
         guard let target = target() else { return }
-        UploadParts(loop: loop, target: target, id: id).list(by: isBetter) { [self] result in
+        let parts = UploadParts(loop: loop, target: target, id: id)
+        parts.list(after: number, limit: limit, by: isBetter) { [self] result in
             guard !isGone else { return }
             switch result {
             case .failure(let failure): fail(failure)
@@ -288,24 +290,26 @@ final class S3PartCopy: S3ObjectCopy {
 final class S3PartList: ObjectRequest {
     override func run() {
         findDatedUpload { [self] id, upload, target, begun in
-            listParts(id, by: { $0.timestamp > $1.timestamp }) { [self] rows in
-                do throws(S3Error) {
-                    try answer(id, target, rows, of: upload, begun: begun)
-                } catch {
-                    fail(error)
-                }
+            let limit: Int
+            do throws(S3Error) { limit = try S3ListQuery(s3.parameters, limitName: "max-parts").limit } catch {
+                return fail(error)
+            }
+            let marker = Int(clamping: s3.parameters.value(of: "part-number-marker")?.decimal ?? 0)
+            // One more shows whether there are more.
+            listParts(id, after: min(marker, S3Call.mostParts), limit: limit + 1) {
+                $0.timestamp > $1.timestamp
+            } then: { [self] rows in
+                answer(id, target, rows, of: upload, begun: begun, marker: marker, limit: limit)
             }
         }
     }
 
     private func answer(
-        _ id: [UInt8], _ target: ObjectTarget, _ rows: [TableRow], of upload: ObjectHead, begun: Timestamp
-    ) throws(S3Error) {
+        _ id: [UInt8], _ target: ObjectTarget, _ rows: [TableRow], of upload: ObjectHead, begun: Timestamp,
+        marker: Int, limit: Int
+    ) {
         let owner = upload.owner
-        let limit = try S3ListQuery(s3.parameters, limitName: "max-parts").limit
-        let marker = Int(clamping: s3.parameters.value(of: "part-number-marker")?.decimal ?? 0)
         let parts = rows.compactMap { row in UploadName.number(ofPart: row.name).map { (number: $0, row: row) } }
-            .filter { $0.number > marker }
         let shown = parts.prefix(limit)
         var xml = XMLWriter("ListPartsResult", capacity: 512 + shown.count * 200)
         xml.add("Bucket", s3.address.bucket ?? [])

@@ -10,13 +10,21 @@ struct UploadParts {
 
     /// One attempt of each part, in the order of their numbers.
     ///
-    /// - Parameter isBetter: whether the first attempt is wanted rather than the second.
+    /// - Parameters:
+    ///   - number: only the parts after this one are wanted.
+    ///   - limit: only the first parts are wanted; `nil` for all.
+    ///   - isBetter: whether the first attempt is wanted rather than the second.
     func list(
-        by isBetter: @escaping (TableRow, TableRow) -> Bool,
+        after number: Int = 0, limit: Int? = nil, by isBetter: @escaping (TableRow, TableRow) -> Bool,
         then: @escaping (Result<[TableRow], StorageFailure>) -> Void
     ) {
         var best: [TableRow] = []
-        walk { rows, next in
+        // No name has the byte 255, so this follows all attempts of that part.
+        let marker = number > 0 ? UploadName.part(number, of: id) + [255] : []
+        // Only a row of the next part shows that all attempts of a part have been seen.
+        let wanted = limit.map { $0 + 1 } ?? .max
+        walk(after: marker, pageSize: min(wanted, ListTable.maximumLimit), isDone: { best.count >= wanted }) {
+            rows, next in
             for row in rows {
                 guard let last = best.last, UploadName.number(ofPart: last.name) == UploadName.number(ofPart: row.name)
                 else {
@@ -27,7 +35,7 @@ struct UploadParts {
             }
             next(nil)
         } then: { failure in
-            then(failure.map { .failure($0) } ?? .success(best))
+            then(failure.map { .failure($0) } ?? .success(Array(best.prefix(limit ?? .max))))
         }
     }
 
@@ -41,20 +49,24 @@ struct UploadParts {
     }
 
     private func walk(
-        after marker: [UInt8] = [], page: @escaping ([TableRow], @escaping (StorageFailure?) -> Void) -> Void,
+        after marker: [UInt8] = [], pageSize: Int = ListTable.maximumLimit, isDone: @escaping () -> Bool = { false },
+        page: @escaping ([TableRow], @escaping (StorageFailure?) -> Void) -> Void,
         then: @escaping (StorageFailure?) -> Void
     ) {
         let table = TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
         let query = ListTable(
-            table: table.address(0), limit: ListTable.maximumLimit, marker: marker, prefix: UploadName.parts(of: id))
+            table: table.address(0), limit: pageSize, marker: marker, prefix: UploadName.parts(of: id))
         TablePage.read(loop, table, query) { result in
             switch result {
             case .failure(let failure): then(failure)
             case .success(let found):
                 let rows = found.rows
                 page(rows) { failure in
-                    guard failure == nil, rows.count == query.limit, let last = rows.last else { return then(failure) }
-                    walk(after: last.name, page: page, then: then)
+                    guard failure == nil, rows.count == pageSize, !isDone(), let last = rows.last else {
+                        return then(failure)
+                    }
+                    let larger = min(pageSize * 2, ListTable.maximumLimit)
+                    walk(after: last.name, pageSize: larger, isDone: isDone, page: page, then: then)
                 }
             }
         }
