@@ -209,6 +209,11 @@ struct CallSignature {
     var isVersion4 = true
     /// There whenever chunks of the body are signed too. `nil` where the signature is like that of a request before.
     var whole: Whole?
+    /// In seconds since 1970, of a presigned URL without `whole`.
+    var signingTime: Int64?
+
+    /// In milliseconds.
+    func age(now: Int64) -> Int64? { whole?.signature.age(now: now) ?? signingTime.map { max(now - $0, 0) * 1000 } }
 }
 
 extension CallSignature {

@@ -23,9 +23,11 @@ final class S3Entry {
         }
         return head.withPathAndQuery { target in
             guard let mark = target.firstIndex(of: UInt8(ascii: "?")) else { return false }
-            return target[mark...].split { $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "&") }.contains {
-                $0.hasPrefixIgnoringCase("X-Amz-Signature=") || $0.hasPrefixIgnoringCase("AWSAccessKeyId=")
-                    || $0.hasPrefixIgnoringCase("X-Amz-Algorithm=")
+            return (mark..<target.count).contains { index in
+                guard target[index] == UInt8(ascii: "?") || target[index] == UInt8(ascii: "&") else { return false }
+                let rest = UnsafeRawBufferPointer(rebasing: target[(index + 1)...])
+                return rest.hasPrefixIgnoringCase("X-Amz-Algorithm=") || rest.hasPrefixIgnoringCase("X-Amz-Signature=")
+                    || rest.hasPrefixIgnoringCase("AWSAccessKeyId=")
             }
         }
     }
@@ -62,10 +64,12 @@ final class S3Entry {
         }
         var named: S3Call?
         do throws(S3Error) {
-            let call = try call(received, bucket)
+            let known = signers.presignedCall(received, gateway)
+            known?.address = try address(received, bucket)
+            let call = if let known { known } else { try call(received, bucket) }
             named = call
             // What a browser asks first is not signed, whatever its URL says.
-            if received.method != .options { try identify(call, received, bucket) }
+            if known == nil, received.method != .options { try identify(call, received, bucket) }
             let isPresigned = call.signed?.isPresigned ?? false
             if isPresigned, call.signed?.isVersion4 == false, let part = S3Operation.part(call.parameters),
                 !S3Signature.version2Covers(part)
@@ -95,16 +99,20 @@ final class S3Entry {
         guard let parameters = try? QueryParameters(head) else {
             throw S3Error(.invalidRequest, "Too many query parameters.")
         }
+        return S3Call(address: try address(head, bucket), parameters: parameters)
+    }
+
+    private func address(_ head: RequestHead, _ bucket: [UInt8]?) throws(S3Error) -> S3Address {
         let end = UInt8(ascii: "?")
         if let bucket {
             let path = [UInt8(ascii: "/")] + bucket + head.pathAndQuery.prefix { $0 != end }
-            return S3Call(address: try S3Address(path: path, constraints: gateway.constraints), parameters: parameters)
+            return try S3Address(path: path, constraints: gateway.constraints)
         }
         let address = head.withPathAndQuery { target in
             let path = UnsafeRawBufferPointer(rebasing: target[..<(target.firstIndex(of: end) ?? target.count)])
             return Result { () throws(S3Error) in try S3Address(path: path, constraints: gateway.constraints) }
         }
-        return S3Call(address: try address.get(), parameters: parameters)
+        return try address.get()
     }
 
     /// - Parameter bucket: whose website it is.

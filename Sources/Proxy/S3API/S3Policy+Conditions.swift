@@ -19,7 +19,7 @@ extension GatewayRequest {
             return exchange.pipeline.flatMap { WebServerTLS.version(of: $0) }.map { Array($0.utf8) }
         case "s3:signatureage":
             guard let signed = s3.signed, signed.isPresigned || self is S3FormPost else { return nil }
-            return signed.whole.map { Array("\($0.signature.age(now: Int64(clamping: gateway.now())))".utf8) }
+            return signed.age(now: Int64(clamping: gateway.now())).map { Array("\($0)".utf8) }
         // A form upload ignores these headers, and any other value of If-None-Match lets a write replace an object.
         case "s3:if-match" where self is S3FormPost, "s3:if-none-match" where self is S3FormPost: return nil
         case "s3:if-match": return head.value(of: "if-match").flatMap { $0.isEmpty ? nil : $0 }

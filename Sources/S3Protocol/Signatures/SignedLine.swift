@@ -8,9 +8,6 @@ private import Glibc
 package final class SignedLine {
     /// The line.
     package let text: [UInt8]
-    /// The one that the key is for, as `20130524` and in seconds since 1970.
-    private let day: [UInt8]
-    private let midnight: Int64
     /// Names in lower case and in order, as they are signed.
     private let signedHeaders: [UInt8]
     /// Where each of them is in that.
@@ -19,17 +16,12 @@ package final class SignedLine {
     private let dateIndex: Int
     private let payloadIndex: Int
 
-    private let digest = RunningDigest(.sha256)
+    private var signer: DailySigner
     /// Of the request that was looked at last, in its canonical form.
     private var request: [UInt8] = []
-    /// What the two digests of its signature are made of. In the first, time and hash change; the second ends with the first digest.
-    private var inner: [UInt8]
-    private var outer: [UInt8]
 
     /// Digits of a signature.
     package static let signatureLength = 64
-    /// Where the time is in `inner`: behind the key's block and the name of the algorithm.
-    private static let time = 81..<97
 
     /// - Parameters:
     ///   - authorization: the header.
@@ -39,27 +31,23 @@ package final class SignedLine {
         _ authorization: [UInt8], _ signature: S3Signature, secret: [UInt8], keys: SigningKeys
     ) {
         let line = authorization.dropLast(Self.signatureLength)
-        guard let scope = signature.scope, scope.service == .s3, scope.time.text.count == Self.time.count,
-            !signature.isPresigned, line.suffix(10).elementsEqual("Signature="),
+        guard !signature.isPresigned, line.suffix(10).elementsEqual("Signature="),
             line.starts(with: "AWS4-HMAC-SHA256 "),
             let signedHeaders = AuthorizationParts(line.dropFirst(17)).signedHeaders
         else { return nil }
         let names = signedHeaders.parts(separatedBy: UInt8(ascii: ";"))
         guard names.contains(where: { $0.elementsEqual("host") }),
             let dateIndex = names.firstIndex(where: { $0.elementsEqual("x-amz-date") }),
-            let payloadIndex = names.firstIndex(where: { $0.elementsEqual("x-amz-content-sha256") })
+            let payloadIndex = names.firstIndex(where: { $0.elementsEqual("x-amz-content-sha256") }),
+            let signer = DailySigner(signature, secret: secret, keys: keys)
         else { return nil }
         text = Array(line)
-        day = Array(scope.time.day)
-        midnight = scope.time.seconds - scope.time.seconds % 86_400
         self.signedHeaders = Array(signedHeaders)
         let start = signedHeaders.startIndex
         self.names = names.map { $0.startIndex - start..<$0.endIndex - start }
         self.dateIndex = dateIndex
         self.payloadIndex = payloadIndex
-        let key = keys.key(secret: secret, day: scope.time.day, region: scope.region, service: scope.service)
-        inner = key.inner + signature.stringToSign
-        outer = key.outer + [UInt8](repeating: 0, count: DigestAlgorithm.sha256.length)
+        self.signer = signer
     }
 
     /// What a request with a right signature says of its body; `nil` where `S3Signature` has to decide.
@@ -77,9 +65,9 @@ package final class SignedLine {
         return withUnsafeTemporaryAllocation(of: UnsafeRawBufferPointer?.self, capacity: names.count) { values in
             values.initialize(repeating: nil)
             guard collect(fields, into: values), let date = values[dateIndex], let promised = values[payloadIndex],
-                let time = seconds(date), (time - Int64(clamping: now)).magnitude <= SigningTime.allowedSkew,
+                let time = signer.seconds(date), (time - Int64(clamping: now)).magnitude <= SigningTime.allowedSkew,
                 let payload = Self.promise(promised), write(method, path, values, promised),
-                isRight(provided, date)
+                signer.isRight(provided, of: request, at: date)
             else { return nil }
             return payload
         }
@@ -132,43 +120,6 @@ package final class SignedLine {
         }
     }
 
-    /// Whether these are the digits of the signature that the request has to have.
-    private func isRight(_ provided: UnsafeRawBufferPointer, _ date: UnsafeRawBufferPointer) -> Bool {
-        withUnsafeTemporaryAllocation(byteCount: DigestAlgorithm.sha256.length + Self.signatureLength, alignment: 8) {
-            let code = UnsafeMutableRawBufferPointer(rebasing: $0[..<DigestAlgorithm.sha256.length])
-            let digits = UnsafeMutableRawBufferPointer(rebasing: $0[DigestAlgorithm.sha256.length...])
-            request.withUnsafeBytes { digest.digest(of: $0, into: code) }
-            inner.withUnsafeMutableBytes { text in
-                UnsafeMutableRawBufferPointer(rebasing: text[Self.time]).copyMemory(from: date)
-                let hash = text[(text.count - Self.signatureLength)...]
-                ByteText.write(hex: UnsafeRawBufferPointer(code), to: UnsafeMutableRawBufferPointer(rebasing: hash))
-                digest.digest(of: UnsafeRawBufferPointer(text), into: code)
-            }
-            outer.withUnsafeMutableBytes { text in
-                UnsafeMutableRawBufferPointer(rebasing: text[(text.count - code.count)...])
-                    .copyMemory(from: UnsafeRawBufferPointer(code))
-                digest.digest(of: UnsafeRawBufferPointer(text), into: code)
-            }
-            ByteText.write(hex: UnsafeRawBufferPointer(code), to: digits)
-            return equalInConstantTime(UnsafeRawBufferPointer(digits), provided)
-        }
-    }
-
-    /// What `20130524T000000Z` is since 1970, on the day of the line.
-    private func seconds(_ text: UnsafeRawBufferPointer) -> Int64? {
-        guard text.count == Self.time.count, text[8] == UInt8(ascii: "T"), text[15] == UInt8(ascii: "Z"),
-            text.prefix(8).elementsEqual(day)
-        else { return nil }
-        func number(_ place: Int) -> Int64? {
-            let (ten, one) = (text[place] &- 48, text[place + 1] &- 48)
-            return ten < 10 && one < 10 ? Int64(ten) * 10 + Int64(one) : nil
-        }
-        guard let hour = number(9), let minute = number(11), let second = number(13), hour < 24, minute < 60,
-            second < 60
-        else { return nil }
-        return midnight + hour * 3600 + minute * 60 + second
-    }
-
     /// Of no bytes, which most requests have.
     private static let nothing = ByteText.hex(DigestAlgorithm.sha256.digest(of: []))
 
@@ -182,14 +133,14 @@ package final class SignedLine {
     }
 
     /// Whether a path is signed as it comes, and has no query.
-    private static func isPlain(path: UnsafeRawBufferPointer) -> Bool {
+    static func isPlain(path: UnsafeRawBufferPointer) -> Bool {
         path.allSatisfy { byte in
             (byte | 32) &- 97 < 26 || byte &- 45 < 13 || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "~")
         }
     }
 
     /// Whether a value is signed as it comes: no more than one blank in a row.
-    private static func isPlain(value: UnsafeRawBufferPointer) -> Bool {
+    static func isPlain(value: UnsafeRawBufferPointer) -> Bool {
         var wasBlank = false
         for byte in value {
             if byte == 9 || byte == 32 && wasBlank { return false }
@@ -207,7 +158,7 @@ package final class SignedLine {
         return true
     }
 
-    private static func isSame(_ name: Slice<UnsafeRawBufferPointer>, _ lower: StaticString) -> Bool {
+    static func isSame(_ name: Slice<UnsafeRawBufferPointer>, _ lower: StaticString) -> Bool {
         name.count == lower.utf8CodeUnitCount
             && isSame(
                 UnsafeRawBufferPointer(rebasing: name),
