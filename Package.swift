@@ -62,7 +62,10 @@ let package = Package(
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
         .target(name: "CNamespace", path: "Sources/CSystem/CNamespace"),
-        .target(name: "CDigest", path: "Sources/CSystem/CDigest"),
+        // Optimized in debug builds too: every upload goes through it.
+        .target(
+            name: "CDigest", path: "Sources/CSystem/CDigest",
+            cSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))]),
 
         // Floor 0
         target("JSON", "Base/JSON", []),

@@ -134,6 +134,44 @@ void md5_many(int count, const uint8_t *const *messages, const size_t *lengths, 
     }
 }
 
+/// Half as wide as `Lanes`: with AVX2 that is one register, and each step takes half as long.
+typedef uint32_t Streams __attribute__((vector_size(MD5_STREAMS * sizeof(uint32_t))));
+
+#define LOWER_QUARTERS 0, 8, 1, 9, 2, 10, 3, 11
+#define UPPER_QUARTERS 4, 12, 5, 13, 6, 14, 7, 15
+/// The same as `TRANSPOSE_ROUND` for eight rows of eight, which need three rounds.
+#define TRANSPOSE_EIGHT(from, to)                                                                                    \
+    for (int i = 0; i < 4; i++) {                                                                                    \
+        (to)[2 * i] = __builtin_shufflevector((from)[i], (from)[i + 4], LOWER_QUARTERS);                             \
+        (to)[2 * i + 1] = __builtin_shufflevector((from)[i], (from)[i + 4], UPPER_QUARTERS);                         \
+    }
+
+/// Takes `blocks` blocks of each of `count` messages. The other lanes repeat the first.
+FOR_EACH_PROCESSOR static void stream_blocks(int count, MD5State *states, const uint8_t **messages, size_t blocks) {
+    Streams sums[4];
+    for (int lane = 0; lane < MD5_STREAMS; lane++) {
+        if (lane >= count) messages[lane] = messages[0];
+        for (int i = 0; i < 4; i++) sums[i][lane] = states[lane < count ? lane : 0].words[i];
+    }
+    for (size_t offset = 0; offset < blocks * BLOCK; offset += BLOCK) {
+        Streams words[WORDS], rows[MD5_STREAMS], other[MD5_STREAMS];
+        for (int half = 0; half < 2; half++) {
+            for (int lane = 0; lane < MD5_STREAMS; lane++) {
+                memcpy(&rows[lane], messages[lane] + offset + half * BLOCK / 2, BLOCK / 2);
+            }
+            TRANSPOSE_EIGHT(rows, other)
+            TRANSPOSE_EIGHT(other, rows)
+            TRANSPOSE_EIGHT(rows, words + half * WORDS / 2)
+        }
+        Streams a = sums[0], b = sums[1], c = sums[2], d = sums[3];
+        ALL_STEPS
+        sums[0] += a, sums[1] += b, sums[2] += c, sums[3] += d;
+    }
+    for (int lane = 0; lane < count; lane++) {
+        for (int i = 0; i < 4; i++) states[lane].words[i] = sums[i][lane];
+    }
+}
+
 // Two messages that go on: in ordinary registers, whose steps take half as long as those of vectors.
 
 static inline uint32_t word_of(const uint8_t *block, int index) {
@@ -171,10 +209,17 @@ static void pair_blocks(uint32_t *first, const uint8_t *one, uint32_t *second, c
     }
 }
 
-/// For the few blocks that have no partner.
+#undef STEP
+#define STEP(f, a, b, c, d, word, constant, shift) SCALAR_STEP(f, a, b, c, d, message, word, constant, shift)
+
 static void single_blocks(uint32_t *words, const uint8_t *message, size_t blocks) {
-    uint32_t unused[4] = {0};
-    pair_blocks(words, message, unused, message, blocks);
+    uint32_t sums[4] = {words[0], words[1], words[2], words[3]};
+    for (; blocks > 0; blocks--, message += BLOCK) {
+        uint32_t a = sums[0], b = sums[1], c = sums[2], d = sums[3];
+        ALL_STEPS
+        sums[0] += a, sums[1] += b, sums[2] += c, sums[3] += d;
+    }
+    memcpy(words, sums, sizeof sums);
 }
 
 /// Adds bytes that don't go beyond the end of the block under way.
@@ -201,6 +246,26 @@ static void add_rest(MD5State *state, const uint8_t *bytes, size_t length, size_
 }
 
 MD5State md5_begin(void) { return (MD5State){.words = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476}}; }
+
+void md5_add(MD5State *state, const void *message, size_t length) {
+    if (length == 0) return;
+    size_t taken = fill(state, message, length);
+    add_rest(state, (const uint8_t *)message + taken, length - taken, 0);
+}
+
+void md5_add_to_each(int count, MD5State *states, const uint8_t *const *bytes, size_t length) {
+    if (length == 0) return;
+    const uint8_t *next[MD5_STREAMS];
+    size_t blocks = count > 1 ? length / BLOCK : 0, left[MD5_STREAMS];
+    for (int lane = 0; lane < count; lane++) {
+        size_t taken = fill(&states[lane], bytes[lane], length);
+        next[lane] = bytes[lane] + taken, left[lane] = length - taken;
+        if (left[lane] / BLOCK < blocks) blocks = left[lane] / BLOCK;
+    }
+    if (count == 2) pair_blocks(states[0].words, next[0], states[1].words, next[1], blocks);
+    if (count > 2) stream_blocks(count, states, next, blocks);
+    for (int lane = 0; lane < count; lane++) add_rest(&states[lane], next[lane], left[lane], blocks);
+}
 
 void md5_add_to_both(MD5State *first, MD5State *second, const void *message, size_t length) {
     if (length == 0) return;

@@ -66,6 +66,7 @@ final class ProxyAssembly: Sendable {
             ), publicURL: frontend.settings.publicURL)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
+        let digestLanes = DigestLanes(workers, maxWorkers: System.coreCount / 2)
         let loops = try group.makeIterator().map { eventLoop in
             (
                 eventLoop as any EventLoop,
@@ -75,6 +76,7 @@ final class ProxyAssembly: Sendable {
                         limits: StoreLimits())
                     loop.settings = settings.settings
                     loop.objectKeys = objectKeys
+                    loop.digestLanes = digestLanes
                     return NIOLoopBound(loop, eventLoop: eventLoop)
                 }.wait()
             )

@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import NIOCore
 import Synchronization
@@ -17,7 +18,7 @@ struct StreamDigestTests {
 
         let hashed = Mutex(0)
         let (whole, continuation) = AsyncStream.makeStream(of: Void.self)
-        let digest = StreamDigest(BodyDigest(), by: workers) { bytes in
+        let digest = StreamDigest(BodyDigest(), by: DigestLanes(workers)) { bytes in
             let sum = hashed.withLock { sum in
                 sum += bytes
                 return sum
@@ -32,5 +33,38 @@ struct StreamDigestTests {
         }
         for await _ in whole {}
         #expect(digest.finish() == BodyDigest.md5(ByteBuffer(bytes: body)), "seed \(seed)")
+    }
+
+    @Test("is right for each of many bodies that share lanes", arguments: [2, 3, 8, 21])
+    func bodiesShareLanes(count: Int) {
+        var random = SeededGenerator(seed: UInt64(count))
+        let jobs = Mutex<[WorkerPool.Work]>([])
+        let lanes = DigestLanes(WorkerPool { work in jobs.withLock { $0.append(work) } })
+        let hashed = Mutex(0)
+        let streams = (0..<count).map { _ in
+            StreamDigest(BodyDigest(), by: lanes) { bytes in hashed.withLock { $0 += bytes } }
+        }
+        func runJobs() { while let job = jobs.withLock({ $0.popLast() }) { job(.active) } }
+
+        let source = (0..<90_000).map { UInt8($0 % 251) }
+        var bodies = [[UInt8]](repeating: [], count: count)
+        for _ in 0..<count * 20 {
+            let index = Int.random(in: 0..<count, using: &random)
+            let length = [0, 1, 63, 64, 1000, 80_000].randomElement(using: &random) ?? 0
+            let piece = Array(source.dropFirst(Int.random(in: 0..<9000, using: &random)).prefix(length))
+            bodies[index] += piece
+            streams[index].add(ByteBuffer(bytes: piece))
+            #expect(jobs.withLock { $0.count } == 1)
+            if Int.random(in: 0..<count * 5, using: &random) == 0 { runJobs() }
+        }
+        runJobs()
+        #expect(hashed.withLock { $0 } == bodies.reduce(0) { $0 + $1.count })
+        #expect(streams.map { $0.finish() } == bodies.map { BodyDigest.md5($0) })
+    }
+
+    @Test("matches RFC 1321")
+    func knownDigest() {
+        let text = String(repeating: "1234567890", count: 8)
+        #expect(ByteText.hex(BodyDigest.md5(Array(text.utf8))) == Array("57edf4a22be3c955ac49da2e2107b67a".utf8))
     }
 }

@@ -23,6 +23,15 @@ typedef struct {
 /// Of an empty message.
 MD5State md5_begin(void);
 
+/// Adds bytes to a message.
+void md5_add(MD5State *state, const void *bytes, size_t length);
+
+/// Messages that `md5_add_to_each` continues at once.
+enum { MD5_STREAMS = 8 };
+
+/// Adds `length` bytes of its own to each of up to `MD5_STREAMS` messages, in less than the time of two.
+void md5_add_to_each(int count, MD5State *states, const uint8_t *const *bytes, size_t length);
+
 /// Adds the same bytes to two messages, in little more than the time of one.
 void md5_add_to_both(MD5State *first, MD5State *second, const void *bytes, size_t length);
 

@@ -30,6 +30,8 @@ package final class ProxyLoop {
     /// Brings events of buckets to who wants them.
     let courier: EventCourier
     private var containerHashes = ContainerHashes()
+    /// Hashes large bodies. The loops of one process should share it.
+    package lazy var digestLanes = DigestLanes(workers)
 
     package init(
         eventLoop: any EventLoop, cluster: Cluster, timestamps: TimestampSource, workers: WorkerPool,

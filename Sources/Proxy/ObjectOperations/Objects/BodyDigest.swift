@@ -1,5 +1,5 @@
 package import Access
-import CCrypto
+internal import CDigest
 package import NIOCore
 
 /// What makes the ETag of a body that comes in pieces.
@@ -17,25 +17,27 @@ extension SeriesMD5: RunningMD5 {
 /// A running MD5 over a body: the object's ETag.
 package final class BodyDigest: RunningMD5, @unchecked Sendable {
     // Unchecked: one user at a time. An upload hands it to one worker after another, never to two at once.
-    private let context: OpaquePointer
+    private var state = md5_begin()
 
-    package init() {
-        context = EVP_MD_CTX_new()
-        EVP_DigestInit_ex2(context, Self.md5, nil)
-    }
-
-    deinit { EVP_MD_CTX_free(context) }
+    package init() {}
 
     package func update(_ bytes: ByteBuffer) {
-        bytes.withUnsafeReadableBytes { _ = EVP_DigestUpdate(context, $0.baseAddress, $0.count) }
+        bytes.withUnsafeReadableBytes { md5_add(&state, $0.baseAddress, $0.count) }
+    }
+
+    /// Adds the first `length` bytes of one piece to each of at most `MD5_STREAMS` digests.
+    static func update(_ digests: [BodyDigest], with pieces: [ByteBuffer], length: Int) {
+        var states = digests.map(\.state)
+        var pointers: [UnsafePointer<UInt8>?] = []
+        SmallDigests.withPointers(to: pieces[...], &pointers) {
+            md5_add_to_each(Int32(digests.count), &states, $0, length)
+        }
+        for (digest, state) in zip(digests, states) { digest.state = state }
     }
 
     /// 16 bytes; the digest is of no more use after this.
     package func finish() -> [UInt8] {
-        [UInt8](count: 16) { bytes in
-            var length: UInt32 = 16
-            EVP_DigestFinal_ex(context, bytes.baseAddress, &length)
-        }
+        [UInt8](count: 16) { md5_end(state, $0.baseAddress?.assumingMemoryBound(to: UInt8.self)) }
     }
 
     /// Of a whole body.
@@ -47,10 +49,7 @@ package final class BodyDigest: RunningMD5, @unchecked Sendable {
 
     static func md5(_ bytes: [UInt8]) -> [UInt8] {
         let digest = BodyDigest()
-        bytes.withUnsafeBytes { _ = EVP_DigestUpdate(digest.context, $0.baseAddress, $0.count) }
+        bytes.withUnsafeBytes { md5_add(&digest.state, $0.baseAddress, $0.count) }
         return digest.finish()
     }
-
-    /// Fetched once: an implicit fetch for each digest costs more than a small digest.
-    nonisolated(unsafe) private static let md5 = EVP_MD_fetch(nil, "MD5", nil)
 }

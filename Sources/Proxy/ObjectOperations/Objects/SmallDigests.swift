@@ -56,7 +56,7 @@ final class SmallDigests {
     }
 
     /// Calls with the addresses of all bodies, which are valid meanwhile.
-    private static func withPointers(
+    static func withPointers(
         to bodies: ArraySlice<ByteBuffer>, _ pointers: inout [UnsafePointer<UInt8>?],
         _ body: ([UnsafePointer<UInt8>?]) -> Void
     ) {

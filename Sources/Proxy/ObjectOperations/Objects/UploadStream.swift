@@ -106,7 +106,7 @@ package final class UploadStream {
         self.fanOut = fanOut
         loop.uploads.begin()
         isCounted = true
-        digest = StreamDigest(md5, by: loop.workers) {
+        digest = StreamDigest(md5, by: loop.digestLanes) {
             [loopBound = NIOLoopBound(self, eventLoop: loop.eventLoop), eventLoop = loop.eventLoop] bytes in
             eventLoop.execute { loopBound.value.noteHashed(bytes) }
         }
