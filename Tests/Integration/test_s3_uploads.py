@@ -40,6 +40,17 @@ class Upload:
 
 
 class UploadTests(S3TestCase):
+    def test_pages_of_parts_show_the_last_attempt_of_each(self):
+        upload = Upload(self.bucket, "o")
+        for attempt, number in enumerate([1, 2, 2, 2, 2, 2, 2, 2, 10, 10, 11, 10_000, 10_000]):
+            upload.send(number, bytes([attempt]))
+        for marker in (0, 1, 2, 9, 11, 10_000, 123_456):
+            for limit in (0, 1, 2, 5):
+                page = self.bucket.list_parts(PartNumberMarker=marker, MaxParts=limit, **upload.named)
+                rest = [part for part in sorted(upload.parts.items()) if part[0] > marker]
+                listed = [(part["PartNumber"], part["ETag"]) for part in page.get("Parts", [])]
+                self.assertEqual((listed, page["IsTruncated"]), (rest[:limit], len(rest) > limit), (marker, limit))
+
     def test_parts_have_the_checksum_that_the_upload_was_begun_with(self):
         plain = connect(self.store, request_checksum_calculation="when_required")
         self.addCleanup(plain.close)

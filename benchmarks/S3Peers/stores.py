@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -18,6 +19,7 @@ from urllib.parse import quote
 
 # In the form that Garage requires.
 ACCESS, SECRET, REGION = "GK" + "0123456789abcdef01234567", "ab" * 32, "us-east-1"
+ERASURE_CODED, DEGRADED, LOST_DEVICES = "ringfort-4+2", "ringfort-4+2-lost", "d[12]"
 T = TypeVar("T")
 
 
@@ -53,6 +55,7 @@ class System:
         for process in self.processes:
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
+        self.processes = []
 
     def usage(self) -> tuple[float, float]:
         """CPU seconds and resident MiB of all its processes."""
@@ -82,9 +85,11 @@ class System:
             text = f"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
             yield f"{path}?{query}&X-Amz-Signature={hmac.digest(key, text.encode(), 'sha256').hex()}"
 
-    def request(self, method: str, path: str, body: bytes = b"") -> tuple[int, bytes]:
+    def request(
+        self, method: str, path: str, body: bytes = b"", extra: str = "", headers: dict[str, str] | None = None
+    ) -> tuple[int, bytes]:
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
-        connection.request(method, next(self.signed(method, [path])), body)
+        connection.request(method, next(self.signed(method, [path], extra)), body, headers or {})
         response = connection.getresponse()
         return response.status, response.read()
 
@@ -101,11 +106,39 @@ def until(check: Callable[[], T], what: str) -> T:
     sys.exit(f"gave up waiting for {what}")
 
 
-def start_ringfort(s: System, programs: Programs) -> None:
-    s.spawn(programs.ringfort, "up", "--data", s.folder / "data", "--port", s.port, "--storage-port", 0)
+def start_ringfort(s: System, programs: Programs, *options: str) -> None:
+    (s.folder / "log").write_text("")
+    s.spawn(programs.ringfort, "up", "--data", s.folder / "data", "--port", s.port, "--storage-port", 0, *options)
     until(lambda: "ready " in (s.folder / "log").read_text(), s.name)
     values = dict(re.findall(r"export (\w+)=(.*)", (s.folder / "data/credentials.env").read_text()))
     s.access, s.secret = values["AWS_ACCESS_KEY_ID"], values["AWS_SECRET_ACCESS_KEY"]
+
+
+def administer(s: System, programs: Programs, *words: str) -> None:
+    done = subprocess.run([programs.ringfort, *words, "--data", s.folder / "data"], capture_output=True, text=True)
+    if done.returncode:
+        sys.exit(f"ringfort {' '.join(words)}: {done.stderr}")
+
+
+def start_erasure_coded(s: System, programs: Programs) -> None:
+    start_ringfort(s, programs, "--devices", "6")
+    administer(s, programs, "policy", "add", "cold", "--erasure", "4+2", "--default")
+
+
+def fragment_files(s: System, devices: str) -> list[Path]:
+    return [path for path in s.folder.glob(f"data/devices/{devices}/blobs/**/*") if path.is_file()]
+
+
+def lose_fragments(s: System, programs: Programs, objects: int) -> None:
+    """Replaces two of the six devices with empty ones, and keeps their fragments from being rebuilt."""
+    until(lambda: len(fragment_files(s, "*")) == 6 * objects, "six fragments of each object")
+    administer(s, programs, "workers", "pause", "object-replicator")
+    s.processes[0].terminate()
+    s.processes.pop().wait()
+    for device in s.folder.glob(f"data/devices/{LOST_DEVICES}"):
+        shutil.rmtree(device)
+        device.mkdir()
+    start_ringfort(s, programs)
 
 
 def start_minio(s: System, programs: Programs) -> None:
@@ -204,6 +237,8 @@ def start_nginx(s: System, programs: Programs) -> None:
 
 STARTS = {
     "ringfort": start_ringfort,
+    ERASURE_CODED: start_erasure_coded,
+    DEGRADED: start_erasure_coded,
     "minio": start_minio,
     "garage": start_garage,
     "seaweedfs": start_seaweedfs,
