@@ -27,7 +27,7 @@ struct RowGapsTests {
             let writes = numbers.map { number in
                 Operation.write(.row(table(1), Row(name: Self.name(number), timestamp: timestamp, deleted: deleted)))
             }
-            #expect(log.perform(writes).allSatisfy(\.isStored))
+            #expect(log.perform(writes).allSatisfy { $0.isStored })
             if deleted { live.subtract(numbers) } else { live.formUnion(numbers) }
         }
 
