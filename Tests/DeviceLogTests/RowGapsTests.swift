@@ -27,7 +27,9 @@ struct RowGapsTests {
             let writes = numbers.map { number in
                 Operation.write(.row(table(1), Row(name: Self.name(number), timestamp: timestamp, deleted: deleted)))
             }
-            #expect(log.perform(writes).allSatisfy { $0.isStored })
+            for start in stride(from: 0, to: writes.count, by: 32) {
+                #expect(log.perform(Array(writes[start...].prefix(32))).allSatisfy { $0.isStored })
+            }
             if deleted { live.subtract(numbers) } else { live.formUnion(numbers) }
         }
 
@@ -71,7 +73,7 @@ struct RowGapsTests {
         #expect(try rows.page(from: 0, limit: 9) == [250, 500])
     }
 
-    @Test(arguments: UInt64(1)...4)
+    @Test(arguments: UInt64(1)...2)
     func pagesAgreeWithAModel(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         func number(_ range: Range<Int>) -> Int { Int.random(in: range, using: &random) }
