@@ -37,6 +37,7 @@ test:
 SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
 SLOW_CHECKS += conformance-networks conformance-compute
 SLOW_CHECKS += conformance-orchestration conformance-metering
+SLOW_CHECKS += conformance-databases
 SLOW_CHECKS += test-dashboard
 SLOW_CHECKS += layers
 test-all:
@@ -202,6 +203,12 @@ conformance-metering: release
 conformance-access: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/tempest_plugins.py $(ARGS)
+
+# Trove's scenario tests, on real guests, as root. `make conformance-databases ARGS="--engine mariadb Backup"`.
+.PHONY: conformance-databases
+conformance-databases: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/databases.py $(ARGS)
 
 # Heat's API and functional tests. `make conformance-orchestration ARGS=test_hooks`.
 .PHONY: conformance-orchestration bench-orchestration
