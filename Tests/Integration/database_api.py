@@ -8,7 +8,6 @@ from compute_api import DEADLINE_SECONDS, ComputeAPI
 from guest_channel import AgentError, GuestChannels
 from test_join import eventually
 
-BUSY = ("BUILD", "REBOOT", "RESIZE", "UPGRADE", "BACKUP", "PROMOTE", "EJECT", "DETACH")
 NAMES = {"max_bytes": 16, "reserved": ["system"], "reserved_prefixes": ["sys_"], "forbidden": "/"}
 # Two engines that the service has never heard of.
 TABLES = {
@@ -75,7 +74,8 @@ class DatabaseAPI:
             raise AssertionError(f"{error}: {self.show(instance)}\n{self.cloud.node.tail()}") from None
 
     def settle(self, instance, status="ACTIVE"):
-        shown = self.wait(instance, lambda shown: shown["status"] not in BUSY)
+        """Waits for the status, unless the build fails."""
+        shown = self.wait(instance, lambda one: one["status"] == status or one["status"] == "ERROR" and "ip" not in one)
         assert shown["status"] == status, shown
         return shown
 
@@ -115,7 +115,7 @@ class Agent:
     def status(self):
         is_mounted, is_running = self.state in ("running", "failed"), self.state == "running"
         return {
-            "state": self.state, "message": self.message, "role": "replica" if self.primary else "primary",
+            "state": self.state, "message": self.message, "role": "primary" if self.is_writable else "replica",
             "restart_required": self.needs_restart, "root_enabled": bool(self.root),
             "volume": {"size_bytes": 1 << 30, "used_bytes": 1 << 28, "full": self.is_full} if is_mounted else None,
             "replication": {"connected": bool(self.primary), "position": str(self.position)} if is_running else None,

@@ -24,8 +24,9 @@ enum Schema {
             volume_id TEXT NOT NULL, server_id TEXT, addresses TEXT NOT NULL, public_address TEXT,
             reserved_ram INTEGER NOT NULL, reserved_size INTEGER NOT NULL, task TEXT, job_id TEXT,
             is_cancelled INTEGER NOT NULL, needs_role INTEGER NOT NULL, applied_settings TEXT, health TEXT NOT NULL,
-            published_logs TEXT NOT NULL, fault TEXT, fault_at INTEGER NOT NULL, probed_at INTEGER NOT NULL,
-            launched_at INTEGER, created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL);
+            settings_refusal TEXT, published_logs TEXT NOT NULL, fault TEXT, fault_at INTEGER NOT NULL,
+            probed_at INTEGER NOT NULL, launched_at INTEGER, created_at INTEGER NOT NULL,
+            updated_at INTEGER NOT NULL);
         CREATE INDEX instance_by_project ON instance (project_id, created_at);
         CREATE INDEX instance_by_primary ON instance (replica_of);
         CREATE INDEX instance_by_job ON instance (job_id);
@@ -51,5 +52,7 @@ enum Limits {
     static let failedInstances = 100
     /// Requests of one project that wait for guests at the same time, on one node.
     static let guestRequests = 6
+    /// The same for all projects: fewer than there are request threads.
+    static let allGuestRequests = 12
     static let publishedLogBytes = 1 << 20
 }

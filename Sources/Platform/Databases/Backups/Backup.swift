@@ -17,7 +17,7 @@ struct Backup: Owned {
     /// An earlier backup, if this one is incremental.
     var parentID: String?
     /// In GiB. A restore needs a volume of at least this size.
-    let volumeSize: Int
+    var volumeSize: Int
     var usedBytes = 0
     var status = Status.new
     var volumeBackupID, fault: String?

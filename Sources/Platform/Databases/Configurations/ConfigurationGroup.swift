@@ -48,16 +48,19 @@ struct ConfigurationGroup: Owned {
 extension Context {
     /// Gives a guest the settings that its row calls for, unless it has them.
     ///
-    /// Returns the engine's refusal, which is also noted on the instance. After any other failure the monitor tries again.
+    /// Returns the engine's refusal, which the instance shows until its settings change. After any other failure the
+    /// monitor tries again.
     @discardableResult
-    func applySettings(to id: String, _ requestID: String) throws -> Fault? {
-        try exclusively("settings \(id)") {
+    func applySettings(to id: String, _ requestID: String) throws -> String? {
+        try exclusively("settings \(id)") { () -> String? in
             let (instance, settings) = try read { rows in
                 let instance = try Instance.require(id, in: rows)
                 return (instance, try instance.settings(in: rows))
             }
-            guard instance.appliedSettings != settings.text else { return nil }
-            if instance.appliedSettings != nil { try update(id) { $0.appliedSettings = nil } }
+            guard instance.appliedSettings != settings.text else { return instance.settingsRefusal }
+            if instance.appliedSettings != nil {
+                try update(id) { ($0.appliedSettings, $0.settingsRefusal) = (nil, nil) }
+            }
             do {
                 let result = try Guest(instance, self, requestID).send("configure", ["settings": settings])
                 try update(id) {
@@ -65,11 +68,9 @@ extension Context {
                 }
                 return nil
             } catch {
-                guard let refusal = error as? Fault, refusal.status == 400 else { throw error }
-                try update(id) {
-                    $0.appliedSettings = settings.text
-                    $0.note(fault: "The database has refused the settings: \(refusal.message)")
-                }
+                guard let fault = error as? Fault, fault.status == 400 else { throw error }
+                let refusal = "Instance \(id) has refused the settings and keeps its earlier ones: \(fault.message)"
+                try update(id) { ($0.appliedSettings, $0.settingsRefusal) = (settings.text, refusal) }
                 return refusal
             }
         }

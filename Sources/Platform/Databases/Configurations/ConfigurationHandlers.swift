@@ -77,9 +77,11 @@ struct ConfigurationHandlers: Sendable {
         }
         // Clients expect the change at once. The monitor sees to the instances that are left out here.
         let deadline = Time.monotonic + 20_000
+        var refusal: String?
         for instance in instances where instance.isServing && Time.monotonic < deadline {
-            _ = try? context.waitingForGuest(call) { try context.applySettings(to: instance.id, call.id) }
+            refusal = apply(to: instance.id, call) ?? refusal
         }
+        if let refusal { throw Fault.invalid("The group has been saved. \(refusal)") }
         return Reply(merges ? 200 : 202)
     }
 
@@ -103,12 +105,19 @@ struct ConfigurationHandlers: Sendable {
                 throw Fault.invalid("Instance \(instance.id) already has a configuration group. Detach it first.")
             }
             instance.configurationID = id.isEmpty ? nil : try ConfigurationGroup.usable(id, by: instance, rows)
-            instance.fault = nil
             try instance.save(in: rows)
         }
-        let refusal = try? context.waitingForGuest(call) { try context.applySettings(to: call["id"], call.id) }
-        guard let refusal, !id.isEmpty else { return }
-        try context.update(call["id"]) { if $0.configurationID == id { ($0.configurationID, $0.fault) = (nil, nil) } }
-        throw refusal
+        guard let refusal = apply(to: call["id"], call), !id.isEmpty else { return }
+        try context.update(call["id"]) {
+            if $0.configurationID == id {
+                ($0.configurationID, $0.appliedSettings, $0.settingsRefusal) = (nil, nil, nil)
+            }
+        }
+        throw Fault.invalid(refusal)
+    }
+
+    /// Returns the engine's refusal. A guest that does not respond is left to the monitor.
+    private func apply(to instance: String, _ call: Call) -> String? {
+        try? context.waitingForGuest(call) { try context.applySettings(to: instance, call.id) }
     }
 }

@@ -63,12 +63,12 @@ extension Context {
     func waitingForGuest<Result>(_ call: Call, _ body: () throws -> Result) throws -> Result {
         let project = call.projectID
         defer { guestRequests.withLock { $0[project] = $0[project] == 1 ? nil : $0[project, default: 1] - 1 } }
-        let count = guestRequests.withLock { counts in
+        let (own, all) = guestRequests.withLock { counts in
             counts[project, default: 0] += 1
-            return counts[project, default: 0]
+            return (counts[project, default: 0], counts.values.reduce(0, +))
         }
-        guard count <= Limits.guestRequests else {
-            throw Fault(429, "Too many requests of the project are waiting for its instances. Try again later.")
+        guard own <= Limits.guestRequests, all <= Limits.allGuestRequests else {
+            throw Fault(429, "Too many requests are waiting for instances. Try again later.")
         }
         return try body()
     }

@@ -52,8 +52,10 @@ struct Instance: Owned {
     var isCancelled = false
     /// Whether the guest has yet to confirm the role that `replicaOf` gives it.
     var needsRole = false
-    /// The JSON of the settings that the guest has; `nil` while that is not known.
+    /// The JSON of the settings that the guest was last given; `nil` while that is not known.
     var appliedSettings: String?
+    /// Why the engine has refused those settings and kept its earlier ones.
+    var settingsRefusal: String?
     var health = Health()
     /// How far each log has been published.
     var publishedLogs: JSONValue = [:]
@@ -66,7 +68,7 @@ struct Instance: Owned {
     var updatedAt = 0
 
     /// Its build has failed, so it holds nothing.
-    var hasFailed: Bool { launchedAt == nil && task != .build }
+    var hasFailed: Bool { launchedAt == nil && task == nil }
     /// Whether no job has a reason to stop the engine.
     var isServing: Bool { launchedAt != nil && (task == nil || task == .backup || task == .update) }
 
@@ -83,9 +85,11 @@ struct Instance: Owned {
 
     var notReady: Fault { Fault(422, "Instance \(id) is not ready, status: \(status == "ACTIVE" ? "BUSY" : status).") }
 
-    /// Throws 422 unless a job may start.
+    /// Throws 422 unless a job may start. A backup needs only its snapshot, so it gives way to what cures an instance.
     func requireIdle(healthy: Bool = false) throws {
-        guard task == nil, launchedAt != nil, !healthy || health.state == .healthy && !needsRole else { throw notReady }
+        guard launchedAt != nil, task == nil || task == .backup && !healthy,
+            !healthy || health.state == .healthy && !needsRole
+        else { throw notReady }
     }
 
     /// Hands the instance to a job, and saves it.

@@ -160,17 +160,18 @@ struct InstanceActions: Sendable {
         }
         guard !replicas.isEmpty else { throw Fault.invalid("Instance \(known.id) is not a replica source.") }
         let state = try context.waitingForGuest(call) { try? Guest(known, context, call.id).status().state }
-        guard state != .running else {
+        guard state != .running, known.health.state != .healthy else {
             throw Fault.invalid("Replica source \(known.id) cannot be ejected, because it still answers queries.")
         }
         try context.start { rows in
             let subject = try call.find(Instance.self, in: rows)
             guard subject.replicaOf == nil else { throw subject.notReady }
             var job = Job(.eject, for: subject, call.id)
-            job.formerPrimary = subject.id
+            (job.formerPrimary, job.previousAccess) = (subject.id, subject.access)
             for var member in try subject.replicaSet(in: rows) {
                 try member.requireIdle()
-                if member.id == subject.id, member.health.state == .healthy { member.health.state = .unreachable }
+                // Should the primary come back, no client may commit to it unnoticed.
+                if member.id == subject.id { member.access.allowedCIDRs = ["127.0.0.1/32"] }
                 try member.begin(job, as: .eject, in: rows)
             }
             return [job]

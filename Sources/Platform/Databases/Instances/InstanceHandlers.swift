@@ -169,7 +169,7 @@ extension Instance {
             group += ["name": try ConfigurationGroup.require(id, in: rows).name.stored]
             view += ["configuration": group]
         }
-        let current = isServing ? health.message : nil
+        let current = isServing ? health.message ?? settingsRefusal : nil
         if let message = current ?? fault {
             let time = Time.view(current == nil ? faultAt : probedAt)
             view += ["fault": ["message": message.stored, "created": time, "details": .null]]

@@ -41,8 +41,7 @@ struct Monitor: Sendable {
     private func probe(_ id: String) throws {
         guard let known = try context.read({ try Instance.find(id, in: $0) }), known.isServing else { return }
         let requestID = "req-\(UUIDText.make())"
-        // Guests that hang must not hold up the probes of the others.
-        let status = try? Guest(known, context, requestID).status(seconds: known.health.state == .unreachable ? 5 : 20)
+        let status = try? Guest(known, context, requestID).status()
         let isAwake = status?.state == .running || status?.state == .failed
         var needsSettings = false
         try context.start { rows in

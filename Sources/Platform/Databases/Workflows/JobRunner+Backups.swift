@@ -63,12 +63,17 @@ extension JobRunner {
                 400, body: { try cloud.send(.volume, "POST", ["backups"], ["backup": fields]) })
             {
                 fields += ["incremental": false]
+                try context.write { try changeBackup(in: $0) { $0.parentID = nil } }
                 try cloud.send(.volume, "POST", ["backups"], ["backup": fields])
             }
             throw Pending("the backup")
         }
         try cloud.requireAvailable("backup", copy.field("id"), status: copy.field("status"))
-        try context.write { try changeBackup(in: $0) { $0.volumeBackupID = copy.field("id") } }
+        try context.write {
+            try changeBackup(in: $0) {
+                ($0.volumeBackupID, $0.volumeSize) = (copy.field("id"), copy["size"]?.integer ?? $0.volumeSize)
+            }
+        }
     }
 
     private func deleteCopies() throws {

@@ -5,10 +5,17 @@ import SQL
 /// Changes of roles. Once the rows name a new primary, a job only goes forward, and the monitor completes what it could
 /// not. So two members of a set are never writable at once.
 extension JobRunner {
+    private static let silenceSeconds = 60
+
     var promoteSteps: [Step] {
         let catchUp = Step("catch up", timeout: 120) {
-            let status = try guest(instance(job.formerPrimary)).status()
-            guard status.state == .running else { throw Pending("the primary to become read-only") }
+            let primary = try guest(instance(job.formerPrimary))
+            let status = try primary.status()
+            guard status.state == .running, status.isReplica else {
+                // A guest that has crashed since it accepted the request comes back writable.
+                if status.state == .running { try primary.send("demote") }
+                throw Pending("the primary to become read-only")
+            }
             for replica in try context.read(members) where replica.id != job.formerPrimary {
                 guard try hasReached(status.position, replica) else {
                     throw Pending("replica \(replica.id) to catch up")
@@ -25,14 +32,15 @@ extension JobRunner {
     }
 
     var ejectSteps: [Step] {
-        let choose = Step("choose", timeout: 120) {
+        let choose = Step("choose", timeout: 180) {
             // An earlier attempt may have switched the rows already.
             let replicas = try context.read(members).filter { $0.replicaOf == job.instanceID }
             guard !replicas.isEmpty else { return }
             let best = try mostAdvanced(of: replicas)
             try context.write { try makePrimary(best.id, except: job.instanceID, $0) }
         }
-        return [choose] + roleSteps
+        let fence = Step("fence", { try resources().admitClients() }, undo: restoreAccess)
+        return [fence, choose] + roleSteps
     }
 
     var roleSteps: [Step] {
@@ -60,6 +68,11 @@ extension JobRunner {
         for replica in replicas {
             guard let status = try? guest(replica).status(), status.state == .running else { continue }
             running.append((replica, status.position))
+        }
+        // A silent replica may be the one that has the most.
+        guard running.count == replicas.count || context.seconds(since: "\(job.id) silent") >= Self.silenceSeconds
+        else {
+            throw Pending("all replicas to respond")
         }
         for (replica, _) in running
         where try running.allSatisfy({ try $0.replica.id == replica.id || hasReached($0.position, replica) }) {

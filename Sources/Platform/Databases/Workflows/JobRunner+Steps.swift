@@ -7,14 +7,14 @@ import SQL
 extension JobRunner {
     /// For copies, whose time depends on the data. The block storage service ends those that make no progress.
     static let noTimeout = Int.max
-    /// An engine that exits is started again, so one failed state is not final.
-    private static let failureGraceSeconds = 10
+    /// An engine that exits is started again, and a slow one misses probes, so one failed state is not final.
+    private static let failureGraceSeconds = 60
 
     var steps: [Step] {
         switch job.kind {
         case .create: createSteps
         case .delete: deleteSteps
-        case .restart: [applySettings, Step("restart", restartEngine), startEngine, finish()]
+        case .restart: [repair, applySettings, Step("restart", restartEngine), startEngine, finish()]
         case .reboot: [stopIfPossible, Step("reboot") { try resources().reboot() }, awaitServer, startEngine, finish()]
         case .stop: [stopEngine, finish()]
         case .resizeFlavor: resizeFlavorSteps
@@ -35,8 +35,11 @@ extension JobRunner {
 
     private var createSteps: [Step] {
         [
-            Step("project", { try resources().liftQuotas() }, undo: releaseAll),
-            Step("port") { try resources().createPort() },
+            // The instance counts against the quota for as long as the undo takes.
+            Step(
+                "project", timeout: Self.noTimeout, { try resources().liftQuotas() },
+                undo: { try resources().release() }),
+            Step("port", { try resources().createPort() }, undo: withdrawAddress),
             Step("access") { try resources().applyAccess() },
             Step(
                 "snapshot", { if let primary = try instance().replicaOf { try takeSnapshot(of: instance(primary)) } },
@@ -92,11 +95,10 @@ extension JobRunner {
         }
     }
 
-    private func releaseAll() throws {
-        // Peers stop admitting the address before another port can get it.
+    /// Peers stop admitting the address before another port can get it.
+    private func withdrawAddress() throws {
         try context.update(job.instanceID) { $0.addresses = [] }
         try resources().admitClients()
-        try resources().release()
     }
 
     private var deleteSteps: [Step] {
@@ -105,13 +107,19 @@ extension JobRunner {
                 try $0.row("SELECT 1 FROM workflow WHERE id = ?", [SQLValue(job.predecessor)])
             }
             guard earlier == nil else { throw Pending("an earlier operation") }
+            let backups = try context.read {
+                try Backup.count(
+                    where: "project_id = ? AND instance_id = ? AND status IN ('new', 'saving')",
+                    [.text(job.projectID), .text(job.instanceID)], in: $0)
+            }
+            guard backups == 0 else { throw Pending("a backup") }
         }
         let end = finish { rows in
             let instance = try Instance.require(job.instanceID, in: rows)
             try instance.delete(in: rows)
             try context.notify("instance.delete", instance.notification(state: "deleted", in: rows), in: rows)
         }
-        return [queue, Step("release", releaseAll), end]
+        return [queue, Step("withdraw", withdrawAddress).optional, Step("release") { try resources().release() }, end]
     }
 
     // MARK: The engine
@@ -125,7 +133,7 @@ extension JobRunner {
     func awaitEngine(_ instance: Instance, needsPrimary: Bool = false, prepare: ((Instance) throws -> Void)? = nil)
         throws
     {
-        guard let status = try ignoring(409, 503, body: { try guest(instance).status() }) else {
+        guard let status = try ignoring(409, 502, 503, body: { try guest(instance).status() }) else {
             try Resources(cloud: cloud, instance: instance).powerOn()
             throw Pending("the guest to respond")
         }
@@ -160,6 +168,14 @@ extension JobRunner {
 
     private var startEngine: Step { Step("start") { try awaitEngine(instance()) } }
     private var awaitServer: Step { Step("await server") { try resources().awaitServer() } }
+
+    /// Puts back what an operation whose undo has failed may have left missing.
+    private var repair: Step {
+        Step("repair") {
+            try resources().replaceMissingServer(marker: job.id)
+            try resources().attachVolume()
+        }
+    }
 
     private var applySettings: Step {
         Step("settings", timeout: 0) { try context.applySettings(to: job.instanceID, job.requestID) }.optional
@@ -196,7 +212,9 @@ extension JobRunner {
     private var resizeFlavorSteps: [Step] {
         [
             stopIfPossible,
-            Step("resize", { try resources().resize(to: job.flavor?.id ?? "") }, undo: { try decide("revertResize") }),
+            Step(
+                "resize", { try resources().resize(to: job.flavor ?? instance().flavor) },
+                undo: { try decide("revertResize") }),
             Step("await resize") { try resources().awaitResize() }, startEngine,
             Step("confirm") { try decide("confirmResize") }.optional,
             finish { try change(event: "modify_flavor", in: $0) { $0.flavor = job.flavor ?? $0.flavor } },
@@ -229,12 +247,11 @@ extension JobRunner {
     }
 
     private var accessSteps: [Step] {
-        let apply = Step("access") {
-            try resources().applyAccess()
-        } undo: {
-            try context.update(job.instanceID) { $0.access = job.previousAccess ?? $0.access }
-            try resources().applyAccess()
-        }
-        return [apply, finish()]
+        [Step("access", { try resources().applyAccess() }, undo: restoreAccess), finish()]
+    }
+
+    func restoreAccess() throws {
+        try context.update(job.instanceID) { $0.access = job.previousAccess ?? $0.access }
+        try resources().applyAccess()
     }
 }

@@ -107,7 +107,7 @@ struct JobRunner: Sendable {
     private func undo(_ step: Step, _ attempt: Workflow.Attempt) throws {
         // Only the job knows its snapshot.
         guard try step.name == "snapshot" || !isSuperseded() else { return }
-        do { try run(step.undo, "undo \(step.name)", 900, attempt) } catch {
+        do { try run(step.undo, "undo \(step.name)", max(900, step.timeout), attempt) } catch {
             guard !Workflow.isInterruption(error) else { throw error }
             skip(step, error)
         }

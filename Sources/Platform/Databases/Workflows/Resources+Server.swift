@@ -34,6 +34,8 @@ extension Resources {
 
     /// Makes the instance's only server one of this image. `marker` tells it from those that were made before.
     func ensureServer(image: String, marker: String) throws {
+        // A server is not given up for one that cannot be made.
+        if try !hasServer(marked: marker) { _ = try DatastoreVersion.image(image, tags: [], cloud) }
         try deleteServers { !$0.items("tags").contains(.string(marker)) }
         guard let server = try servers().first else {
             try cloud.requireAvailable("volume", instance.volumeID, status: volume().field("status"))
@@ -44,6 +46,15 @@ extension Resources {
             try context.update(instance.id) { $0.serverID = server.field("id") }
         }
         try Self.requireRunning(server)
+    }
+
+    private func hasServer(marked marker: String) throws -> Bool {
+        try servers().contains { $0.items("tags").contains(.string(marker)) }
+    }
+
+    func replaceMissingServer(marker: String) throws {
+        guard try servers().isEmpty || hasServer(marked: marker) else { return }
+        try ensureServer(image: instance.imageID, marker: marker)
     }
 
     private static func requireRunning(_ server: JSONValue) throws {
@@ -114,8 +125,10 @@ extension Resources {
 
     func reboot() throws { try act("reboot", ["type": "HARD"]) }
 
-    func resize(to flavor: String) throws {
-        if try settledStatus() != "VERIFY_RESIZE" { try act("resize", ["flavorRef": flavor.stored]) }
+    func resize(to flavor: Flavor) throws {
+        guard try settledStatus() == "VERIFY_RESIZE" else { return try act("resize", ["flavorRef": flavor.id.stored]) }
+        // An earlier job may have left its resize undecided.
+        if try server()["flavor"].stored.field("original_name") != flavor.name { try endResize(with: "confirmResize") }
     }
 
     func awaitResize() throws {

@@ -52,7 +52,9 @@ extension ResourceType {
     private static func changeDatabaseInstance(_ instance: Resource) throws -> Bool {
         if instance.isCreating {
             instance.changed = []
-            for property in ["databases", "users"] { recordContents(property, of: instance) }
+            for property in ["databases", "users"] {
+                recordCreated((instance[property]?.elements ?? []).map(pathName), as: property, of: instance)
+            }
         }
         guard let property = instance.changed.min() else { return true }
         let shown = try instance.session.show(instance.id, in: .databaseInstances) ?? .null
@@ -81,23 +83,27 @@ extension ResourceType {
         [item["name"]?.string, item["host"]?.string].compactMap { $0 }.joined(separator: "@")
     }
 
-    /// Only what the template has named is ever deleted by an update.
-    private static func recordContents(_ property: String, of instance: Resource) {
-        instance.data[given: property] = JSONValue(strings: (instance[property]?.elements ?? []).map(pathName))
+    /// An update or its rollback deletes only what the stack has created.
+    private static func recordCreated(_ names: [String], as property: String, of instance: Resource) {
+        instance.data[given: property] = JSONValue(strings: names)
     }
 
     private static func changeContents(_ property: String, of instance: Resource) throws {
         let (session, path, wanted) = (instance.session, [instance.id, property], instance[property]?.elements ?? [])
-        for name in instance.data[property]?.strings ?? [] where !wanted.map(pathName).contains(name) {
+        var created: [String] = instance.data[property]?.strings ?? []
+        for name in created where !wanted.map(pathName).contains(name) {
             try session.sendUnlessGone("DELETE", .databaseInstances, path + [name])
         }
-        recordContents(property, of: instance)
+        created.removeAll { !wanted.map(pathName).contains($0) }
+        recordCreated(created, as: property, of: instance)
         guard !wanted.isEmpty else { return }
         let present = try session.send("GET", .databaseInstances, path)[property]?.elements ?? []
         for item in wanted {
             let fields = property == "users" ? databaseUser(item) : item
             guard let old = present.first(where: { pathName($0) == pathName(item) }) else {
                 try session.send("POST", .databaseInstances, path, body: JSONValue(pairs: [(property, [fields])]))
+                created.append(pathName(item))
+                recordCreated(created, as: property, of: instance)
                 continue
             }
             guard property == "users" else { continue }
