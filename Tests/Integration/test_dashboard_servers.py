@@ -1,6 +1,7 @@
 """The dashboard's panels for servers, networks and stacks, with libvirt's test driver as the hypervisor."""
 
 import csv
+import datetime
 import functools
 import io
 import unittest
@@ -191,10 +192,13 @@ class ServerTests(unittest.TestCase):
     def check_usage(self):
         user, admin = self.user, self.admin
         key = user.get("server-usage").row("web")["data-key"]
-        # More servers than one page of the API's report holds, each for the first two hours of 2020.
+        # Recent enough that the sweeper keeps the deleted servers.
+        first = datetime.date.today() - datetime.timedelta(100)
+        second = first + datetime.timedelta(1)
+        # More servers than one page of the API's report holds, each for the first two hours of that day.
         with self.cloud.database("compute") as database:
             names = [column[1] for column in database.execute("PRAGMA table_info(server)")]
-            start = 1_577_836_800 * 10**6
+            start = (first - datetime.date(1970, 1, 1)).days * 86_400 * 10**6
             changed = {
                 "id": "printf('%08d', n) || substr(id, 9)",
                 "launched_at": start,
@@ -206,13 +210,13 @@ class ServerTests(unittest.TestCase):
                 "FROM server, copies WHERE id = ?",
                 [key],
             )
-        day = {"from": "2020-01-01", "to": "2020-01-01"}
+        day = {"from": first, "to": first}
         report = admin.get("project-usage", **day)
         (row,) = csv.DictReader(io.StringIO(admin.click(report, "CSV").body.decode()))
         self.assertEqual((row["Server hours"], row["Disk GiB hours"]), ("2,002", "40,040"))
         servers = admin.get(next(report.row("40,040").all("a"))["href"])
         self.assertIn("web Terminated 2 m1.small", admin.click(servers, "Next page").row("web").text)
-        self.assertIn("No server usage", user.get("server-usage", **{"from": "2020-01-02", "to": "2020-12-31"}).text)
+        self.assertIn("No server usage", user.get("server-usage", **{"from": second, "to": second}).text)
         for query in ({"from": "2020-01-02", "to": "2020-01-01"}, {"to": "soon"}):
             self.assertEqual(user.get("usage", **query).status, 400)
         self.assertEqual(user.get("project-usage").status, 403)
