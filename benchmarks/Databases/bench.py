@@ -45,7 +45,7 @@ def boot_by_hand(cloud: Any, engine: Any) -> tuple[float, float]:
 
     eventually(lambda: "result" in send("prepare", volume_id=volume, source="empty"), "the agent answers", BOOT_SECONDS)
     booted = time.monotonic() - began
-    eventually(lambda: send("status")["result"]["state"] == "running", "the engine answers", BOOT_SECONDS)
+    eventually(lambda: send("status").get("result", {}).get("state") == "running", "the engine answers", BOOT_SECONDS)
     seconds = time.monotonic() - began
     api.remove(server)
     return booted, seconds
