@@ -23,6 +23,7 @@ ALONE = ("test_guest_databases", "test_stopped", "test_torture") if IS_FULL else
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
     "test_guest", "test_database", "test_network", "test_compute", "test_dashboard", "test_join", "test_manual",
+    "test_erasure",
     "test_simulation", "test_identity", "test_cloud", "test_users", "test_disks", "test_reaper", "test_policies",
     "test_encryption", "test_images", "test_s3_notifications", "test_s3_races", "test_gone_clients", "test_volume",
     "test_stack", "test_metering", "test_tls", "test_package", "test_rebalance", "test_sync", "test_operations",

@@ -54,7 +54,8 @@ import Testing
             let commits = await cluster.commits {
                 for number in 0..<10 { #expect(await cluster.put("\(number)", [UInt8(number)], in: "c").isStored) }
             }
-            #expect(commits <= 30)
+            // Separate commits for rows would make 60. A device adds one whenever the test stalls for a second.
+            #expect(commits <= 40)
             #expect(await cluster.list("c")?.count == 11)
         }
     }

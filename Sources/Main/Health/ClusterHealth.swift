@@ -88,10 +88,10 @@ struct ClusterHealth {
             let counts = (0..<ring.partitionCount).map { ring.primaries(of: $0).count(where: working.contains) }
             let (short, withoutQuorum) = (counts.count { $0 < wanted }, counts.count { $0 < needed })
             guard short > 0 else { return nil }
+            let (unit, problem) = scheme == nil ? ("replicas", "have no majority") : ("fragments", "cannot be read")
             let message =
-                "\(short) of \(ring.partitionCount) partitions of \(name) have fewer than \(wanted) "
-                + "\(scheme == nil ? "replicas" : "fragments") available"
-                + (withoutQuorum > 0 ? ", and \(withoutQuorum) \(scheme == nil ? "have no majority" : "cannot be read")." : ".")
+                "\(short) of \(ring.partitionCount) partitions of \(name) have fewer than \(wanted) \(unit) available"
+                + (withoutQuorum > 0 ? ", and \(withoutQuorum) \(problem)." : ".")
             let fix =
                 "Bring back or remove the failed nodes and devices, or add devices (\(command("device add PATH"))). "
                 + "Then run \(command("rebalance status --watch"))."

@@ -69,8 +69,10 @@ final class KnownSigners {
                 }
                 let now = gateway.now()
                 guard entry.revision == gateway.users.revision(now: now) else { return nil }
-                return head.withMethod { entry.line.signingTime(method: $0, query, now: now, fields: head.forEachField) }
-                    .map { (entry, $0) }
+                return head.withMethod {
+                    entry.line.signingTime(method: $0, query, now: now, fields: head.forEachField)
+                }
+                .map { (entry, $0) }
             }
         }
         guard let (entry, time) = found else { return nil }
