@@ -79,8 +79,8 @@ struct RowGaps {
     private static func split(_ gaps: inout [RowGap], at name: [UInt8]) {
         guard let index = gaps.firstIndex(where: { $0.contains(name) }) else { return }
         let gap = gaps.remove(at: index)
-        guard gaps.count + 2 <= maxGapsPerTable else { return }
         gaps += [RowGap(lower: gap.lower, upper: name), RowGap(lower: name, upper: gap.upper)]
+        if gaps.count > maxGapsPerTable { gaps.removeFirst() }
     }
 }
 

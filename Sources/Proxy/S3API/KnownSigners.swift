@@ -12,8 +12,11 @@ final class KnownSigners {
         let revision: UInt64
         let signer: Signer
         let policies: CallerPolicies?
+        /// In seconds. Roles from the identity service can expire without a new revision, so they are soon checked again.
+        let expiry: UInt64
 
-        init(_ line: Line, _ revision: UInt64, _ signer: Signer, _ policies: CallerPolicies?) {
+        init(_ line: Line, _ revision: UInt64, _ signer: Signer, _ policies: CallerPolicies?, now: UInt64) {
+            expiry = signer.isOfIdentityService ? now + 1 : .max
             self.line = line
             self.revision = revision
             self.signer = signer
@@ -42,7 +45,7 @@ final class KnownSigners {
                 let end = value.count - SignedLine.signatureLength
                 let line = UnsafeRawBufferPointer(rebasing: value[..<end])
                 guard let entry = entries[place(of: line)], Self.isSame(entry.line.text, line),
-                    entry.revision == gateway.users.revision(now: now)
+                    now < entry.expiry, entry.revision == gateway.users.revision(now: now)
                 else { return nil }
                 return head.withMethod { method in
                     head.withPathAndQuery { path in
@@ -68,7 +71,7 @@ final class KnownSigners {
                     return nil
                 }
                 let now = gateway.now()
-                guard entry.revision == gateway.users.revision(now: now) else { return nil }
+                guard now < entry.expiry, entry.revision == gateway.users.revision(now: now) else { return nil }
                 return head.withMethod {
                     entry.line.signingTime(method: $0, query, now: now, fields: head.forEachField)
                 }
@@ -89,21 +92,24 @@ final class KnownSigners {
             // Another node has to be asked again and again whether he is still one.
             !signer.isOfIdentityService || gateway.users.distantIdentity == nil
         else { return }
+        let now = gateway.now()
         if signed.signature.isPresigned {
             return head.withPathAndQuery { target in
                 guard let query = PresignedQuery(target: target) else { return }
                 let index = place(of: query.lead)
-                if let known = urls[index], known.revision == revision, known.line.matches(query) { return }
+                if let known = urls[index], now < known.expiry, known.revision == revision, known.line.matches(query) {
+                    return
+                }
                 guard let url = SignedURL(query, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
                 else { return }
-                urls[index] = Entry(url, revision, signer, call.policies)
+                urls[index] = Entry(url, revision, signer, call.policies, now: now)
             }
         }
         guard let authorization = head.first(.authorization).map({ Array($0) }),
             let line = SignedLine(authorization, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
         else { return }
         let index = line.text.withUnsafeBytes { place(of: $0) }
-        entries[index] = Entry(line, revision, signer, call.policies)
+        entries[index] = Entry(line, revision, signer, call.policies, now: now)
     }
 
     private static func isSame(_ text: [UInt8], _ line: UnsafeRawBufferPointer) -> Bool {
