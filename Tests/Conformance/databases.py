@@ -17,7 +17,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 import isolation  # noqa: E402
-from database_guests import DatabaseCloud, MariaDB, PostgreSQL  # noqa: E402
+from database_guests import IMAGES, DatabaseCloud, MariaDB, PostgreSQL  # noqa: E402
 from tempest_plugins import RESULT, install  # noqa: E402
 
 VENV = ROOT / ".build/conformance/databases"
@@ -92,6 +92,9 @@ def main():
     options = parser.parse_args()
     install(VENV, HERE / "databases-requirements.txt")
     chosen = [suffix for suffix, engine in ENGINES.items() if options.engine in (None, engine.name)]
+    # Building an image downloads packages, which the namespace cannot.
+    names = [ENGINES[suffix].name for suffix in chosen]
+    subprocess.run([ROOT / "scripts/database-images/build", IMAGES, *names], check=True)
     isolation.enter()
     problems = []
     for suffix in chosen:

@@ -436,9 +436,10 @@ class DatabaseTests(DatabaseTestCase):
         roles = self.admin("GET", "/identity/v3/roles?name=admin")["roles"]
         user = self.admin("GET", f"/identity/v3/users?name={name}")["users"][0]["id"]
         self.admin("PUT", f"/identity/v3/projects/{self.user.project}/users/{user}/roles/{roles[0]['id']}")
-        self.client(f"database quota update {name} volumes 7")
+        self.client(f"database quota update {self.user.project} volumes 7")
         self.assertIn(
-            {"Resource": "volumes", "In Use": 1, "Reserved": 0, "Limit": 7}, self.client(f"database quota show {name}")
+            {"Resource": "volumes", "In Use": 1, "Reserved": 0, "Limit": 7},
+            self.client(f"database quota show {self.user.project}"),
         )
         self.assertIn(
             before["server_id"], [one["Server ID"] for one in self.client("database instance list --all-projects")]
