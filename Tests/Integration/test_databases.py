@@ -446,10 +446,11 @@ class DatabaseTests(DatabaseTestCase):
         )
         self.admin("POST", f"mgmt/instances/{instance}/action", {"stop": {}})
         self.user.settle(instance, "SHUTDOWN")
-        self.client("database instance reboot db")
+        # The client takes only ids for these two.
+        self.client(f"database instance reboot {instance}")
         self.user.settle(instance)
         self.assertEqual(agent.asked(), ["prepare", "stop", "start"])
-        self.client(f"database instance rebuild db {self.image}")
+        self.client(f"database instance rebuild {instance} {self.image}")
         self.user.settle(instance)
         self.assertNotEqual(self.admin.show(instance)["server_id"], before["server_id"])
 
