@@ -4,7 +4,8 @@ import isolation
 import test_browser
 from browser import ENTER, SHIFT, TAB
 from dashboard_client import Cloud
-from guests import BOOT_SECONDS, GUEST, clean_host
+from guests import BOOT_SECONDS, GUEST
+from network_hosts import clean_host
 
 BRIGHT_PIXELS = """const canvas = document.querySelector("#screen canvas");
     return canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data

@@ -396,7 +396,9 @@ class DatabaseTests(DatabaseTestCase):
         visitor = Visitor(self.store.cloud_port)
         visitor.submit(visitor.get("/dashboard/"), user=self.user.cloud.name, password="secret")
         listing = "/dashboard/database-instances"
-        visitor.do(visitor.get(listing), "Create instance", name="web", datastore="tables", allowed_cidrs="10.0.0.0/8")
+        # The form suggests the smallest flavor, and another test adds one that is too small.
+        fields = {"datastore": "tables", "flavorRef": "small", "allowed_cidrs": "10.0.0.0/8"}
+        visitor.do(visitor.get(listing), "Create instance", name="web", **fields)
         (instance,) = (one["id"] for one in self.user("GET", "instances")["instances"])
         self.assertEqual(self.user.settle(instance)["access"]["allowed_cidrs"], ["10.0.0.0/8"])
         page = visitor.get(listing, id=instance)
