@@ -62,9 +62,13 @@ final class PostgreSQLTests {
         let failure = #expect(throws: SQLFailure.self) {
             try database.write { rows in
                 try rows.run("INSERT INTO a VALUES (?, 1)", ["y"])
+                // This connection ends last, because its statement stops there.
                 _ = try rows.rows(
-                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND usename = CURRENT_USER"
-                )
+                    """
+                    SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+                    WHERE datname = current_database() AND usename = CURRENT_USER AND pid <> pg_backend_pid()
+                    """)
+                _ = try rows.rows("SELECT pg_terminate_backend(pg_backend_pid())")
             }
         }
         #expect(failure?.kind == .unreachable)
