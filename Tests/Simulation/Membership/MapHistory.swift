@@ -1,4 +1,5 @@
 import ClusterMap
+import StorageWire
 
 /// Every cluster map that any node has held, and the rules that hold between them.
 struct MapHistory {
@@ -40,6 +41,19 @@ struct MapHistory {
     func checkAcknowledged(_ change: MapChange, version: UInt64) throws {
         guard let map = versions[version]?.map, Self.shows(change, map) else {
             throw Failure(description: "\(change) was acknowledged, but map \(version) does not have it")
+        }
+    }
+
+    /// Checks that a restarted node has forgotten no map, promise or accepted value.
+    static func checkRemembered(_ saved: MapAcceptor, in loaded: MapAcceptor, at node: Int) throws {
+        func keeps(_ old: MapBallot?, _ new: MapBallot?) -> Bool {
+            guard let old else { return true }
+            return new.map { old <= $0 } ?? false
+        }
+        let keepsVotes =
+            keeps(saved.promised, loaded.promised) && keeps(saved.accepted?.ballot, loaded.accepted?.ballot)
+        guard loaded.version > saved.version || loaded.version == saved.version && keepsVotes else {
+            throw Failure(description: "node \(node) has forgotten map \(saved.version) or its votes on the next one")
         }
     }
 

@@ -154,6 +154,7 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
         timeline.add("node \(member.number) starts")
         attempt {
             let process = try MemberProcess(member, in: self)
+            try MapHistory.checkRemembered(member.saved, in: process.loaded, at: member.number)
             member.process = process
             member.disk.beforeWrite = { [unowned self] in observe(member) }
             process.life.afterEvent = { [unowned self] in
@@ -200,6 +201,7 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
     /// Called after each event of a member and before each of its writes, so that no map goes unseen.
     private func observe(_ member: SimulatedMember) {
         guard let held = member.process?.map.acceptor else { return }
+        if held != member.process?.loaded { member.saved = held }
         attempt {
             try history.record(held, at: member.number) { id, version in
                 members.contains { $0.id == id && $0.settledVersions.contains(version) }

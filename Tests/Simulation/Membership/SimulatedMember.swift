@@ -22,6 +22,8 @@ final class SimulatedMember: @unchecked Sendable {
     var isLeaving = false
     /// The map versions for which its devices have caught up.
     var settledVersions: Set<UInt64> = []
+    /// The last state of its acceptor that it has saved, and so may have told others.
+    var saved = MapAcceptor()
     var starts = 0
     var process: MemberProcess?
 
@@ -49,6 +51,8 @@ final class MemberProcess: StorageHandler, @unchecked Sendable {
     let loop: SimulatedLoop
     let threads: SimulatedThreads
     let map: MapService
+    /// What it read at its start. After a kill in the middle of a write, that may not be durable.
+    let loaded: MapAcceptor
     /// Set once it serves.
     private(set) var services: (joins: JoinService, users: UserService, settler: Settler)?
     private let member: SimulatedMember
@@ -81,6 +85,7 @@ final class MemberProcess: StorageHandler, @unchecked Sendable {
         map = try MapService(
             path: "/data/cluster.map", nodeID: member.id, clusterID: MembershipSimulation.clusterID,
             checks: ChangeChecks(folder: { _ in }, settings: { _, _ in }), surroundings: surroundings)
+        loaded = map.acceptor
     }
 
     // MARK: Starting
