@@ -29,6 +29,8 @@ STOP_SECONDS = 30
 # `run.py` gives each file that runs at the same time a range of its own. No port is handed out twice in a row.
 PORT_RANGE = range(*map(int, os.environ.get("RINGFORT_TEST_PORTS", "12000-32000").split("-")))
 PORTS = itertools.cycle(random.sample(PORT_RANGE, len(PORT_RANGE)))
+# A compute host's tunnel takes this port whenever it is free.
+TUNNEL_PORT = 16520
 
 Response = collections.namedtuple("Response", "status headers body")
 
@@ -37,6 +39,8 @@ def free_port():
     """Below those that the system gives to connections: one of them could take the port before a server has it."""
     while True:
         port = next(PORTS)
+        if port == TUNNEL_PORT:
+            continue
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))

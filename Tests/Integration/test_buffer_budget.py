@@ -51,6 +51,8 @@ class BufferBudgetTests(unittest.TestCase):
         connections = self.stall(port, data, count)
         until(lambda: self.metric("refusals_total") > refusals, "a refusal")
         self.assertLess(self.metric("bytes"), 1.5 * BUDGET_MIB * MIB)
+        # Its idle connection may have been evicted.
+        self.client.close()
         self.assertEqual(self.client("PUT", "/c/small", b"1").status, 201)
         self.assertEqual(self.client("GET", "/c/small").body, b"1")
         self.client.close()

@@ -457,6 +457,9 @@ class AdministratorTests(DashboardTestCase):
         self.user = admin
         for title in ("Create snapshot", "Create backup"):
             admin.do(self.wait_for("volumes", MARKUP, "Available"), title, name=MARKUP)
+        # Some links exist only while a job runs.
+        for panel in ("snapshots", "backups", "volumes"):
+            self.wait_for(panel, MARKUP, "Available")
         self.assertGreater(len(check_pages(self, admin)), 60)
 
     @full_only

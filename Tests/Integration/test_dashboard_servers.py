@@ -81,6 +81,7 @@ class ServerTests(unittest.TestCase):
         self.wait_for_row("volumes", "data", "In use 1 GiB web")
         user.do(self.wait_for_row(page.url, "data"), "Detach")
         self.wait_for_row("volumes", "data", "Available")
+        eventually(lambda: not user.get(page.url).row("data"), "the server forgets the volume", DEADLINE_SECONDS)
         user.do(user.get(page.url), "Attach volume")
         user.do(self.wait_for_row("volumes", "data", "In use"), "Detach")
         self.wait_for_row("volumes", "data", "Available")
