@@ -165,7 +165,7 @@ class Faulty(http.server.BaseHTTPRequestHandler):
         if self.key:
             return self.respond(200, "x")
         if "list-type" not in query:
-            return self.respond(501)
+            return self.respond(403 if any(word in self.path for word in self.server.forbidden) else 501)
         keys = [key for key in sorted(self.server.keys) if key > query.get("continuation-token", [""])[0]]
         page = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys[:2])
         if len(keys) > 2:
@@ -173,7 +173,7 @@ class Faulty(http.server.BaseHTTPRequestHandler):
         self.respond(200, f"<ListBucketResult>{page}</ListBucketResult>")
 
     def do_DELETE(self):
-        if self.server.refuses_deletes:
+        if self.key.endswith(self.server.undeletable):
             return self.respond(403, "<Error><Code>AccessDenied</Code></Error>")
         self.server.keys.discard(self.key)
         self.respond(200)
@@ -185,7 +185,7 @@ class Faulty(http.server.BaseHTTPRequestHandler):
 class FaultyEndpointTests(unittest.TestCase):
     def setUp(self):
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Faulty)
-        self.server.keys, self.server.refuses_deletes = {"foreign"}, False
+        self.server.keys, self.server.undeletable, self.server.forbidden = {"foreign"}, (), ()
         threading.Thread(target=self.server.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(self.server.server_close)
         self.addCleanup(self.server.shutdown)
@@ -206,11 +206,25 @@ class FaultyEndpointTests(unittest.TestCase):
         self.assertIn("1 failed: 503 SlowDown", self.bench("put", "--requests", 3)[1])
 
     def test_no_load_runs_where_objects_cannot_be_deleted(self):
-        self.server.refuses_deletes = True
+        self.server.undeletable = ("/0",)
         status, output, errors = self.bench("put", "--json")
         self.assertEqual((status, json.loads(output)["cleaned_up"]), (1, False))
         (left,) = self.server.keys - {"foreign"}
         self.assertIn(f"left in s3://scratch/{left[:-1]}: 403 AccessDenied", errors)
+
+    def test_one_object_that_cannot_be_deleted_does_not_keep_the_others(self):
+        self.server.undeletable = ("/1",)
+        status, _, errors = self.bench("put", "--requests", 9)
+        self.assertEqual(status, 1)
+        self.assertIn("Cleanup failed", errors)
+        self.assertEqual(sorted(key.rpartition("/")[2] for key in self.server.keys), ["1", "foreign"])
+
+    def test_nothing_is_written_with_a_key_that_could_not_clean_up(self):
+        for word, step in (("version", "list the bucket"), ("object-lock", "read the bucket's object lock")):
+            self.server.forbidden = (word,)
+            status, _, errors = self.bench("put", "--requests", 1)
+            self.assertEqual((status, self.server.keys), (1, {"foreign"}))
+            self.assertIn(f"Cannot {step}", errors)
 
 
 if __name__ == "__main__":

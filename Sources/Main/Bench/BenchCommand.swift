@@ -69,7 +69,13 @@ struct BenchCommand: ParsableCommand {
 
     func run() throws {
         let run = BenchRun(try endpoint.resolve(), storageClass: storageClass, showsProgress: !quiet)
+        // As under nohup. A signal that is waited for arrives although it is ignored.
+        var hangup = sigaction()
+        sigaction(SIGHUP, nil, &hangup)
+        let ignoresHangup =
+            unsafeBitCast(hangup.__sigaction_handler.sa_handler, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
         let signals = try SignalWaiter { request in
+            if request == .reload, ignoresHangup { return }
             guard case .exit(let code) = request else { return run.interrupt() }
             run.progress.warn("Stopped without cleaning up. Objects may be left in \(run.location).")
             _exit(code)

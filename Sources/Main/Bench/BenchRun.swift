@@ -21,6 +21,7 @@ final class BenchRun: Sendable {
 
     private static let deleteConcurrency = 16
     private static let maxDeletePasses = 4
+    private static let maxFailuresInPage = 100
 
     init(_ endpoint: BenchEndpoint, storageClass: String?, showsProgress: Bool) {
         let name = "ringfort-bench-" + String(UInt128.random(in: .min ... .max), radix: 36)
@@ -57,14 +58,14 @@ final class BenchRun: Sendable {
         if endpoint.existingBucket == nil {
             try step("create a bucket") { try createBucket(client) }
         } else {
-            let lock = try? client.document("ObjectLockConfiguration", query: [("object-lock", "")])
-            guard lock?.child("Rule") == nil else {
+            var isLocked = false
+            try step("read the bucket's object lock") { isLocked = try hasDefaultRetention(client) }
+            guard !isLocked else {
                 throw CommandError("The bucket has a default retention period, so objects could not be deleted.")
             }
         }
-        try step("list the bucket") {
-            _ = try client.document("ListBucketResult", query: [("list-type", "2"), ("prefix", prefix)])
-        }
+        // The same listing as the cleanup needs, before there is anything to clean up.
+        try step("list the bucket") { _ = try deleteListed() }
         try step("write an object") {
             try client.send("PUT", key: key(takeNumbers(1).lowerBound), headers: putHeaders)
         }
@@ -149,13 +150,27 @@ final class BenchRun: Sendable {
         }
     }
 
+    /// An endpoint without object locks returns 404, 501 or another document.
+    private func hasDefaultRetention(_ client: BenchClient) throws -> Bool {
+        do {
+            return try client.document("ObjectLockConfiguration", query: [("object-lock", "")]).child("Rule") != nil
+        } catch {
+            guard let failure = error as? BenchFailure else { throw error }
+            guard let status = failure.status, ![400, 404, 405, 501].contains(status) else { return false }
+            throw error
+        }
+    }
+
     /// One pass over the listing of the prefix. Returns how many objects and versions it deleted.
+    ///
+    /// An object that cannot be deleted does not stop the pass; its error is thrown at the end.
     private func deleteListed() throws -> Int {
         let client = BenchClient(endpoint, bucket: bucket)
         // A bucket that this run made has no versions. Some endpoints cannot list versions, and keep none.
         var listsVersions = endpoint.existingBucket != nil
         var markers: [(name: String, value: String)] = []
         var deleted = 0
+        var firstFailure: (any Error)?
         while true {
             let page: XMLElement
             do {
@@ -169,19 +184,35 @@ final class BenchRun: Sendable {
             }
             let rows = page.all("Contents") + page.all("Version") + page.all("DeleteMarker")
             let own = rows.filter { isOwn($0.string("Key") ?? "") }
-            try forEach(own.count, concurrency: Self.deleteConcurrency, status: { "Deleting objects: \(deleted + $0)" })
-            {
-                client, index in
-                let version = own[index].string("VersionId").map { [(name: "versionId", value: $0)] } ?? []
-                try Self.delete { try client.send("DELETE", key: own[index].string("Key"), query: version) }
-            }
-            deleted += own.count
+            let failures = try delete(own, after: deleted)
+            deleted += own.count - failures.count
+            firstFailure = firstFailure ?? failures.first
             let next = Self.markers(after: page)
             guard page.string("IsTruncated") == "true", next.map(\.value) != markers.map(\.value) else {
+                if let firstFailure { throw firstFailure }
                 return deleted
             }
             markers = next
         }
+    }
+
+    /// Deletes the rows of a listing, and returns the errors. Throws when so many fail that the endpoint seems to be down.
+    private func delete(_ rows: [XMLElement], after deleted: Int) throws -> [any Error] {
+        let failures = Mutex<[any Error]>([])
+        try forEach(rows.count, concurrency: Self.deleteConcurrency, status: { "Deleting objects: \(deleted + $0)" }) {
+            client, index in
+            let version = rows[index].string("VersionId").map { [(name: "versionId", value: $0)] } ?? []
+            do {
+                try Self.delete { try client.send("DELETE", key: rows[index].string("Key"), query: version) }
+            } catch {
+                let count = failures.withLock { failures in
+                    failures.append(error)
+                    return failures.count
+                }
+                if count > Self.maxFailuresInPage || !(error is BenchFailure) { throw error }
+            }
+        }
+        return failures.withLock { $0 }
     }
 
     private func mayKeepVersions(_ client: BenchClient) -> Bool {
