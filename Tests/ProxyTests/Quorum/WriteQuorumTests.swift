@@ -25,6 +25,20 @@ struct WriteQuorumTests {
         #expect(write.receiveRow(stored: true, from: 2) == .succeed)
     }
 
+    @Test func rowsOnOneContainerReplicaCountOnce() {
+        var write = WriteQuorum(replicas: 7, writesRows: true, rowDevices: [10, 11, 10, 11, 12, 13, 14])
+        for index in 0..<3 { #expect(write.receive(.stored(row: true), from: index) == .wait) }
+        #expect(write.receive(.stored(row: true), from: 3) == .writeRows([4, 5, 6]))
+        #expect(write.receiveRow(stored: true, from: 5) == .succeed)
+    }
+
+    @Test func aMajorityOfContainerReplicasIsEnoughHoweverManyRowsTheOthersHave() {
+        var write = WriteQuorum(replicas: 7, rowDevices: [10, 11, 10, 11, 12, 13, 14])
+        for index in 0..<4 { #expect(write.receive(.stored(row: false), from: index) == .wait) }
+        for index in 4..<6 { #expect(write.receive(.stored(row: true), from: index) == .wait) }
+        #expect(write.receive(.stored(row: true), from: 6) == .succeed)
+    }
+
     /// Whether it is there at all, for example, tells the majority of those that answer.
     @Test func whoRefusesIsNotTheLastToBeHeard() {
         var write = WriteQuorum(replicas: 3)

@@ -17,7 +17,7 @@ package enum ObjectChanges {
         _ loop: ProxyLoop, _ target: ObjectTarget, at timestamp: Timestamp? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
-        var shape = ReplicatedWrite.Shape(replicas: target.primaries.count)
+        var shape = target.writeShape
         shape.timestamp = timestamp
         delete(loop, target, shape, leftOut: [], completion: completion)
     }
@@ -26,7 +26,7 @@ package enum ObjectChanges {
     static func delete(
         _ loop: ProxyLoop, _ target: ObjectTarget, held: ObjectReservation.Held, completion: @escaping (Outcome) -> Void
     ) {
-        var shape = ReplicatedWrite.Shape(replicas: target.primaries.count)
+        var shape = target.writeShape
         shape.timestamp = held.timestamp
         shape.reserved = held.replicas
         let leftOut = Set(target.primaries.indices).subtracting(held.replicas).subtracting(held.failed)
@@ -102,7 +102,7 @@ package enum ObjectChanges {
     ) {
         var baseChanged = false
         let encoded = head.encoded()
-        var shape = ReplicatedWrite.Shape(replicas: target.primaries.count)
+        var shape = target.writeShape
         shape.timestamp = timestamp
         shape.isEventual = target.isEventual
         ReplicatedRequest.run(

@@ -98,6 +98,16 @@ package struct ObjectTarget {
         }
     }
 
+    /// A write to its replicas and their rows.
+    var writeShape: ReplicatedWrite.Shape {
+        var shape = ReplicatedWrite.Shape(replicas: primaries.count)
+        let containers = cluster.containers.primaries(of: containerHash)
+        if primaries.count > containers.count {
+            shape.rowDevices = primaries.indices.compactMap { containers.partner(of: $0, in: primaries) }
+        }
+        return shape
+    }
+
     /// The row that the object replica `index` writes, for when it can't: `head` is `nil` for a deletion.
     func putRow(_ index: Int, _ head: ObjectHead?, _ timestamp: Timestamp) -> PutRow? {
         guard let target = row(index) else { return nil }

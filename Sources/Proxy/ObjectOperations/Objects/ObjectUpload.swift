@@ -262,7 +262,7 @@ package final class ObjectUpload {
     }
 
     private func write(_ delivery: Delivery) {
-        var shape = ReplicatedWrite.Shape(replicas: target.primaries.count)
+        var shape = target.writeShape
         shape.isEventual = target.isEventual
         shape.handedOff = delivery.handedOff
         shape.reserved = held?.replicas

@@ -17,6 +17,8 @@ package final class ReplicatedWrite {
     package struct Shape {
         /// Number of primaries.
         package var replicas: Int
+        /// The container replica that each primary writes its row to, if some share one.
+        package var rowDevices: [UInt16] = []
         /// Handoffs count as the primaries do that they stand in for.
         package var isEventual = false
         /// Primaries in whose place handoffs are asked from the beginning.
@@ -209,6 +211,7 @@ package final class ReplicatedWrite {
 extension WriteQuorum {
     fileprivate init(_ shape: ReplicatedWrite.Shape, writesRows: Bool) {
         self.init(
-            replicas: shape.replicas, writesRows: writesRows, isEventual: shape.isEventual, handedOff: shape.handedOff)
+            replicas: shape.replicas, writesRows: writesRows, isEventual: shape.isEventual, handedOff: shape.handedOff,
+            rowDevices: shape.rowDevices)
     }
 }

@@ -47,6 +47,8 @@ package struct WriteQuorum: Sendable {
     private var newest = Timestamp.never
     private var decided = false
     private let majority: Int
+    private let rowDevices: [UInt16]
+    private let wantedRows: Int
     private let writesRows: Bool
     private let isEventual: Bool
 
@@ -54,13 +56,19 @@ package struct WriteQuorum: Sendable {
     ///   - replicas: number of primaries, at least 1.
     ///   - writesRows: whether rows can be written without their primaries; each that is asked for is answered with `receiveRow`.
     ///   - handedOff: primaries for which handoffs were asked from the beginning.
-    package init(replicas: Int, writesRows: Bool = false, isEventual: Bool = false, handedOff: Set<Int> = []) {
+    ///   - rowDevices: the container replica of each row, if some share one. Such rows count once.
+    package init(
+        replicas: Int, writesRows: Bool = false, isEventual: Bool = false, handedOff: Set<Int> = [],
+        rowDevices: [UInt16] = []
+    ) {
         places.reserveCapacity(replicas)
         for _ in 0..<replicas { places.append(Place()) }
         for index in handedOff { places[index].replica = .handedOff }
         self.isEventual = isEventual
         majority = Quorum(replicas: replicas).majority
         self.writesRows = writesRows
+        self.rowDevices = rowDevices
+        wantedRows = isEventual ? 1 : rowDevices.isEmpty ? majority : Quorum(replicas: Set(rowDevices).count).witnesses
     }
 
     /// Takes the answer of replica `index`; late answers change nothing.
@@ -112,15 +120,13 @@ package struct WriteQuorum: Sendable {
             return .retry(above: newest)
         }
         let stored = places.count { $0.replica == .stored }
-        let listed = places.count { $0.row == .stored }
-        let wantedRows = isEventual ? 1 : majority
+        let listed = listings { $0 == .stored }
         if stored >= majority, listed >= wantedRows {
             decided = true
             return .succeed
         }
         let mayStore = places.count { $0.replica == .pending || $0.replica == .handedOff }
-        let mayList = places.count { $0.row == .pending || $0.row == .asked }
-        if stored + mayStore < majority || listed + mayList < wantedRows {
+        if stored + mayStore < majority || listings(where: { $0 != .failed }) < wantedRows {
             if mayStore > 0, places.contains(where: { $0.replica == .refused }) { return .wait }
             decided = true
             return .fail
@@ -128,6 +134,15 @@ package struct WriteQuorum: Sendable {
         let lacking = lackingRows(stored: stored)
         if let failedNow { return .tryHandoff(primary: failedNow, rows: lacking) }
         return lacking.isEmpty ? .wait : .writeRows(lacking)
+    }
+
+    /// How many container replicas have a row in such a state.
+    private func listings(where matches: (Listing) -> Bool) -> Int {
+        guard !rowDevices.isEmpty else { return places.count { matches($0.row) } }
+        return places.indices.count { index in
+            matches(places[index].row)
+                && !(0..<index).contains { rowDevices[$0] == rowDevices[index] && matches(places[$0].row) }
+        }
     }
 
     /// Not before the object is durable: a row without an object would be listed and could not be read.
