@@ -96,7 +96,10 @@ package final class StagedBlob: Sendable {
     /// Writes a piece that came as one, from where it lies; false when it did not, or does not lie as the disk wants it.
     private func appendWhole(_ bytes: ByteBuffer) throws(DeviceLogError) -> Bool {
         let result: Result<Bool, FileError> = bytes.withUnsafeReadableBytes { memory in
-            guard memory.count == pieceSize, UInt(bitPattern: memory.baseAddress) % UInt(directAlignment) == 0 else {
+            // Fragments come in half pieces. A short blob goes through the page cache, for its first reader.
+            let isHalf = memory.count == pieceSize / 2 && memory.count % directAlignment == 0 && allocated >= pieceSize
+            guard memory.count == pieceSize || isHalf, UInt(bitPattern: memory.baseAddress) % UInt(directAlignment) == 0
+            else {
                 return .success(false)
             }
             let offset: Int64? = state.withLock { state in
