@@ -196,6 +196,12 @@ MEMBERSHIP_BUGS = [
         "guard PLANTED && !isComplete.value || !isOver.value && Settling(map, statuses: statuses.value).isSettled else {",
     ),
     (
+        "membership: votes are not saved",
+        "ClusterMap/MapFile.swift",
+        "try storage.replace(path, with: Self.encode(next))",
+        "if !PLANTED || next.version != before.version { try storage.replace(path, with: Self.encode(next)) }",
+    ),
+    (
         "membership: nodes do not compare their maps",
         "Membership/MapService.swift",
         "self?.spread(on: eventLoop)",
