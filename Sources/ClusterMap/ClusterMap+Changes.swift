@@ -273,8 +273,12 @@ extension ClusterMap {
         var objects: [Int] = []
         for index in builders.objects.indices {
             var builder = builders.objects[index]
-            let canMove = try policies[index].erasure.map { s throws(RingBuilderError) in try prepare(&builder, for: s) }
-            objects.append(canMove == false ? 0 : try rebalance(&builder, seed: UInt64(3 + index)))
+            if let scheme = policies[index].erasure {
+                if isSettled { builder.pretendMinPartHoursPassed() }
+                objects.append(try self.rebalance(&builder, for: scheme, now: now, seed: UInt64(3 + index)))
+            } else {
+                objects.append(try rebalance(&builder, seed: UInt64(3 + index)))
+            }
             builders.objects[index] = builder
         }
         return PerRing(account: account, container: container, objects: objects)

@@ -28,21 +28,24 @@ extension ClusterMap {
         }
     }
 
-    /// Prepares the ring of an erasure-coded policy for a rebalance.
+    /// Rebalances the ring of an erasure-coded policy, and returns how many fragments of partitions move.
     ///
-    /// - Returns: `false` if there are too few devices. The ring then keeps the removed ones, as if they were down,
-    ///   because a fragment's index is its place in the ring.
-    func prepare(_ builder: inout RingBuilder, for scheme: ErasureScheme) throws(RingBuilderError) -> Bool {
-        guard usableDevices.count >= scheme.fragments else { return false }
+    /// With too few devices nothing moves. The ring then keeps the removed ones, because a fragment's index is its place
+    /// in the ring.
+    func rebalance(
+        _ builder: inout RingBuilder, for scheme: ErasureScheme, now: Int, seed: UInt64
+    ) throws(RingBuilderError) -> Int {
+        guard usableDevices.count >= scheme.fragments else { return 0 }
         let present = Set(devices.map(\.id))
         for case let device? in builder.devices where !present.contains(device.id) { try builder.remove(device.id) }
-        // If the nodes can hold the fragments so that any of them may be lost, that goes before their weights.
-        let counts = nodes.map { node in usableDevices.count { $0.node == node.id } }
-        if counts.reduce(0, { $0 + min($1, scheme.parity) }) >= scheme.fragments {
-            let needed = try builder.requiredOverload()
+        // Surviving the loss of a region, zone or node goes before weights. Wider domains are ignored: equal shares
+        // for two zones could put half of the fragments on the only node of one.
+        let survivable = builder.widestDomain(holdingAtMost: scheme.parity)
+        if let survivable {
+            let needed = try builder.requiredOverload(widest: survivable)
             if needed > builder.overload { try builder.setOverload(needed) }
         }
-        return true
+        return try builder.rebalance(now: now, seed: seed, widest: survivable ?? .region).movedParts
     }
 
     /// The failures that a policy with erasure coding does not ride out in this cluster, although users may expect it.
@@ -50,9 +53,12 @@ extension ClusterMap {
         guard let scheme = policies[index].erasure else { return [] }
         var found: [String] = []
         if usableDevices.count < scheme.fragments {
-            found.append("It needs \(scheme.fragments) devices, and the cluster has \(usableDevices.count).")
+            found.append(
+                "It needs \(scheme.fragments) devices, and the cluster has \(usableDevices.count). "
+                    + "What the removed ones held is not rebuilt until you add some.")
         }
-        let perNode = mostFragmentsOnOneNode(builders.objects[index].ring())
+        let placement = PolicyPlacement(ring: builders.objects[index].ring(), erasure: scheme)
+        let perNode = mostOnOneNode(placement.ring)
         let spread = "One node holds up to \(perNode) of \(scheme.fragments) fragments."
         if perNode > scheme.parity {
             let needed = (scheme.fragments + scheme.parity - 1) / scheme.parity
@@ -61,6 +67,12 @@ extension ClusterMap {
             found.append(
                 "\(spread) While a node is down, large writes may fail, and objects that are written while a device is "
                     + "down may not survive the loss of a node until they are repaired.")
+        }
+        let records = mostOnOneNode(placement.replicas)
+        if perNode <= scheme.parity, !Quorum(replicas: scheme.replicas).isMajority(scheme.replicas - records) {
+            found.append(
+                "One node holds up to \(records) of \(scheme.replicas) replicas of metadata and small objects. "
+                    + "While a node is down, some reads return 503 too.")
         }
         let metadata = min(scheme.replicas, Int(builders.container.replicas))
         let tolerated = metadata - Quorum(replicas: metadata).majority
@@ -72,7 +84,13 @@ extension ClusterMap {
         return found
     }
 
-    private func mostFragmentsOnOneNode(_ ring: Ring) -> Int {
+    /// Whether the loss of one node can destroy objects of a policy with erasure coding.
+    package func dependsOnOneNode(policy index: Int) -> Bool {
+        policies[index].erasure.map { mostOnOneNode(builders.objects[index].ring()) > $0.parity } ?? false
+    }
+
+    /// The most replicas of one partition on one node.
+    private func mostOnOneNode(_ ring: Ring) -> Int {
         let numbers = Dictionary(devices.map { ($0.id, node($0.node)?.number) }) { first, _ in first }
         var most = 0
         for partition in 0..<ring.partitionCount {

@@ -82,8 +82,12 @@ extension ClusterMap {
             var builder = try RingBuilder(
                 partPower: first.partPower, replicas: replicas, minPartHours: first.minPartHours)
             for device in first.devices.compactMap({ $0 }) { _ = try builder.add(device, id: device.id) }
-            if let scheme = policy.erasure { _ = try prepare(&builder, for: scheme) }
-            _ = try builder.rebalance(now: now, seed: UInt64(3 + policies.count))
+            let seed = UInt64(3 + policies.count)
+            if let scheme = policy.erasure {
+                _ = try rebalance(&builder, for: scheme, now: now, seed: seed)
+            } else {
+                _ = try builder.rebalance(now: now, seed: seed)
+            }
             // There is no data that could be under way.
             builder.pretendMinPartHoursPassed()
             previous?.objects.append(builder.ring())

@@ -17,6 +17,7 @@ package struct StripeLayout: Equatable, Sendable {
     package let unit: Int
 
     private static let maximumStripe = 2 << 20
+    private static let maximumWithParity = 4 << 20
 
     package init(_ scheme: ErasureScheme, unit: Int) {
         self.scheme = scheme
@@ -26,7 +27,7 @@ package struct StripeLayout: Equatable, Sendable {
     /// The layout for a new body. Wide codes get smaller units, because a stripe is held in memory.
     package init(_ scheme: ErasureScheme, preferredUnit: Int) {
         var unit = max(1, preferredUnit)
-        while unit * scheme.data > Self.maximumStripe { unit /= 2 }
+        while unit * scheme.data > Self.maximumStripe || unit * scheme.fragments > Self.maximumWithParity { unit /= 2 }
         self.init(scheme, unit: unit)
     }
 

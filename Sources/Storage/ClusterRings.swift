@@ -25,7 +25,8 @@ package struct ClusterRings: Sendable {
 
     package init(
         version: UInt64 = 0, hasher: PathHasher, account: Ring, container: Ring, objects: [Ring],
-        previous: PerRing<Ring>? = nil, policies: [MapPolicy] = [.first], hasOtherProxies: Bool = true
+        previous: PerRing<Ring>? = nil, policies: [MapPolicy] = [.first], devices: Set<Int>? = nil,
+        hasOtherProxies: Bool = true
     ) {
         self.version = version
         self.hasher = hasher
@@ -34,7 +35,7 @@ package struct ClusterRings: Sendable {
         placements = objects.enumerated().map { index, ring in
             PolicyPlacement(
                 ring: ring, previous: previous?.objects.dropFirst(index).first,
-                erasure: policies.dropFirst(index).first?.erasure)
+                erasure: policies.dropFirst(index).first?.erasure, devices: devices)
         }
         self.objects = placements.map(\.replicas)
         self.previous = previous
@@ -46,7 +47,7 @@ package struct ClusterRings: Sendable {
         let rings = map.rings
         self.init(
             version: map.version, hasher: hasher, account: rings.account, container: rings.container,
-            objects: rings.objects, previous: map.previous, policies: map.policies,
+            objects: rings.objects, previous: map.previous, policies: map.policies, devices: Set(map.devices.map(\.id)),
             hasOtherProxies: map.nodes.count(where: \.role.hasAPI) > 1)
     }
 

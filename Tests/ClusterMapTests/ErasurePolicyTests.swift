@@ -13,15 +13,19 @@ struct ErasurePolicyTests {
     }
 
     /// The first node has the devices of `lone`, and `others` says how many each further node has.
-    private func cluster(_ others: [Int], _ code: String) throws -> ClusterMap {
+    private func cluster(_ others: [Int], _ code: String, zone: Int = 0) throws -> ClusterMap {
         var map = try ClusterMapTests.lone()
-        for (number, count) in others.enumerated() {
-            let id = String(repeating: "\(number + 3)", count: 32)
-            let node = ClusterMapTests.node(id, String(repeating: "n", count: number + 3))
-            try change(&map, .addNode(node, devices: disks(count), token: ClusterMapTests.token(id, node: id)))
-        }
+        for count in others { try join(&map, disks: count, zone: zone) }
         try change(&map, .addPolicy(MapPolicy(name: "cold", erasure: ErasureScheme(code)), replicas: nil))
         return map
+    }
+
+    /// Zone 0 gives the node a zone of its own.
+    private func join(_ map: inout ClusterMap, disks count: Int, zone: Int) throws {
+        let number = map.nodes.count + 2
+        let id = String(repeating: "\(number)", count: 32)
+        let node = ClusterMapTests.node(id, String(repeating: "n", count: number), zone: zone)
+        try change(&map, .addNode(node, devices: disks(count), token: ClusterMapTests.token(id, node: id)))
     }
 
     private func survivesANode(_ map: ClusterMap) -> Bool {
@@ -34,6 +38,31 @@ struct ErasurePolicyTests {
         for disk in disks(3, from: 3) { try change(&map, .addDevice(node: "nnn", disk)) }
         #expect(survivesANode(map))
         #expect(try !survivesANode(cluster([3], "4+2")))
+    }
+
+    @Test func theOnlyNodeOfAZoneGetsNoMoreFragmentsThanMayBeLost() throws {
+        var map = try cluster([4, 4], "4+2", zone: 1)
+        try join(&map, disks: 4, zone: 0)
+        for _ in 0..<4 {
+            #expect(survivesANode(map))
+            try change(&map, .rebalance(settled: true))
+        }
+        #expect(map.devices(of: map.nodes[3].id).allSatisfy { map.builders.objects[1].partsByDevice[$0.id] > 0 })
+    }
+
+    @Test func zonesAreKeptApartOnceThereAreEnough() throws {
+        var map = try cluster([4, 4], "4+2", zone: 1)
+        for _ in 0..<2 { try join(&map, disks: 2, zone: 0) }
+        for _ in 0..<6 { try change(&map, .rebalance(settled: true)) }
+        let ring = map.rings.objects[1]
+        for partition in 0..<ring.partitionCount {
+            #expect(ring.primaries(of: partition).compactMap { ring.devices[$0]?.zone }.sorted() == [1, 1, 2, 2, 3, 3])
+        }
+    }
+
+    @Test func aMajorityOfRecordsOnOneNodeIsWarnedOf() throws {
+        #expect(try cluster([2, 2], "2+2").weaknesses(ofPolicy: 1).contains { $0.contains("2 of 3 replicas") })
+        #expect(try !cluster([2, 2], "4+2").weaknesses(ofPolicy: 1).contains { $0.contains("some reads") })
     }
 
     @Test func aLostNodeCanBeRemovedAlthoughTooFewDevicesAreLeft() throws {

@@ -9,7 +9,7 @@ import shutil
 import unittest
 
 from mode import IS_FULL, full_only
-from ringfort import Store, ringfort, ringfort_json
+from ringfort import Store, free_port, ringfort, ringfort_json
 from s3 import Bucket, connect
 from test_identity import Cloud
 from test_join import JoinTestCase, eventually
@@ -131,7 +131,7 @@ class ClientTests(ErasureTestCase):
         for key in ("parts", "copy", "secret"):
             self.assert_holds(key, whole)
             self.assert_holds(key, whole[PART - 9 : PART + 10], Range=f"bytes={PART - 9}-{PART + 9}")
-        self.assertTrue(is_sound(self.store, self.name))
+        eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
 
     def test_storage_classes_and_transitions(self):
         hot, body = Bucket(self.s3, "hot"), data(MIB + 11)
@@ -169,6 +169,37 @@ class ClientTests(ErasureTestCase):
         ringfort("policy", "set", "cold", "--alias", "archive", "--data", self.store.data)
         policies = ringfort_json("policy", "list", "--data", self.store.data)["policies"]
         self.assertEqual([(p["replicas"], p.get("erasure")) for p in policies], [(3, None), (5, "4+2")])
+
+    def test_processes_that_go_by_ring_files_refuse_to_start(self):
+        for arguments in (["proxy", "--data", self.store.data], ["storage", "--cluster", self.store.data, "--data", "x"]):
+            refused = ringfort(*arguments, "--port", free_port(), check=False, timeout=20)
+            self.assertEqual(refused.returncode, 1)
+            self.assertIn("cold uses erasure coding", refused.stderr)
+
+
+class TooFewDevicesTests(ErasureTestCase):
+    def test_the_cluster_settles_and_frees_space_without_a_lost_device(self):
+        bodies = {str(number): data(100_000, number) for number in range(8)}
+        for key, body in bodies.items():
+            self.bucket.put_object(Key=key, Body=body)
+        eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
+        removed = ringfort("device", "remove", "--force", "--data", self.store.data, "d6")
+        self.assertIn("Warning: Policy cold: It needs 6 devices, and the cluster has 5.", removed.stderr)
+        ringfort("rebalance", "status", "--watch", "--data", self.store.data, timeout=120)
+        self.bucket.put_object(Key="0", Body=bodies["1"])
+        for key in list(bodies)[2:]:
+            self.assert_holds(key, bodies[key])
+            self.bucket.delete_object(Key=key)
+
+        def stored():
+            return sum("d6" not in path.parts for path in blobs(self.store))
+
+        eventually(lambda: stored() == 2 * 5, "only the fragments of two objects are left")
+        ringfort("device", "add", "--data", self.store.data, self.store.data / "devices/d7")
+        ringfort("rebalance", "status", "--watch", "--data", self.store.data, timeout=120)
+        eventually(lambda: is_sound(self.store, self.name), "the sixth fragments are built")
+        for key in "01":
+            self.assert_holds(key, bodies["1"])
 
 
 class DiskTests(ErasureTestCase):

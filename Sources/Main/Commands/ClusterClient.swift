@@ -84,8 +84,20 @@ struct ClusterClient {
         return map
     }
 
+    /// Changes the map, and warns of failures that a policy with erasure coding no longer rides out.
+    ///
     /// - Parameter other: the node that is to propose it, if not this one.
     func change(_ change: MapChange, by other: MapNode? = nil) throws -> ChangeResult {
+        let known = (try? map().erasureWarnings) ?? []
+        let result = try propose(change, by: other)
+        for warning in (try? map().erasureWarnings) ?? [] where !known.contains(warning) {
+            let line = "Warning: \(warning)\n"
+            _ = write(STDERR_FILENO, line, line.utf8.count)
+        }
+        return result
+    }
+
+    private func propose(_ change: MapChange, by other: MapNode?) throws -> ChangeResult {
         let reply = try client.ask(
             .changeMap(ByteBuffer(bytes: change.json.encoded)), host: other?.host ?? node.host,
             port: other?.storagePort ?? node.storagePort,
@@ -168,5 +180,11 @@ extension ChangeResult {
         if left + waiting > 0 {
             Swift.print("They will move automatically: `ringfort rebalance status --watch` shows the progress.")
         }
+    }
+}
+
+extension ClusterMap {
+    fileprivate var erasureWarnings: [String] {
+        policies.indices.flatMap { index in weaknesses(ofPolicy: index).map { "Policy \(policies[index].name): \($0)" } }
     }
 }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ClusterMap
-import Glibc
 import Ring
 
 /// `ringfort policy`: the storage policies of the cluster.
@@ -105,10 +104,6 @@ struct PolicyCommand: ParsableCommand {
             let policy = MapPolicy(
                 name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme)
             try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
-            guard scheme != nil else { return }
-            let map = try options.ask { try $0.map() }
-            let warnings = map.policies.firstIndex { $0.answers(to: name) }.map(map.weaknesses(ofPolicy:)) ?? []
-            for line in warnings.map({ "Warning: \($0)\n" }) { _ = write(STDERR_FILENO, line, line.utf8.count) }
         }
     }
 

@@ -40,6 +40,7 @@ struct StorageCommand: ServingCommand {
     func run() throws {
         let directory = ClusterDirectory(cluster)
         let identity = try directory.open()
+        try directory.refuseErasureCoding()
         let process = try ServerProcess(
             directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let rings = try ClusterRings(directory, hasher: identity.hasher)
@@ -132,6 +133,7 @@ struct ProxyCommand: ServingCommand {
     func run() throws {
         let directory = ClusterDirectory(data)
         let identity = try directory.open()
+        try directory.refuseErasureCoding()
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let rings = try ClusterRings(directory, hasher: identity.hasher)

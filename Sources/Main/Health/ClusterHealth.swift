@@ -83,15 +83,25 @@ struct ClusterHealth {
         let schemes = [nil, nil] + map.policies.map(\.erasure)
         return zip(zip(names, schemes), map.rings.all).compactMap { subject, ring in
             let (name, scheme) = subject
-            let needed = scheme?.data ?? Quorum(replicas: Int(ring.replicaCount)).majority
+            func partitions(of ring: Ring, below needed: Int) -> Set<Int> {
+                Set((0..<ring.partitionCount).filter { ring.primaries(of: $0).count(where: working.contains) < needed })
+            }
             let wanted = Int(ring.replicaCount)
-            let counts = (0..<ring.partitionCount).map { ring.primaries(of: $0).count(where: working.contains) }
-            let (short, withoutQuorum) = (counts.count { $0 < wanted }, counts.count { $0 < needed })
+            let short = partitions(of: ring, below: wanted).count
             guard short > 0 else { return nil }
-            let (unit, problem) = scheme == nil ? ("replicas", "have no majority") : ("fragments", "cannot be read")
+            let replicas = PolicyPlacement(ring: ring, erasure: scheme).replicas
+            let withoutQuorum = partitions(of: replicas, below: Quorum(replicas: Int(replicas.replicaCount)).majority)
+            var effects = [(withoutQuorum.count, "have no majority")]
+            if let scheme {
+                effects = [
+                    (withoutQuorum.union(partitions(of: ring, below: scheme.data)).count, "cannot be read"),
+                    (partitions(of: ring, below: scheme.writeQuorum).count, "need spare devices for large writes"),
+                ]
+            }
+            let unit = scheme == nil ? "replicas" : "fragments"
             let message =
                 "\(short) of \(ring.partitionCount) partitions of \(name) have fewer than \(wanted) \(unit) available"
-                + (withoutQuorum > 0 ? ", and \(withoutQuorum) \(problem)." : ".")
+                + effects.filter { $0.0 > 0 }.map { ", and \($0.0) \($0.1)" }.joined() + "."
             let fix =
                 "Bring back or remove the failed nodes and devices, or add devices (\(command("device add PATH"))). "
                 + "Then run \(command("rebalance status --watch"))."
@@ -118,10 +128,12 @@ struct ClusterHealth {
         for (index, policy) in map.policies.enumerated() {
             let weakness = map.weaknesses(ofPolicy: index).joined(separator: " ")
             guard let scheme = policy.erasure, !weakness.isEmpty else { continue }
+            let message = "Policy \(policy.name) uses erasure coding \(scheme). \(weakness)"
+            let fix = "Add nodes or devices, or use a policy with another code for new buckets."
+            // A single machine is expected to depend on itself.
+            let isProblem = map.dependsOnOneNode(policy: index) && Set(map.devices.map(\.node)).count > 1
             findings.append(
-                .note(
-                    "erasure-layout", "Policy \(policy.name) uses erasure coding \(scheme). \(weakness)",
-                    fix: "Add nodes or devices, or use a policy with another code for new buckets."))
+                isProblem ? .problem("erasure-layout", message, fix: fix) : .note("erasure-layout", message, fix: fix))
         }
         let machines = nodes.count { $0.node.role.hasDevices }
         if machines < 3 {

@@ -30,15 +30,9 @@ final class ReplicaQuestions {
     func rings() throws -> ClusterRings {
         let stamps = RingStamps(directory)
         if let known, known.stamps == stamps { return known.rings }
-        let rings = try ClusterRings(directory, hasher: identity.hasher, policies: try storedPolicies())
+        let rings = try ClusterRings(directory, hasher: identity.hasher, policies: try directory.storedPolicies())
         known = (stamps, rings)
         return rings
-    }
-
-    /// A directory with ring files alone has no map.
-    private func storedPolicies() throws -> [MapPolicy] {
-        let stored = try MapFile(path: directory.file("cluster.map")).current
-        return stored.version == 0 ? [.first] : try ClusterMap(decoding: stored.value).policies
     }
 
     /// What a device is called elsewhere: with its node where the cluster has a map, or else with its address.

@@ -102,7 +102,7 @@ final class Reconstructor: @unchecked Sendable {
             if subject.leavingDevice != nil, own.kind == .tombstone || subject.hasOwnFragment {
                 return done(.stored(bytes: 0))
             }
-            let holders = placement.holders(of: key.hash)
+            let holders = placement.holders(of: key.hash).filter { !placement.removed.contains($0) }
             let devices = holders + Set([source, device]).subtracting(holders).sorted()
             return ask(devices, key, .head, isOwn: true).assumeIsolated().flatMap { [self] replies in
                 let survey = FragmentSurvey(Array(zip(devices, replies)), scheme: placement.scheme)
@@ -129,11 +129,17 @@ final class Reconstructor: @unchecked Sendable {
         // The age is taken before the records are read: none can be sent after that if the body is old.
         let age = age(of: subject.key)
         let record = ObjectKey(policy: subject.policy, hash: object)
-        let replicas = subject.records.primaries(of: object).deviceIDs
+        let all = subject.records.primaries(of: object).deviceIDs
+        let remaining = all.filter { !subject.placement.removed.contains($0) }
+        // Removed devices never reply, so the others decide, as long as they are a majority.
+        let replicas = Quorum(replicas: all.count).isMajority(remaining.count) ? remaining : all
         return ask(replicas, record, .body, isOwn: false).assumeIsolated().flatMap { [self] replies in
             let records = zip(replies, replicas).map { HeldObject($0, on: $1) }
             let use = BodyUse(of: subject.key.hash.low, records)
-            if case .referenced = use { reportIfLost(subject, survey, records) }
+            if case .referenced = use {
+                reportIfLost(subject, survey, records)
+                if survey.sealedAt != nil { resetAge(of: subject.key) }
+            }
             if use.isGarbage(sealedAt: survey.sealedAt, age: age, settings) { return delete(subject, survey) }
             var sealedAt = survey.sealedAt
             if case .referenced(let recordedAt) = use, sealedAt != nil || age >= settings.orphanAge {
@@ -150,6 +156,11 @@ final class Reconstructor: @unchecked Sendable {
         }
         sightings[key] = (first, now)
         return now - first
+    }
+
+    /// The grace for a vanished record counts from its loss. A reported body keeps its entry, so that it is logged once.
+    private func resetAge(of key: ObjectKey) {
+        sightings[key] = reported.contains(key) ? (eventLoop.now, eventLoop.now) : nil
     }
 
     private func reportIfLost(_ subject: Subject, _ survey: FragmentSurvey, _ records: [HeldObject?]) {

@@ -13,6 +13,12 @@ final class ObjectFetcher: @unchecked Sendable {
         var key: ObjectKey
     }
 
+    private struct Running {
+        var version: ReplicaVersion
+        var source: UInt16
+        var outcome: EventLoopFuture<ObjectFetch.Outcome>
+    }
+
     let server: ObjectServer
     let eventLoop: any EventLoop
     let rowTarget: ObjectServer.RowTargets
@@ -22,7 +28,7 @@ final class ObjectFetcher: @unchecked Sendable {
     /// Does for fragments what a fetch does for replicas.
     let reconstructor: Reconstructor?
     /// What is on its way, and what becomes of it.
-    private var underWay: [Place: (version: ReplicaVersion, outcome: EventLoopFuture<ObjectFetch.Outcome>)] = [:]
+    private var underWay: [Place: Running] = [:]
     private let singles: TaskGate
     private let batches: TaskGate
     /// Work on fragments reads records, which can wait for `singles`, and clients must not wait behind rebuilds.
@@ -62,7 +68,9 @@ final class ObjectFetcher: @unchecked Sendable {
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
         let place = Place(device: device, key: ObjectKey(policy: policy, hash: version.hash))
         if let known = underWay[place] {
-            guard VersionDifference.isBetter(version, than: known.version) else { return known.outcome }
+            // Whether a source may give up its fragment depends on which one it has.
+            let isOwnCase = Fragment.isSpace(policy) && version.timestamp.rawValue == .max && source != known.source
+            guard isOwnCase || VersionDifference.isBetter(version, than: known.version) else { return known.outcome }
             // Something older comes, from another replica.
             return known.outcome.flatMap { [self] _ in self.fetch(version, policy: policy, to: device, from: source) }
         }
@@ -72,7 +80,7 @@ final class ObjectFetcher: @unchecked Sendable {
         let fetch = (Fragment.isSpace(policy) ? fragments : singles).run { [self] in start(version, place, log, source) }
         guard let fetch else { return failed(.busy, "too many fetches wait") }
         let outcome = fetch.flatMapErrorThrowing { _ in .failed(StorageFailure(.closing)) }
-        underWay[place] = (version, outcome)
+        underWay[place] = Running(version: version, source: source, outcome: outcome)
         outcome.whenSuccess { [self] outcome in
             underWay[place] = nil
             if case .stored(let bytes) = outcome { count(bytes) }

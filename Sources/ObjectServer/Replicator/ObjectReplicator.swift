@@ -69,6 +69,9 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let settled = Mutex<[UInt16: (version: UInt64, began: NIODeadline)]>([:])
     /// Devices for which the pass under way has left something.
     private var unfinished: Set<UInt16> = []
+    /// Key spaces of the pass under way whose rings name removed devices. They cannot settle until devices are added, and
+    /// must not keep the other policies from settling.
+    private var shortSpaces: Set<UInt8> = []
     /// Copies of the device under way that were damaged when others were met.
     private var damaged: Set<PathHash> = []
 
@@ -145,6 +148,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         let began = eventLoop.now
         let version = ringsVersion()
         let rings = rings()
+        shortSpaces = Set(rings.keys.filter(lacksDevices))
         let devices = server.devices.keys.sorted()
         let work = devices.flatMap { device in
             rings.keys.sorted().map { (device: device, policy: $0) }
@@ -172,10 +176,18 @@ package final class ObjectReplicator: @unchecked Sendable {
             current.passes += 1
             fetcher.reconstructor?.endPass()
             noteEnd(of: devices, version, began)
-            forgetLosses(on: devices.filter { !unfinished.contains($0) })
+            if shortSpaces.isEmpty { forgetLosses(on: devices.filter { !unfinished.contains($0) }) }
             control.endPass()
             publish()
         }
+    }
+
+    private func lacksDevices(space: UInt8) -> Bool {
+        fragments?.placement(Fragment.policy(ofSpace: space) ?? space)?.fragments?.removed.isEmpty == false
+    }
+
+    private func noteUnfinished(_ device: UInt16, in space: UInt8) {
+        if !shortSpaces.contains(space) { unfinished.insert(device) }
     }
 
     private func scanFragments(_ device: UInt16, _ log: DeviceLog, space: UInt8) -> EventLoopFuture<Void> {
@@ -265,7 +277,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             let isSuccessor = shared.allSatisfy { behind[$0] == .some(.some(other)) }
             guard let node = server.nodes.node(ofDevice: other) else {
                 current.isComplete = false
-                unfinished.insert(device)
+                noteUnfinished(device, in: policy)
                 return eventLoop.makeSucceededVoidFuture()
             }
             let comparison = PairComparison(
@@ -286,7 +298,7 @@ package final class ObjectReplicator: @unchecked Sendable {
                 damaged.formUnion(comparison.damaged)
                 if !isSuccessor { for partition in comparison.alike { alike[partition, default: 0] += 1 } }
                 current.differingPartitions += Int64(comparison.differingPartitions)
-                if !comparison.unsettled.isEmpty { unfinished.insert(device) }
+                if !comparison.unsettled.isEmpty { noteUnfinished(device, in: policy) }
                 if !comparison.unsettled.isEmpty || comparison.differingPartitions > 0 { current.isComplete = false }
                 publish()
             }.nonisolated()
@@ -341,6 +353,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             device: device, policy: policy, ring: ring, log: log, server: server, fetcher: fetcher, control: control,
             clients: clients, on: eventLoop
         ) { [self] misplaced in
+            guard !shortSpaces.contains(policy) else { return }
             remainders.withLock {
                 $0[device, default: Remainder()].misplacedObjects = misplaced.left
                 $0[device, default: Remainder()].misplacedBytes = misplaced.leftBytes
@@ -352,7 +365,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             damaged.formUnion(misplaced.irreplaceable)
             if misplaced.left > 0 || !misplaced.isComplete {
                 current.isComplete = false
-                unfinished.insert(device)
+                noteUnfinished(device, in: policy)
             }
             publish()
         }

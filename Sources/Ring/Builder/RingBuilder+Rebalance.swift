@@ -15,10 +15,13 @@ extension RingBuilder {
     /// - Parameters:
     ///   - now: seconds since 1970, which `minPartHours` is counted by.
     ///   - seed: the same builder and the same seed give the same ring.
+    ///   - widest: wider failure domains than this are ignored.
     /// - Throws: `tooFewDevices`; the builder is unchanged then.
     @discardableResult
-    package mutating func rebalance(now: Int, seed: UInt64 = 0) throws(RingBuilderError) -> RebalanceResult {
-        let tree = TierTree(devices: devices, without: removedDevices)
+    package mutating func rebalance(
+        now: Int, seed: UInt64 = 0, widest: FailureDomain = .region
+    ) throws(RingBuilderError) -> RebalanceResult {
+        let tree = TierTree(devices: devices, without: removedDevices, widest: widest)
         let plan = try ReplicaPlan(tree: tree, replicas: replicas, overload: overload)
         let shape = shape
         let columns = max(shape.columns, table?.columns ?? 0)

@@ -59,8 +59,8 @@ extension RingBuilder {
     }
 
     /// The overload that would let replicas be kept apart as well as the devices there are allow.
-    package func requiredOverload() throws(RingBuilderError) -> Double {
-        let tree = TierTree(devices: devices, without: removedDevices)
+    package func requiredOverload(widest: FailureDomain = .region) throws(RingBuilderError) -> Double {
+        let tree = TierTree(devices: devices, without: removedDevices, widest: widest)
         return try ReplicaPlan(tree: tree, replicas: replicas, overload: overload).requiredOverload
     }
 

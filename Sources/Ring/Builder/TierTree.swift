@@ -18,7 +18,8 @@ struct TierTree {
     private(set) var ids: [Int] = []
     private(set) var weights: [Double] = []
 
-    init(devices: [RingDevice?], without removed: Set<Int>) {
+    /// - Parameter widest: wider failure domains than this are ignored.
+    init(devices: [RingDevice?], without removed: Set<Int>, widest: FailureDomain = .region) {
         struct Key: Hashable {
             var parent: Int
             var number = 0
@@ -30,8 +31,8 @@ struct TierTree {
             for level in 0..<Self.depth {
                 var key = Key(parent: parent)
                 switch level {
-                case 0: key.number = device.region
-                case 1: key.number = device.zone
+                case 0: key.number = widest == .region ? device.region : 0
+                case 1: key.ip = max(widest, .zone).name(of: device)
                 case 2: key.ip = device.ip
                 default: key.number = device.id
                 }

@@ -5,10 +5,17 @@ package struct PolicyPlacement: Sendable {
     /// Set for a policy with erasure coding.
     package let fragments: FragmentPlacement?
 
-    /// - Parameter ring: the policy's ring. With erasure coding it has one row for each fragment.
-    package init(ring: Ring, previous: Ring? = nil, erasure: ErasureScheme? = nil) {
+    /// - Parameters:
+    ///   - ring: the policy's ring. With erasure coding it has one row for each fragment.
+    ///   - devices: the ids of the cluster's devices, if they are known.
+    package init(ring: Ring, previous: Ring? = nil, erasure: ErasureScheme? = nil, devices: Set<Int>? = nil) {
         replicas = erasure.map { ring.prefix($0.replicas) } ?? ring
-        fragments = erasure.map { FragmentPlacement(scheme: $0, ring: ring, previous: previous) }
+        fragments = erasure.map { scheme in
+            let removed = ring.devices.compactMap { $0?.id }.filter { devices?.contains($0) == false }
+            return FragmentPlacement(
+                scheme: scheme, ring: ring, previous: previous,
+                removed: Set(removed.map { UInt16(truncatingIfNeeded: $0) }))
+        }
     }
 
     /// The ring as it is built and stored.
@@ -21,6 +28,8 @@ package struct FragmentPlacement: Sendable {
     package let ring: Ring
     /// The ring before the last change, while data may still be there.
     package let previous: Ring?
+    /// Devices that are gone for good. The ring still names them while the cluster has too few others.
+    package let removed: Set<UInt16>
 
     /// Writers use no more handoffs than readers search.
     private static let handoffCount = 16
@@ -34,7 +43,7 @@ package struct FragmentPlacement: Sendable {
     package func handoff(of hash: PathHash, for index: Int, among devices: [UInt16], tried: Set<UInt16>) -> UInt16? {
         let others = devices.indices.filter { $0 != index }.map { ring.node(of: devices[$0]) }
         func load(_ device: UInt16) -> Int { others.count { $0 == ring.node(of: device) } }
-        return handoffs(of: hash, in: ring).filter { !tried.contains($0) }.min { load($0) < load($1) }
+        return handoffs(of: hash, in: ring).filter { !tried.contains($0) && !removed.contains($0) }.min { load($0) < load($1) }
     }
 
     /// Every device that may hold a fragment, starting with the primaries.
