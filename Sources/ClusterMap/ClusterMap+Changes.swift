@@ -12,7 +12,7 @@ extension ClusterMap {
         var next = self
         let mustRebalance = try next.make(change, now: now)
         next.version += 1
-        next.usedTokens.removeAll { $0.expiry < now }
+        next.usedTokens.removeAll { $0.expiry < now - Limit.usedTokenGrace }
         next.recentChanges = Array((recentChanges + [id]).suffix(Limit.recentChanges))
         guard mustRebalance else { return .unmoved(next) }
         let mayRest = next.previous != nil
@@ -107,7 +107,7 @@ extension ClusterMap {
         }
         guard nodes.count < Limit.nodes else { throw MapRefusal("a cluster has at most \(Limit.nodes) nodes") }
         guard usedTokens.count < Limit.usedTokens else {
-            throw MapRefusal("\(Limit.usedTokens) tokens were used lately: wait until some have expired")
+            throw MapRefusal("\(Limit.usedTokens) tokens were used lately: wait until a day after some have expired")
         }
         if nodes.count == 1 { try gather(nodes[0]) }
         var node = node

@@ -58,6 +58,8 @@ package struct ClusterMap: Sendable {
         /// Device ids travel in 16 bits.
         package static let devices = 1 << 16
         package static let usedTokens = 10_000
+        /// Seconds for which a used token is remembered after its expiry: a node whose clock is behind still accepts it.
+        package static let usedTokenGrace = 86_400
         static let recentChanges = 64
         package static let policies = 32
         /// Bytes of all settings.

@@ -191,6 +191,14 @@ struct ClusterMapTests {
         #expect(later.usedTokens.isEmpty)
     }
 
+    @Test func aUsedTokenIsRefusedByANodeWhoseClockIsBehind() throws {
+        let ahead = try Self.pair().applying(.rebalance(settled: false), id: "y", now: 2_000_060).map
+        let third = Self.node(String(repeating: "3", count: 32), "ccc")
+        let join = MapChange.addNode(third, devices: [], token: Self.token("t", node: third.id))
+        let refusal = #expect(throws: MapRefusal.self) { try ahead.applying(join, id: "z", now: 1_999_990) }
+        #expect(refusal?.description.contains("used by another node") == true)
+    }
+
     @Test func namesAndAddressesAreUnique() throws {
         let map = try Self.pair()
         var sameName = Self.node("00000000000000000000000000000003", "bb")

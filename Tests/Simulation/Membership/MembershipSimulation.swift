@@ -141,9 +141,8 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
         }
     }
 
-    /// A used token is forgotten once the proposer's clock says that it has expired, so tokens outlast the clock skew.
     private func makeToken() -> JoinToken {
-        let lifetime: UInt64 = faultKinds.contains(.clockJump) || world.chance(0.5) ? 3_600 : world.pick(3...15)
+        let lifetime: UInt64 = world.chance(0.5) ? 3_600 : world.pick(3...15)
         let now = SimulatedNode.epoch / WallClock.ticksPerSecond + world.now / Simulation.second
         let claim = JoinToken.Claim(id: randomBytes(16), role: NodeRole.all.tokenCode, expiry: now + lifetime)
         return JoinToken(claim, clusterKey: key)
