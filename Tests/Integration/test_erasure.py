@@ -5,6 +5,7 @@ import hashlib
 import json
 import os
 import random
+import re
 import shutil
 import unittest
 
@@ -235,6 +236,15 @@ class DiskTests(ErasureTestCase):
         self.assert_holds("o", body)
         eventually(lambda: is_sound(self.store, f"{self.name}/o"), "the fragments are rebuilt")
         self.assert_ranges("o", body)
+
+    def test_an_object_with_too_few_fragments_is_named_as_lost(self):
+        self.bucket.put_object(Key="o", Body=data(MIB))
+        eventually(lambda: is_sound(self.store, f"{self.name}/o"), "all fragments are stored")
+        self.restart(lambda: [path.unlink() for path in blobs(self.store)[:3]])
+        self.assertEqual(self.client("GET", f"/{self.name}/o").status, 503)
+        self.assertFalse(is_sound(self.store, f"{self.name}/o"))
+        line = re.compile(f"An object is lost.*{self.name}/o")
+        eventually(lambda: line.search(self.store.log.read_text()), "the log names the object")
 
     def test_replaced_disks_are_filled(self):
         bodies = {str(size): data(size) for size in (100, 100_000, MIB + 1, 2 * MIB)}
