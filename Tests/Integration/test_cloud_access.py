@@ -1,12 +1,16 @@
 """What the scope and the roles of a token allow in the identity service, the image service and the store."""
 
+import contextlib
 import json
+import sqlite3
+import time
 import uuid
 
 import boto3
 from botocore.exceptions import ClientError
 from ringfort import call
 from test_identity import AdminTestCase
+from test_join import eventually
 
 
 class CloudAccessTestCase(AdminTestCase):
@@ -186,3 +190,40 @@ class AccessTests(CloudAccessTestCase):
             found = {one["id"] for one in self.identity("GET", path, token)[1]["projects"]}
             self.assertEqual(found, {direct, by_group, child, grandchild, by_implied})
         self.assertEqual([one["id"] for one in self.identity("GET", "auth/domains", token)[1]["domains"]], [domain])
+
+
+class ExpiryTests(CloudAccessTestCase):
+    def test_a_key_pair_in_use_loses_the_roles_of_an_expired_group_membership(self):
+        project, group = self.make("project")["id"], self.make("group")["id"]
+        user = self.make("user")["id"]
+        self.identity("PUT", f"projects/{project}/groups/{group}/roles/{self.roles['member']}")
+        self.identity("PUT", f"groups/{group}/users/{user}")
+        pair = self.identity("POST", f"users/{user}/credentials/OS-EC2", tenant_id=project)[1]["credential"]
+        client = boto3.client(
+            "s3",
+            endpoint_url=f"http://127.0.0.1:{self.store.port}",
+            region_name="us-east-1",
+            aws_access_key_id=pair["access"],
+            aws_secret_access_key=pair["secret"],
+        )
+        client.create_bucket(Bucket=project)
+        client.put_object(Bucket=project, Key="o", Body=b"")
+        self.identity("PUT", "OS-FEDERATION/identity_providers/expiring", identity_provider={})
+
+        def may_read():
+            try:
+                return client.get_object(Bucket=project, Key="o")["Body"].read() == b""
+            except ClientError:
+                return False
+
+        # The second attempt is for a machine that stalls.
+        for seconds in (3, 30):
+            with contextlib.closing(sqlite3.connect(self.store.data / "cloud/identity.db", 30)) as database, database:
+                row = (user, group, int(time.time()) + seconds)
+                database.execute("REPLACE INTO expiring_membership VALUES (?, ?, 'expiring', ?)", row)
+            self.identity("DELETE", f"groups/{group}/users/{user}")
+            self.make("group")
+            if could_read := may_read():
+                break
+        self.assertTrue(could_read)
+        eventually(lambda: not may_read(), "the membership ends", 60)
