@@ -60,6 +60,13 @@ struct ErasurePolicyTests {
         }
     }
 
+    @Test func theDevicesOfASingleMachineAreUsedByWeight() throws {
+        var map = try cluster([], "2+1")
+        for disk in disks(2) { try change(&map, .addDevice(node: "a", disk)) }
+        for _ in 0..<3 { try change(&map, .rebalance(settled: true)) }
+        #expect(map.builders.objects[1].partsByDevice == Array(repeating: 64, count: 6))
+    }
+
     @Test func aMajorityOfRecordsOnOneNodeIsWarnedOf() throws {
         #expect(try cluster([2, 2], "2+2").weaknesses(ofPolicy: 1).contains { $0.contains("2 of 3 replicas") })
         #expect(try !cluster([2, 2], "4+2").weaknesses(ofPolicy: 1).contains { $0.contains("some reads") })

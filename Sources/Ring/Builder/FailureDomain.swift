@@ -14,11 +14,14 @@ package enum FailureDomain: CaseIterable, Comparable, Sendable {
 
 extension RingBuilder {
     /// The widest kind of failure domain over which a partition can be spread with at most `limit` replicas in each.
+    ///
+    /// It is `nil` if the nodes do not allow that, even though the devices of a single machine are zones of their own.
     package func widestDomain(holdingAtMost limit: Int) -> FailureDomain? {
         let usable = devices.compactMap { $0 }.filter { $0.weight > 0 && !removedDevices.contains($0.id) }
-        return FailureDomain.allCases.first { domain in
+        func suffices(_ domain: FailureDomain) -> Bool {
             let groups = Dictionary(grouping: usable, by: domain.name).values
             return Double(groups.reduce(0) { $0 + min($1.count, limit) }) >= replicas
         }
+        return suffices(.node) ? FailureDomain.allCases.first(where: suffices) : nil
     }
 }
