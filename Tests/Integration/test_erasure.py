@@ -203,6 +203,31 @@ class TooFewDevicesTests(ErasureTestCase):
             self.assert_holds(key, bodies["1"])
 
 
+class MovedPlaceTests(ErasureTestCase):
+    def test_a_device_that_returns_to_another_place_exchanges_its_fragment(self):
+        def command(*words):
+            ringfort(*words, "--data", self.store.data, timeout=120)
+
+        def places():
+            return [place["device"]["device"] for place in fragments(self.store, f"{self.name}/o")]
+
+        command("device", "add", self.store.data / "devices/d7")
+        command("rebalance", "status", "--watch")
+        self.bucket.put_object(Key="o", Body=data(MIB))
+        eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
+        first, *_, last = places()
+        command("workers", "pause", "object-replicator")
+        for change in (("drain", first), ("set-weight", first, "0.001"), ("drain", last)):
+            command("device", *change)
+            command("node", "rebalance", "--settled")
+        eventually(lambda: places()[5] == first, "the first device has the last place")
+        self.assertFalse(is_sound(self.store, self.name))
+        command("workers", "resume", "object-replicator")
+        eventually(lambda: is_sound(self.store, self.name), "each fragment is in its place")
+        eventually(lambda: len(blobs(self.store)) == 6, "no other fragment is left")
+        self.assert_holds("o", data(MIB))
+
+
 class DiskTests(ErasureTestCase):
     def tearDown(self):
         for key in self.client.names(f"/{self.name}"):
