@@ -21,7 +21,7 @@ final class BenchRun: Sendable {
 
     private static let deleteConcurrency = 16
     private static let maxDeletePasses = 4
-    private static let maxFailuresInPage = 100
+    private static let maxFailuresInARow = 32
 
     init(_ endpoint: BenchEndpoint, storageClass: String?, showsProgress: Bool) {
         let name = "ringfort-bench-" + String(UInt128.random(in: .min ... .max), radix: 36)
@@ -196,23 +196,26 @@ final class BenchRun: Sendable {
         }
     }
 
-    /// Deletes the rows of a listing, and returns the errors. Throws when so many fail that the endpoint seems to be down.
+    /// Deletes the rows of a listing, and returns the errors. Throws when so many fail in a row that the endpoint
+    /// seems to be down.
     private func delete(_ rows: [XMLElement], after deleted: Int) throws -> [any Error] {
-        let failures = Mutex<[any Error]>([])
+        let failures = Mutex<(all: [any Error], inARow: Int)>(([], 0))
         try forEach(rows.count, concurrency: Self.deleteConcurrency, status: { "Deleting objects: \(deleted + $0)" }) {
             client, index in
             let version = rows[index].string("VersionId").map { [(name: "versionId", value: $0)] } ?? []
             do {
                 try Self.delete { try client.send("DELETE", key: rows[index].string("Key"), query: version) }
+                failures.withLock { $0.inARow = 0 }
             } catch {
                 let count = failures.withLock { failures in
-                    failures.append(error)
-                    return failures.count
+                    failures.all.append(error)
+                    failures.inARow += 1
+                    return failures.inARow
                 }
-                if count > Self.maxFailuresInPage || !(error is BenchFailure) { throw error }
+                if count > Self.maxFailuresInARow { throw error }
             }
         }
-        return failures.withLock { $0 }
+        return failures.withLock { $0.all }
     }
 
     private func mayKeepVersions(_ client: BenchClient) -> Bool {
