@@ -58,11 +58,15 @@ extension ClusterMap {
                     + "What the removed ones held is not rebuilt until you add some.")
         }
         let placement = PolicyPlacement(ring: builders.objects[index].ring(), erasure: scheme)
-        let perNode = mostOnOneNode(placement.ring)
+        let perNode = max(mostOnOneNode(placement.ring), leastOnOneNode(scheme) ?? 0)
         let spread = "One node holds up to \(perNode) of \(scheme.fragments) fragments."
-        if perNode > scheme.parity {
+        if dependsOnOneNode(policy: index) {
             let needed = (scheme.fragments + scheme.parity - 1) / scheme.parity
-            found.append("\(spread) Objects are lost with that node; \(scheme) needs \(needed) nodes to survive that.")
+            found.append(
+                "\(spread) Objects are lost with that node; \(scheme) needs \(needed) nodes with \(scheme.parity) "
+                    + "device(s) each to survive that.")
+        } else if perNode > scheme.parity {
+            found.append("\(spread) Objects are lost with that node until the rebalance ends.")
         } else if Set(usableDevices.map(\.node)).count <= scheme.fragments, perNode > 1 || scheme.parity == 1 {
             found.append(
                 "\(spread) While a node is down, large writes may fail, and objects that are written while a device is "
@@ -84,18 +88,27 @@ extension ClusterMap {
         return found
     }
 
-    /// Whether the loss of one node can destroy objects of a policy with erasure coding.
+    /// Whether the loss of one node can destroy objects of a policy with erasure coding, even after rebalancing.
     package func dependsOnOneNode(policy index: Int) -> Bool {
-        policies[index].erasure.map { mostOnOneNode(builders.objects[index].ring()) > $0.parity } ?? false
+        guard let scheme = policies[index].erasure else { return false }
+        return (leastOnOneNode(scheme) ?? mostOnOneNode(builders.objects[index].ring(), countsRemoved: true))
+            > scheme.parity
     }
 
-    /// The most replicas of one partition on one node.
-    private func mostOnOneNode(_ ring: Ring) -> Int {
+    /// The most fragments on one node in the best placement; `nil` if there are too few devices.
+    private func leastOnOneNode(_ scheme: ErasureScheme) -> Int? {
+        let counts = Dictionary(grouping: usableDevices, by: \.node).values.map(\.count)
+        return (1...scheme.fragments).first { limit in counts.reduce(0) { $0 + min($1, limit) } >= scheme.fragments }
+    }
+
+    /// The most replicas of one partition on one node, plus those on removed devices if they count.
+    private func mostOnOneNode(_ ring: Ring, countsRemoved: Bool = false) -> Int {
         let numbers = Dictionary(devices.map { ($0.id, node($0.node)?.number) }) { first, _ in first }
         var most = 0
         for partition in 0..<ring.partitionCount {
             let holders = ring.primaries(of: partition).compactMap { numbers[$0] ?? nil }
-            for holder in holders { most = max(most, holders.count { $0 == holder }) }
+            let removed = countsRemoved ? ring.primaries(of: partition).count - holders.count : 0
+            for holder in holders { most = max(most, removed + holders.count { $0 == holder }) }
         }
         return most
     }

@@ -67,6 +67,22 @@ struct ErasurePolicyTests {
         #expect(map.builders.objects[1].partsByDevice == Array(repeating: 64, count: 6))
     }
 
+    @Test func aDrainIsJudgedByWhereItEnds() throws {
+        var map = try cluster([4, 4, 4], "4+2")
+        try change(&map, .drainNode(name: "nnn"))
+        #expect(!map.dependsOnOneNode(policy: 1))
+        try change(&map, .drainNode(name: "nnnn"))
+        #expect(map.weaknesses(ofPolicy: 1)[0].contains("3 of 6 fragments. Objects are lost with that node; 4+2 needs"))
+    }
+
+    @Test func fragmentsOnRemovedDevicesCountAsLost() throws {
+        var map = try cluster([2, 2], "4+2")
+        for id in 0..<2 { try change(&map, .removeDevice(id: id, force: true)) }
+        #expect(!map.dependsOnOneNode(policy: 1))
+        try change(&map, .removeDevice(id: 2, force: true))
+        #expect(map.dependsOnOneNode(policy: 1) && !survivesANode(map))
+    }
+
     @Test func aMajorityOfRecordsOnOneNodeIsWarnedOf() throws {
         #expect(try cluster([2, 2], "2+2").weaknesses(ofPolicy: 1).contains { $0.contains("2 of 3 replicas") })
         #expect(try !cluster([2, 2], "4+2").weaknesses(ofPolicy: 1).contains { $0.contains("some reads") })

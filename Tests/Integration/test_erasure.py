@@ -265,7 +265,8 @@ class DiskTests(ErasureTestCase):
     def test_an_object_with_too_few_fragments_is_named_as_lost(self):
         self.bucket.put_object(Key="o", Body=data(MIB))
         eventually(lambda: is_sound(self.store, f"{self.name}/o"), "all fragments are stored")
-        self.restart(lambda: [path.unlink() for path in blobs(self.store)[:3]])
+        lost = {place["device"]["device"] for place in fragments(self.store, f"{self.name}/o")[:3]}
+        self.restart(lambda: [path.unlink() for path in blobs(self.store) if lost & set(path.parts)])
         self.assertEqual(self.client("GET", f"/{self.name}/o").status, 503)
         self.assertFalse(is_sound(self.store, f"{self.name}/o"))
         line = re.compile(f"An object is lost.*{self.name}/o")

@@ -349,11 +349,13 @@ package final class ObjectReplicator: @unchecked Sendable {
         _ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring
     ) -> EventLoopFuture<Void> {
         control.note(activity: "gives away what does not belong on device \(device)")
+        // A draining device must not look empty, even if what it holds has nowhere to go.
+        let isExcused = shortSpaces.contains(policy) && ring.devices.contains { $0?.id == Int(device) && $0?.weight != 0 }
         let misplaced = MisplacedObjects(
             device: device, policy: policy, ring: ring, log: log, server: server, fetcher: fetcher, control: control,
             clients: clients, on: eventLoop
         ) { [self] misplaced in
-            guard !shortSpaces.contains(policy) else { return }
+            guard !isExcused else { return }
             remainders.withLock {
                 $0[device, default: Remainder()].misplacedObjects = misplaced.left
                 $0[device, default: Remainder()].misplacedBytes = misplaced.leftBytes
@@ -365,7 +367,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             damaged.formUnion(misplaced.irreplaceable)
             if misplaced.left > 0 || !misplaced.isComplete {
                 current.isComplete = false
-                noteUnfinished(device, in: policy)
+                if !isExcused { unfinished.insert(device) }
             }
             publish()
         }
