@@ -172,7 +172,10 @@ class ClientTests(ErasureTestCase):
         self.assertEqual([(p["replicas"], p.get("erasure")) for p in policies], [(3, None), (5, "4+2")])
 
     def test_processes_that_go_by_ring_files_refuse_to_start(self):
-        for arguments in (["proxy", "--data", self.store.data], ["storage", "--cluster", self.store.data, "--data", "x"]):
+        for arguments in (
+            ["proxy", "--data", self.store.data],
+            ["storage", "--cluster", self.store.data, "--data", "x"],
+        ):
             refused = ringfort(*arguments, "--port", free_port(), check=False, timeout=20)
             self.assertEqual(refused.returncode, 1)
             self.assertIn("cold uses erasure coding", refused.stderr)

@@ -43,7 +43,9 @@ package struct FragmentPlacement: Sendable {
     package func handoff(of hash: PathHash, for index: Int, among devices: [UInt16], tried: Set<UInt16>) -> UInt16? {
         let others = devices.indices.filter { $0 != index }.map { ring.node(of: devices[$0]) }
         func load(_ device: UInt16) -> Int { others.count { $0 == ring.node(of: device) } }
-        return handoffs(of: hash, in: ring).filter { !tried.contains($0) && !removed.contains($0) }.min { load($0) < load($1) }
+        return handoffs(of: hash, in: ring).filter { !tried.contains($0) && !removed.contains($0) }.min {
+            load($0) < load($1)
+        }
     }
 
     /// Every device that may hold a fragment, starting with the primaries.
