@@ -7,15 +7,15 @@ struct SpareDraftTests {
     private static let second: UInt64 = 1_000_000_000
     private static let size: Int64 = 256 << 20
 
-    @Test("is whole when the segment before is seven eighths full")
+    @Test("is whole when the segment before is half full")
     func followsTheHead() {
         var draft = SpareDraft(size: Self.size, head: 0, now: 0)
-        for head in stride(from: Int64(0), through: Self.size * 7 / 8, by: 1 << 20) {
+        for head in stride(from: Int64(0), through: Self.size / 2, by: 1 << 20) {
             while let piece = draft.nextPiece(head: head, now: 0) {
                 #expect(piece.offset == draft.made)
                 draft.wrote(piece.count)
             }
-            #expect(abs(draft.made - head * 8 / 7) <= SpareDraft.piece)
+            #expect(draft.made >= head * 2 && draft.made < head * 2 + SpareDraft.piece)
         }
         #expect(draft.isWhole)
         #expect(draft.nextPiece(head: Self.size, now: Self.second) == nil)
@@ -26,9 +26,9 @@ struct SpareDraftTests {
         let start = Self.size * 3 / 4
         var draft = SpareDraft(size: Self.size, head: start, now: 0)
         #expect(draft.nextPiece(head: start, now: 0) == nil)
-        // Seven eighths of the last quarter until it has to be whole.
+        // An eighth of the segment until it has to be whole.
         for sixteenths in Int64(1)...16 {
-            let head = start + Self.size * 7 / 32 * sixteenths / 16
+            let head = start + Self.size / 8 * sixteenths / 16
             while let piece = draft.nextPiece(head: head, now: 0) { draft.wrote(piece.count) }
             #expect(abs(draft.made - Self.size * sixteenths / 16) <= SpareDraft.piece)
         }
@@ -39,7 +39,7 @@ struct SpareDraftTests {
     func outlivesASegment() {
         var draft = SpareDraft(size: Self.size, head: Self.size / 2, now: 0)
         #expect(draft.nextPiece(head: 0, now: 0) == nil)
-        while let piece = draft.nextPiece(head: Self.size * 7 / 8, now: 0) { draft.wrote(piece.count) }
+        while let piece = draft.nextPiece(head: Self.size / 2, now: 0) { draft.wrote(piece.count) }
         #expect(draft.isWhole)
     }
 
@@ -61,10 +61,10 @@ struct SpareDraftTests {
         let made = draft.made
         let later = 100 * Self.second
         #expect(draft.nextPiece(head: Self.size / 2, now: later) == nil)
-        // The rest is made within seven eighths of the second half.
-        while let piece = draft.nextPiece(head: Self.size * 23 / 32, now: later) { draft.wrote(piece.count) }
+        // A quarter of the segment is what half of the rest is, in which the rest is made.
+        while let piece = draft.nextPiece(head: Self.size * 5 / 8, now: later) { draft.wrote(piece.count) }
         #expect(abs(draft.made - (made + (Self.size - made) / 2)) <= SpareDraft.piece)
-        while let piece = draft.nextPiece(head: Self.size * 15 / 16, now: later) { draft.wrote(piece.count) }
+        while let piece = draft.nextPiece(head: Self.size * 3 / 4, now: later) { draft.wrote(piece.count) }
         #expect(draft.isWhole)
     }
 

@@ -8,9 +8,6 @@ struct SpareDraft {
     /// Likewise while commits wait for it.
     static let slowestInHaste: Int64 = 32 << 20
 
-    /// The part of the previous segment's remaining space in which the file is made. With a half, zeros took twice as much
-    /// of the disk as records, and saturated it.
-    private static let span = 0.875
     /// Nanoseconds: who was away for longer begins again from where the head is.
     private static let longestPause: UInt64 = 1_000_000_000
 
@@ -36,8 +33,8 @@ struct SpareDraft {
 
     var isWhole: Bool { made >= size }
 
-    /// The next piece: where it begins and how long it is; nil when enough is there for now. The file is whole shortly before the
-    /// previous segment is full, and made as evenly as that allows.
+    /// The next piece: where it begins and how long it is; nil when enough is there for now. The file is whole when half of what was left of the
+    /// segment before is written, and made as evenly as that allows.
     mutating func nextPiece(head: Int64, now: UInt64) -> (offset: Int64, count: Int)? {
         // Another segment than at the beginning has all its way before it.
         if head < start || now - lastLook > Self.longestPause {
@@ -45,7 +42,7 @@ struct SpareDraft {
             base = made
             lastLook = now
         }
-        let share = min(1, Double(head - start) / Double(max(1, size - start)) / Self.span)
+        let share = min(1, Double(head - start) / Double(max(1, size - start)) * 2)
         let byHead = base + Int64(share * Double(size - base))
         let byTime = Int64(Double(now - lastLook) / 1e9 * Double(leastPace))
         guard made < size, made < byHead || byTime >= Self.piece else { return nil }
