@@ -48,7 +48,7 @@ package struct Configuration: Sendable {
     package var maximumBatchRecords = 4096
     /// A batch of more records than this shows load: the next one is then given time to grow.
     package var gatherAbove = 16
-    /// That time.
+    /// That time, including the last sync.
     package var gatherMicroseconds = 1500
     /// Memory for the last records, which are written past the page cache; 0 switches it off.
     package var recentBytes = 4 << 20

@@ -99,6 +99,8 @@ final class CommitStream: @unchecked Sendable {
 
     /// Records of the last batch that had any for clients, without those of compaction and other patient ones; for the commit thread.
     private(set) var lastBatchRecords = 0
+    /// How long the last batch took to become durable.
+    private(set) var lastSyncNanoseconds: UInt64 = 0
     /// Nanoseconds of its end.
     private(set) var lastClientBatch: UInt64 = 0
 
@@ -245,6 +247,7 @@ final class CommitStream: @unchecked Sendable {
             return failure ?? reason
         }
         let duration = Monotonic.nanoseconds() - start
+        lastSyncNanoseconds = duration
         figures.withLock { figures in
             figures.syncNanoseconds += duration
             let bits = UInt64.bitWidth - (duration / 1000).leadingZeroBitCount

@@ -57,7 +57,9 @@ extension DeviceLog {
         guard last >= configuration.gatherAbove, queue.count < last * 4, configuration.gatherMicroseconds > 0 else {
             return
         }
-        Pause.microseconds(configuration.gatherMicroseconds)
+        // Writes have also gathered during the last sync, so a slow disk needs no pause.
+        let rest = configuration.gatherMicroseconds - Int(stream.lastSyncNanoseconds / 1000)
+        if rest > 0 { Pause.microseconds(rest) }
     }
 
     /// Keeps memory bounded when the index is slower than the log.
