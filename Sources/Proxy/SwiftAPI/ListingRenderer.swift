@@ -90,8 +90,9 @@ package struct ListingRenderer {
     ///   - bytes: the object's size.
     ///   - lastModified: 10 µs ticks since the epoch.
     ///   - also: further fields, which only JSON shows.
-    package mutating func object(
-        name: some Collection<UInt8>, hash: some Collection<UInt8>, bytes: UInt64, contentType: some Collection<UInt8>,
+    @_specialize(where Name == [UInt8], Hash == [UInt8], ContentType == [UInt8])
+    package mutating func object<Name: Collection<UInt8>, Hash: Collection<UInt8>, ContentType: Collection<UInt8>>(
+        name: Name, hash: Hash, bytes: UInt64, contentType: ContentType,
         lastModified: UInt64, also: [Field] = [], into buffer: inout ByteBuffer
     ) {
         name.withRawBytes { name in
