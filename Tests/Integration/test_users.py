@@ -180,6 +180,8 @@ class SpreadingTests(UserTestCase):
         self.three.again("up")
         self.all_list("a:stays")
         self.within(lambda: len(self.files()) == 1, "all have the same file")
+        # The node uses the file a moment after it has written it.
+        self.everywhere("admin:admin", self.three.credentials()["ST_KEY"])
         client = self.three.client()
         self.addCleanup(client.close)
         self.assertEqual(client("GET").status, 204)
