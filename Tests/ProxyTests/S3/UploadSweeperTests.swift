@@ -72,7 +72,13 @@ struct UploadSweeperTests {
         try await cluster.sweepUploads(after: Self.twoDays)
         #expect(await parts(cluster)?.count == 1)
         #expect(await cluster.put("o", [2]).isStored)
-        try await cluster.sweepUploads()
+        // The last replica may still be at that write, or at the sweep's deletion.
+        for _ in 0..<500 {
+            try await cluster.sweepUploads()
+            if await cluster.list() == ["o"] { break }
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        _ = await cluster.commits {}
         #expect(await cluster.list() == ["o"])
         try await cluster.stop()
     }
