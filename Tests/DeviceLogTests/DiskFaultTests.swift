@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import Testing
 
 @testable import DeviceLog
@@ -28,6 +28,36 @@ struct DiskFaultTests {
         #expect(log.statistics().isReadOnly)
         #expect(!log.put(2, at: 1).isStored)
         #expect(try log.text(1) == "body")
+    }
+
+    @Test func aCommitIsNotAcknowledgedWhileAFailingSyncOfZerosHasNotReturned() throws {
+        let hooked = HookedFileSystem(disk)
+        let log = try open(hooked)
+        #expect(log.put(1, at: 1).isStored)
+        let syncs = Counter()
+        let zerosAreSyncing = DispatchSemaphore(value: 0)
+        let commitHasSynced = DispatchSemaphore(value: 0)
+        let commitHasReturned = DispatchSemaphore(value: 0)
+        hooked.onSync { path in
+            guard path.hasSuffix(".segment") else { return nil }
+            syncs.add()
+            guard syncs.value == 1 else {
+                commitHasSynced.signal()
+                return nil
+            }
+            zerosAreSyncing.signal()
+            commitHasSynced.wait()
+            // A correct commit waits for this sync, so this times out.
+            _ = commitHasReturned.wait(timeout: .now() + .milliseconds(200))
+            return EIO
+        }
+        let maintenance = DeviceThread(name: "maintenance") { log.zeroAhead() }
+        zerosAreSyncing.wait()
+        let outcome = log.put(2, at: 1)
+        commitHasReturned.signal()
+        maintenance.join()
+        #expect(!outcome.isStored)
+        #expect(log.statistics().isReadOnly)
     }
 
     @Test func aFailedSyncOfASealFailsTheDeviceEvenIfItSaysDiskFull() throws {

@@ -20,6 +20,8 @@ final class LogWriter: @unchecked Sendable {
     private let zeroing: Mutex<Zeroing>
     /// The errno of the first failed sync of a segment, on either thread; 0 while there is none.
     private let syncErrno = Atomic<Int32>(0)
+    /// Held by the maintenance thread from before it syncs zeros until the outcome is in `syncErrno`.
+    private let zeroSync = Mutex(())
     /// In the hands of the maintenance thread.
     private var draft: SpareDraft?
     /// When one could last not be written.
@@ -130,13 +132,19 @@ final class LogWriter: @unchecked Sendable {
         return code == 0 ? nil : FileError(errno: code)
     }
 
-    /// Syncs a segment. Throws if this or any earlier sync has failed.
+    /// Syncs a segment for the commit stream. Throws if this sync has failed, or any that began before it ended.
     private func sync(_ file: any File) throws(FileError) {
+        syncAndRecordFailure(file)
+        // Each thread has its own descriptor, so both are told of a write-back error. A failed flush of the disk's
+        // cache is reported only to the thread that asked for it, though it may have lost the other's bytes.
+        zeroSync.withLock { _ in }
+        if let syncFailure { throw syncFailure }
+    }
+
+    private func syncAndRecordFailure(_ file: any File) {
         do { try file.sync() } catch {
             _ = syncErrno.compareExchange(expected: 0, desired: error.errno, ordering: .acquiringAndReleasing)
-            throw error
         }
-        if let syncFailure { throw syncFailure }
     }
 
     /// Ends the segment that is written, if there is one; the next write opens another.
@@ -223,6 +231,8 @@ final class LogWriter: @unchecked Sendable {
 
     /// Makes the zeros durable.
     func syncZeros() throws(FileError) {
-        if let zeroed = zeroing.withLock({ $0.file }) { try sync(zeroed) }
+        guard let zeroed = zeroing.withLock({ $0.file }) else { return }
+        zeroSync.withLock { _ in syncAndRecordFailure(zeroed) }
+        if let syncFailure { throw syncFailure }
     }
 }
