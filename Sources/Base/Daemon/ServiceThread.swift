@@ -6,6 +6,9 @@ package struct ServiceThread: @unchecked Sendable {
     // A pthread_t is a number: handing it to other threads is what it is made for.
     let handle: pthread_t
 
+    /// A data size limit (`ulimit -d`) counts whole stacks, used or not, and a busy node has hundreds of threads.
+    private static let stackSize = 2 << 20
+
     private final class Start {
         let name: String
         let niceness: Int32
@@ -27,8 +30,12 @@ package struct ServiceThread: @unchecked Sendable {
     ) throws(FileError) {
         let start = Unmanaged.passRetained(Start(name: name, niceness: niceness, body: body))
         var thread = pthread_t()
+        var attributes = pthread_attr_t()
+        pthread_attr_init(&attributes)
+        defer { pthread_attr_destroy(&attributes) }
+        pthread_attr_setstacksize(&attributes, Self.stackSize)
         let code = pthread_create(
-            &thread, nil,
+            &thread, &attributes,
             { context in
                 guard let context else { return nil }
                 let start = Unmanaged<Start>.fromOpaque(context).takeRetainedValue()

@@ -40,7 +40,11 @@ package final class WorkerPool: Sendable {
         var background = Line()
         /// Pieces of work in the background that a thread has or will have.
         var backgroundUnderWay = 0
+        /// Those that nobody has joined yet.
         var threads: [ServiceThread] = []
+        /// Threads that run or are being started, and how many of them have work. `busy` is kept only while the pool can grow.
+        var started = 0
+        var busy = 0
         var isOver = false
     }
 
@@ -49,13 +53,15 @@ package final class WorkerPool: Sendable {
     private let available = Semaphore()
 
     private let name: String
-    private let threads: Int
+    /// The maximum number of threads.
+    package let threads: Int
     private let backgroundThreads: Int
     /// Instead of the threads.
     private let substitute: (@Sendable (@escaping Work) -> Void)?
 
     /// - Parameters:
     ///   - name: of the threads; shows in `top -H` and `perf`.
+    ///   - threads: the maximum; they are started as work needs them.
     ///   - backgroundThreads: how many of them work in the background at most.
     package init(named name: String = "worker", threads: Int, backgroundThreads: Int = 1) {
         self.name = name
@@ -72,11 +78,21 @@ package final class WorkerPool: Sendable {
         self.substitute = substitute
     }
 
-    /// Starts the threads, once. Throws `EAGAIN` when the process may not have so many; those that it got go on.
+    /// Starts the first thread, once. Throws `EAGAIN` when the process may not have another.
     package func start() throws(FileError) {
-        for _ in 0..<threads {
+        guard threads > 0 else { return }
+        state.withLock { $0.started += 1 }
+        try addThread()
+    }
+
+    /// The caller has counted the thread in `started`.
+    private func addThread() throws(FileError) {
+        do {
             let thread = try ServiceThread(named: name) { [self] in serve() }
             state.withLock { $0.threads.append(thread) }
+        } catch {
+            state.withLock { $0.started -= 1 }
+            throw error
         }
     }
 
@@ -124,21 +140,33 @@ package final class WorkerPool: Sendable {
 
     /// Lets the threads end what they do, waits for them, and cancels the rest. Never from one of the threads.
     package func close() {
-        let threads = state.withLock { state in
+        let started = state.withLock { state in
             state.isOver = true
-            defer { state.threads = [] }
-            return state.threads
+            return state.started
         }
-        for _ in threads { available.post() }
-        for thread in threads { thread.join() }
+        for _ in 0..<started { available.post() }
+        // A thread lists the one that it has started before it ends, so none is missed.
+        while let thread = state.withLock({ $0.threads.popLast() }) { thread.join() }
         while let work = state.withLock({ $0.line.take() }) { work(.cancelled) }
     }
 
     private func serve() {
         while true {
             available.wait()
-            guard let work = state.withLock({ $0.isOver ? nil : $0.line.take() }) else { return }
+            var (isCounted, needsSpare) = (false, false)
+            let work = state.withLock { state -> Work? in
+                guard !state.isOver, let work = state.line.take() else { return nil }
+                isCounted = state.started < threads
+                if isCounted { state.busy += 1 }
+                needsSpare = isCounted && state.busy >= state.started
+                if needsSpare { state.started += 1 }
+                return work
+            }
+            guard let work else { return }
+            // The last idle thread starts the next one, so `submit` never has to. If it cannot, the others go on.
+            if needsSpare { try? addThread() }
             work(.active)
+            if isCounted { state.withLock { $0.busy -= 1 } }
         }
     }
 }
