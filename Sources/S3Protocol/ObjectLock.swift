@@ -52,8 +52,13 @@ package struct Retention: Equatable, Sendable {
         self.init(mode: mode, until: try Self.future(until, now: now))
     }
 
+    /// A retain-until date with its zone. As at Amazon, a time without a zone is UTC.
+    package static func zoned(_ date: [UInt8]) -> [UInt8] {
+        Moment.seconds(date) == nil ? date + [UInt8(ascii: "Z")] : date
+    }
+
     private static func future(_ text: [UInt8], now: Int64) throws(S3Error) -> Int64 {
-        guard let seconds = Moment.seconds(text) else {
+        guard let seconds = Moment.seconds(zoned(text)) else {
             throw S3Error(.invalidArgument, "The retain until date must be provided in ISO 8601 format")
         }
         guard seconds > now else { throw S3Error(.invalidArgument, "The retain until date must be in the future!") }

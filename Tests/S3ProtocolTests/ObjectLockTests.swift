@@ -34,6 +34,7 @@ import Testing
             "<Retention><Mode>COMPLIANCE</Mode><RetainUntilDate>1970-01-02T00:00:00Z</RetainUntilDate></Retention>"
         let retention = try Retention.parse(element(text), now: 0)
         #expect(retention == Retention(mode: .compliance, until: 86_400))
+        #expect(try Retention.parse(element(text.replacing("00Z", with: "00")), now: 0) == retention)
         #expect(Retention(stored: retention?.stored ?? []) == retention)
         #expect(try Retention.parse(element("<Retention/>"), now: 0) == nil)
         #expect(throws: S3Error.self) { try Retention.parse(element(text), now: 86_400) }

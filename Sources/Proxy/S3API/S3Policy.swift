@@ -276,7 +276,9 @@ extension GatewayRequest {
         case "s3:requestobjecttagkeys": return requestedTags.map { $0.tags.map(\.key) }
         case "s3:object-lock-remaining-retention-days":
             let date = header(Array("x-amz-object-lock-retain-until-date".utf8))
-            return date.flatMap { remainingRetentionDays(until: $0) }.map { [$0] }
+            return date.flatMap { remainingRetentionDays(until: Retention.zoned($0)) }.map { [$0] }
+        case "s3:object-lock-retain-until-date":
+            return header(Array("x-amz-object-lock-retain-until-date".utf8)).map { [Retention.zoned($0)] }
         default: if let value = requestConditionValue(key, caller) { return [value] }
         }
         func value(in tags: TagSet?, after prefix: String) -> [[UInt8]]? {
