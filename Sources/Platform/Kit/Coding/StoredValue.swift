@@ -3,7 +3,7 @@ package import JSON
 /// A value that is kept in a column or in a workflow's input. `ValueDecoder` reads it back.
 ///
 /// Structs and enums with string values get the conformance for free: a struct becomes an object of its stored
-/// properties, in snake case.
+/// properties, in snake case. Each of them must be a `StoredValue` too, which unoptimized builds check.
 package protocol StoredValue: Decodable, Sendable {
     var stored: JSONValue { get }
 }
@@ -12,7 +12,10 @@ extension StoredValue {
     package var stored: JSONValue {
         .object(
             Mirror(reflecting: self).children.compactMap { label, value in
-                guard let label, let value = value as? any StoredValue else { return nil }
+                guard let label, let value = value as? any StoredValue else {
+                    assertionFailure("\(Self.self).\(label ?? "?") is not a StoredValue and would be lost")
+                    return nil
+                }
                 return JSONMember(ValueDecoder.snakeCase(label), value.stored)
             })
     }
@@ -32,6 +35,14 @@ extension Int: StoredValue {
 
 extension Int64: StoredValue {
     package var stored: JSONValue { .integer(Int(self)) }
+}
+
+extension Double: StoredValue {
+    package var stored: JSONValue { .number(self) }
+}
+
+extension [String]: StoredValue {
+    package var stored: JSONValue { .array(map(\.stored)) }
 }
 
 extension Bool: StoredValue {

@@ -96,6 +96,10 @@ private final class Node: Decoder, SingleValueDecodingContainer {
             let number = try required(value.integer ?? value.string.flatMap { Int($0) }, "integer")
             return type == Int.self ? number as Any : Int64(number) as Any
         }
+        if type == Double.self {
+            let number = value.double ?? value.string.flatMap { Double($0) }
+            return try required(number.flatMap { $0.isFinite ? $0 : nil }, "number")
+        }
         if type == Bool.self {
             return try required(value.bool ?? ValueDecoder.boolean(value.string ?? value.text), "boolean")
         }
