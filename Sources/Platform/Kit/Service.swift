@@ -52,13 +52,13 @@ package struct Service: Sendable {
 package final class ServiceApplication: HTTPApplication {
     private let services: [String: (service: Service, router: Router)]
     private let isEncrypted: Bool
-    private let workers: WorkerPool
     private let movers: WorkerPool
     private let logger: Logger
     private let tell: @Sendable (Event, _ service: String) -> Void
     let recorder: RequestRecorder?
     private let publicURL: String?
-    let waiting = WaitingCalls()
+    /// By service. Requests that need no token or have no route wait apart, so that they cannot crowd out the others.
+    private let queues: [String: (signedIn: RequestQueue, open: RequestQueue)]
     private let transfers = Transfers()
 
     /// Bytes of a body; what is larger has a route of its own kind.
@@ -70,10 +70,11 @@ package final class ServiceApplication: HTTPApplication {
     ///   - isEncrypted: whether clients come by TLS.
     ///   - movers: `Transfers.most` threads, for bodies that are taken or sent piece by piece.
     ///   - publicURL: the origin in links; `nil`: the one that each client came by.
+    ///   - clock: measures how long requests wait.
     ///   - tell: is given what the services have done.
     package init(
         _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
-        recorder: RequestRecorder? = nil, publicURL: String? = nil,
+        recorder: RequestRecorder? = nil, publicURL: String? = nil, clock: MonotonicClock = .system,
         tell: @escaping @Sendable (Event, _ service: String) -> Void = { _, _ in }
     ) {
         self.tell = tell
@@ -82,7 +83,10 @@ package final class ServiceApplication: HTTPApplication {
         self.movers = movers
         self.isEncrypted = isEncrypted
         self.services = Dictionary(uniqueKeysWithValues: services.map { ($0.name, ($0, Router($0.routes))) })
-        self.workers = workers
+        queues = self.services.mapValues { service, _ in
+            let workers = service.workers ?? workers
+            return (RequestQueue(workers, clock: clock), RequestQueue(workers, clock: clock))
+        }
         self.logger = logger
     }
 
@@ -128,33 +132,26 @@ package final class ServiceApplication: HTTPApplication {
         let route = route(of: head)
         if let name = RequestTarget(head).path.first, services[name] != nil { trace?.note(service: name) }
         if let route { trace?.note(route) }
-        guard waiting.begin() else {
-            return then(Response(Fault(503, "The service is busy. Try again later."), nil))
+        let target = RequestTarget(head)
+        guard let name = target.path.first, let (service, router) = services[name], let queue = queues[name] else {
+            return then(Response(Fault(404, "The resource could not be found."), nil))
         }
-        let workers = RequestTarget(head).path.first.flatMap { services[$0]?.service.workers } ?? workers
+        let refuse: @Sendable (any Error) -> Void = { [self] in then(refusal($0, head, target, service)) }
         // Where no token is needed passwords are proved, which takes long: few threads do that, and the others go on.
-        workers.submit(inBackground: route?.rule.isOpen ?? true) { [self] activity in
-            defer { waiting.end() }
-            guard case .active = activity else { return then(Response(Fault.ending, nil)) }
-            let target = RequestTarget(head)
-            guard let name = target.path.first, let (service, router) = services[name] else {
-                return then(Response(Fault(404, "The resource could not be found."), nil))
-            }
-            do {
-                let (route, call) = try prepare(head, target, body, pipe, from: address, service, router, trace)
-                guard pipe != nil else { return then(try response(to: call, by: route, of: service, trace)) }
-                let transfer = try transfers.begin(for: call.caller)
-                movers.submit { [self] activity in
-                    defer { transfer.end() }
-                    do {
-                        guard case .active = activity else { throw Fault.ending }
-                        then(try response(to: call, by: route, of: service, trace))
-                    } catch {
-                        then(refusal(error, head, target, service))
-                    }
+        let isOpen = route?.rule.isOpen ?? true
+        (isOpen ? queue.open : queue.signedIn).submit(inBackground: isOpen, refuse: refuse) { [self] turn in
+            guard let (route, call) = try prepare(head, target, body, pipe, from: address, service, router, trace, turn)
+            else { return }
+            guard pipe != nil else { return then(try response(to: call, by: route, of: service, trace)) }
+            let transfer = try transfers.begin(for: call.caller)
+            movers.submit { [self] activity in
+                defer { transfer.end() }
+                do {
+                    guard case .active = activity else { throw Fault.ending }
+                    then(try response(to: call, by: route, of: service, trace))
+                } catch {
+                    refuse(error)
                 }
-            } catch {
-                then(refusal(error, head, target, service))
             }
         }
     }
@@ -211,6 +208,7 @@ package final class ServiceApplication: HTTPApplication {
         if let versions = service.versions, let version = try? versions.asked(by: head) {
             response.headers += versions.headers(version)
         }
+        if fault == RequestQueue.busy { response.headers.append(("Retry-After", "1")) }
         if fault.status == 401 {
             response.headers.append(("WWW-Authenticate", service.challenge(base(head, target, service))))
         }
@@ -233,12 +231,12 @@ package final class ServiceApplication: HTTPApplication {
         return "\(target.scheme(head) ?? (isEncrypted ? "https" : "http"))://\(target.host(head))/\(service.name)"
     }
 
-    /// Finds out what is asked for, and whether he may who asks.
+    /// Finds out what is asked for, and whether he may who asks. `nil`: the request waits for its project's turn.
     private func prepare(
         _ head: RequestHead, _ target: RequestTarget, _ body: [UInt8], _ pipe: Inbox?, from address: SocketAddress?,
         _ service: Service,
-        _ router: Router, _ trace: RequestTrace?
-    ) throws -> (Route, Call) {
+        _ router: Router, _ trace: RequestTrace?, _ turn: RequestQueue.Turn
+    ) throws -> (Route, Call)? {
         guard !service.countsLastSlash || !target.endsWithSlash || target.path.count < 3 else {
             throw Fault(404, "The resource could not be found.")
         }
@@ -248,6 +246,8 @@ package final class ServiceApplication: HTTPApplication {
         }
         let (caller, isByService) = try route.rule.isOpen ? (nil, false) : identify(head, target, service)
         trace?.note(caller)
+        // Before parsing: a waiting body is counted in the buffer budget, and its parsed values would not be.
+        if let caller, try !turn.begin(for: caller.project?.id ?? caller.user.id) { return nil }
         let json: JSONValue
         do throws(JSONError) {
             json = body.isEmpty ? .null : try JSONValue(parsing: body, depthLimit: service.maxBodyDepth)
@@ -295,7 +295,7 @@ package final class ServiceApplication: HTTPApplication {
 }
 
 /// Path and query of a request, decoded.
-package struct RequestTarget {
+package struct RequestTarget: Sendable {
     /// Without empty parts.
     let path: [String]
     let endsWithSlash: Bool

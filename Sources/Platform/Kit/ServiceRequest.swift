@@ -2,25 +2,6 @@ import Daemon
 import HTTPServer
 import JSON
 import NIOCore
-import Synchronization
-
-/// Calls that worker threads have not answered yet.
-final class WaitingCalls: Sendable {
-    private let count = Atomic<Int>(0)
-
-    private static let most = 1000
-
-    /// False when there are too many.
-    func begin() -> Bool {
-        guard count.wrappingAdd(1, ordering: .relaxed).newValue <= Self.most else {
-            end()
-            return false
-        }
-        return true
-    }
-
-    func end() { count.wrappingSubtract(1, ordering: .relaxed) }
-}
 
 /// An answer in bytes.
 struct Response: Sendable {
