@@ -53,6 +53,22 @@ struct WorkerPoolTests {
         pool.close()
     }
 
+    @Test func thePoolGrowsUntilAllItsThreadsWorkAtOnce() throws {
+        let pool = WorkerPool(threads: 20)
+        try pool.start()
+        let (record, gate) = (Record(), Semaphore())
+        for number in 0..<25 {
+            pool.submit { _ in
+                record.note(number)
+                gate.wait()
+            }
+        }
+        #expect(record.wait(for: 20).sorted() == Array(0..<20))
+        for _ in 0..<25 { gate.post() }
+        #expect(record.wait(for: 5).count == 25)
+        pool.close()
+    }
+
     @Test func whatWaitsAtTheEndIsCancelled() throws {
         let pool = WorkerPool(threads: 1)
         try pool.start()
