@@ -4,6 +4,7 @@ package import NIOCore
 ///
 /// All connections share one device, so a flush must cover the completed writes of all of them.
 package protocol BlockDevice: Sendable {
+    /// It may grow. A connection keeps the size that it was offered.
     var size: Int64 { get }
     var isReadOnly: Bool { get }
 

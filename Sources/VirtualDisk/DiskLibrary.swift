@@ -66,12 +66,16 @@ package struct DiskLibrary: Sendable {
 
     // MARK: Changing
 
-    /// Grows a disk; the new part reads as zeros. Fences the owner, if there is one.
+    /// Grows a disk; the new part reads as zeros. An open session goes on, and grows at its next `maintain`.
     package func extend(_ disk: String, to size: Int64) throws {
         let record = try catalog.disk(disk)
         try Self.check(size: size, atLeast: record.size)
         guard size > record.size else { return }
-        _ = try takeOver(record.key) { $0.size = max($0.size, size) }
+        // No log or map depends on the size, and an owner changes only the head of the record that it finds.
+        _ = try catalog.update(record.key) { current in
+            guard !current.isDeleted else { throw DiskError.notFound }
+            current.size = max(current.size, size)
+        }
     }
 
     /// Gives a disk the contents of one of its own snapshots and keeps its size. Fences the owner, if there is one.

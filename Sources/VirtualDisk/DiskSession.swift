@@ -73,6 +73,7 @@ package final class DiskSession {
             throw DiskError.fenced
         }
         record = current
+        disk.grow(to: current.size)
     }
 
     /// Returns whether anything was rewritten.

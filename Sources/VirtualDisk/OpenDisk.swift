@@ -5,17 +5,23 @@ import Synchronization
 ///
 /// Offsets and lengths need no alignment. Completions are called on any thread, possibly before the call returns.
 package final class OpenDisk: Sendable {
-    package let size: Int64
     package let isReadOnly: Bool
     private let store: any DiskStore
     private let log: Mutex<WriteLog>
+    private let currentSize: Atomic<Int64>
 
     init(_ log: WriteLog, size: Int64, isReadOnly: Bool, store: any DiskStore) {
         self.log = Mutex(log)
-        self.size = size
+        currentSize = Atomic(size)
         self.isReadOnly = isReadOnly
         self.store = store
     }
+
+    /// In bytes. It never shrinks, so a range that was inside the disk stays so.
+    package var size: Int64 { currentSize.load(ordering: .relaxed) }
+
+    /// Follows the disk's record after the disk has been extended.
+    func grow(to size: Int64) { currentSize.max(size, ordering: .relaxed) }
 
     /// Yields the bytes of a range, in consecutive parts.
     package func read(_ range: Range<Int64>, then: @escaping DiskCompletion<[ByteBuffer]>) {

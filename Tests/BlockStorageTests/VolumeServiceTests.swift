@@ -20,6 +20,10 @@ final class VolumeServiceTests: Sendable {
     /// How often a job may still ask whether to go on before its process "dies".
     private let fuse = Mutex(Int.max)
     private let imageBytes = Mutex([UInt8](repeating: 5, count: 3 << 20))
+    /// The external events that the compute service has taken, and the faults that it responds with first.
+    private let events = Mutex<[JSONValue]>([])
+    private let computeFaults = Mutex<[Fault]>([])
+    private let isImageDeleted = Mutex(false)
     private let current = Mutex<BlockStorageService?>(nil)
 
     private static let image = "7f6d9d0e-8f0a-4a59-9d1b-3f1f4f0c2a11"
@@ -39,8 +43,9 @@ final class VolumeServiceTests: Sendable {
 
     private func restart() throws {
         let routes = [
-            Route("GET", "/v2/images/{id}", .anybody("get")) { call in
-                Reply(
+            Route("GET", "/v2/images/{id}", .anybody("get")) { [unowned self] call in
+                guard !isImageDeleted.withLock({ $0 }) else { throw Fault(404, "No image.") }
+                return Reply(
                     200,
                     ["id": .string(call["id"]), "status": "active", "disk_format": "raw", "container_format": "bare"])
             },
@@ -52,11 +57,20 @@ final class VolumeServiceTests: Sendable {
             },
         ]
         let images = Service(name: "image", routes: routes, caller: { _ in nil }, challenge: { $0 }) { _, _ in .null }
+        let notify = Route("POST", "/v2.1/os-server-external-events", .anybody("post")) { [unowned self] call in
+            if let fault = computeFaults.withLock({ $0.popLast() }) { throw fault }
+            events.withLock { $0 += call.body["events"]?.array ?? [] }
+            return Reply(200)
+        }
+        let compute = Service(name: "compute", routes: [notify], caller: { _ in nil }, challenge: { $0 }) { _, _ in
+            .null
+        }
         let configuration = BlockStorageConfiguration(
             database: place.path, directory: directory, nodeID: "node", hostName: "host",
             clusterKey: ClusterKey(secret: [1]),
             policies: { [BulkPlace(number: 0, name: "gold", isDefault: true)] }, disks: { [disks] _ in disks },
-            backups: { [backups] _ in backups }, images: LocalService(images) { _ in }, caller: { _ in nil },
+            backups: { [backups] _ in backups }, images: LocalService(images) { _ in },
+            compute: { LocalService(compute) { _ in } }, caller: { _ in nil },
             publish: { _ in true }, work: { [unowned self] _, work in work { self.burnFuse() } })
         let next = try BlockStorageService(
             configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
@@ -74,10 +88,12 @@ final class VolumeServiceTests: Sendable {
     }
 
     @discardableResult
-    private func send(_ method: String, _ path: String, _ body: JSONValue = .null, role: String = "member") throws
+    private func send(
+        _ method: String, _ path: String, _ body: JSONValue = .null, role: String = "member", project: String = "p"
+    ) throws
         -> JSONValue
     {
-        let named = Caller.Named(id: "p", name: "p")
+        let named = Caller.Named(id: project, name: project)
         let caller = Caller(user: named, domain: named, scope: .project(named, domain: named), roles: [role])
         let segments = path.split(separator: "/").map { String($0) }
         return try LocalService(service.service) { _ in }.send(method, segments, body: body, as: caller, requestID: "r")
@@ -157,6 +173,63 @@ final class VolumeServiceTests: Sendable {
         try interrupted(after: .max, "POST", "volumes/\(id)/action", ["revert": ["snapshot_id": .string(snapshot)]])
         #expect(try volume(id).disk == disk)
         #expect(try volume(id).status == .available)
+    }
+
+    /// A volume that is attached to the server with the same id. Only the compute service chooses an attachment's id.
+    private func attachedVolume(isByCompute: Bool) throws -> String {
+        let id = try interrupted(after: .max, "POST", "volumes", ["volume": ["size": 1]])
+        let fields: JSONValue = [
+            "id": isByCompute ? .string(UUIDText.make()) : .null, "volume_uuid": .string(id),
+            "instance_uuid": .string(id), "connector": ["host": "h"],
+        ]
+        let attachment = try interrupted(after: .max, "POST", "attachments", ["attachment": fields])
+        try send("POST", "v3/attachments/\(attachment)/action", ["os-complete": .null])
+        return id
+    }
+
+    @Test(arguments: 0..<4)
+    func theServerOfAnExtendedVolumeIsNotifiedAfterACrashAndAnOutage(steps: Int) throws {
+        let id = try attachedVolume(isByCompute: true)
+        computeFaults.withLock { $0 = [Fault(503, "Not yet.")] }
+        try interrupted(after: steps, "POST", "volumes/\(id)/action", ["os-extend": ["new_size": 2]])
+        try restart()
+        try Housekeeping(context: service.context).resumeJobs()
+        #expect(try volume(id).size == 2 && volume(id).status == .inUse)
+        let expected: JSONValue = ["name": "volume-extended", "server_uuid": .string(id), "tag": .string(id)]
+        #expect(events.withLock { $0 } == [expected])
+    }
+
+    @Test func aRefusedEventLeavesTheVolumeExtendedAndAMessage() throws {
+        let id = try attachedVolume(isByCompute: true)
+        computeFaults.withLock { $0 = [.invalid("No.")] }
+        try interrupted(after: .max, "POST", "volumes/\(id)/action", ["os-extend": ["new_size": 2]])
+        #expect(try volume(id).size == 2 && volume(id).status == .inUse)
+        #expect(try send("GET", "v3/messages").text.contains("hard reboot"))
+    }
+
+    @Test func aServerThatAUserHasNamedGetsNoEvent() throws {
+        let id = try attachedVolume(isByCompute: false)
+        try interrupted(after: .max, "POST", "volumes/\(id)/action", ["os-extend": ["new_size": 2]])
+        #expect(try volume(id).size == 2)
+        #expect(events.withLock { $0.isEmpty })
+    }
+
+    @Test func aDeletedImageIsKeptOnlyForServersThatWereMadeOfIt() throws {
+        func create(in project: String = "server-disks") throws -> String {
+            let body: JSONValue = ["volume": ["size": 1, "imageRef": .string(Self.image)]]
+            return try #require(try send("POST", "v3/volumes", body, project: project)["volume"]?["id"]?.string)
+        }
+        let root = try create()
+        isImageDeleted.withLock { $0 = true }
+        try Housekeeping(context: service.context).sweep { true }
+        try Housekeeping(context: service.context).deleteGarbage { true }
+        #expect(throws: Fault.self) { try create(in: "p") }
+        let rescue = try create()
+        #expect(try lastImageByte(of: rescue) == 5)
+        for id in [root, rescue] { try send("DELETE", "v3/volumes/\(id)", project: "server-disks") }
+        try Housekeeping(context: service.context).sweep { true }
+        let fault = #expect(throws: Fault.self) { try create() }
+        #expect(fault?.message.contains("no copy is left") == true)
     }
 
     @Test func anImageWithABackingFileIsRefusedBeforeItIsOpened() throws {

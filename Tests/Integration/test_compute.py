@@ -194,7 +194,7 @@ class ServerTests(ComputeTestCase):
         self.refused(400, "POST", path, {"volumeAttachment": {"volumeId": later}})
         self.user.settle(server)
         (attachment,) = self.user.volume(later)["attachments"]
-        self.assertEqual((attachment["server_id"], attachment["host_name"]), (server, "one"))
+        self.assertEqual((attachment["server_id"], attachment["host_name"]), (server, None))
         self.refused(409, "DELETE", f"/volume/v3/attachments/{attachment['attachment_id']}", says="compute API")
         root = self.user("GET", path)["volumeAttachments"][0]["volumeId"]
         self.refused(400, "DELETE", f"{path}/{root}", says="root device")

@@ -1,6 +1,8 @@
 """The block storage service: what the `openstack` client does with it, and what the volumes then hold."""
 
+import base64
 import concurrent.futures
+import json
 import random
 import shlex
 import subprocess
@@ -149,6 +151,30 @@ class DataTests(VolumeTestCase):
         for each in (clone, volume):
             self.assert_holds(each, b"\7" * MIB)
 
+    def test_an_attached_volume_grows_under_its_export(self):
+        volume = self.api.make("volume", size=1)
+        extend = ("POST", f"volumes/{volume}/action", {"os-extend": {"new_size": 2}})
+        with self.api.export(volume) as export:
+            self.assertEqual(export.io("write -P 7 0 1M"), "")
+            self.assertIn(b"3.42", self.api.send(*extend, version="3.41").body)
+            self.api(*extend, version="3.42")
+            self.assertEqual(self.api.wait("volume", volume, "in-use")["size"], 2)
+            size = ["nbdinfo", "--size", export.uri]
+            eventually(lambda: int(subprocess.check_output(size)) == 2048 * MIB, "the export offers the new size")
+            self.assertEqual(export.io("read -P 0 2046M 2M", "write -P 8 2047M 1M", "flush"), "")
+        with self.api.export(volume, "--read-only") as export:
+            self.assertEqual(export.io("read -P 7 0 1M", "read -P 8 2047M 1M", read_only=True), "")
+
+    def test_an_attached_file_or_a_moving_volume_is_not_extended(self):
+        on_file = self.api.make_type("unextended", volume_backend_name="file")
+        for volume_type, count, cause in ((on_file, 1, b"file driver"), (None, 2, b"moving")):
+            volume = self.api.make("volume", size=1, volume_type=volume_type)
+            for _ in range(count):
+                self.api.act(volume, "os-attach", instance_uuid=volume)
+            response = self.api.send("POST", f"volumes/{volume}/action", {"os-extend": {"new_size": 2}})
+            self.assertEqual(response.status, 400)
+            self.assertIn(cause, response.body)
+
 
 class RuleTests(VolumeTestCase):
     def test_bad_requests_change_nothing(self):
@@ -164,6 +190,7 @@ class RuleTests(VolumeTestCase):
             self.assertEqual(user.status("POST", "volumes", {"volume": fields}), status, fields)
         for query in ("limit=-1", "sort=secret", "colour=red", "metadata=%7B", "created_at=gt:soon", "offset=x"):
             self.assertEqual(user.status("GET", f"volumes?{query}"), 400, query)
+        self.assertEqual(user.status("GET", "volumes?" + "&".join(["size=1"] * 65)), 400)
         self.assertEqual(user("GET", "volumes")["volumes"], [])
         self.assertEqual(user.status("GET", "volumes", version="3.99"), 406)
         self.assertEqual(user.status("GET", f"{self.api.project}/volumes"), 400)
@@ -237,6 +264,58 @@ class RuleTests(VolumeTestCase):
         self.api.wait("volume", volume, "in-use")
         self.api("DELETE", path)
         self.api.wait("volume", volume)
+
+    def test_the_catalog_has_both_service_types(self):
+        catalog = self.api("GET", "/identity/v3/auth/catalog")["catalog"]
+        urls = {service["type"]: {one["url"] for one in service["endpoints"]} for service in catalog}
+        self.assertEqual(urls["volumev3"], urls["block-storage"])
+
+    def test_snapshots_follow_a_retype_and_a_type_in_use_keeps_its_specs(self):
+        user, old, new = (
+            self.api.make_user("retyper"),
+            self.api.make_type("old", **{"a:b": "c"}),
+            self.api.make_type("new"),
+        )
+        volume = user.make("volume", size=1, volume_type=old)
+        snapshot = user.make("snapshot", volume_id=volume)
+        changes = [
+            ("POST", f"types/{old}/extra_specs", {"extra_specs": {"volume_backend_name": "file"}}),
+            ("PUT", f"types/{old}/extra_specs/a:b", {"a:b": "d"}),
+            ("DELETE", f"types/{old}/extra_specs/a:b"),
+        ]
+        self.assertEqual([self.api.status(*change) for change in changes], [400] * 3)
+        self.assertEqual(self.api("GET", f"types/{old}/extra_specs")["extra_specs"], {"a:b": "c"})
+        retype = ("POST", f"volumes/{volume}/action", {"os-retype": {"new_type": new}})
+        for limit, status in ((0, 413), (1, 202)):
+            self.api("PUT", f"os-quota-sets/{user.project}", {"quota_set": {"snapshots_new": limit}})
+            self.assertEqual(user.status(*retype), status)
+        self.assertEqual([self.api.status(*change) for change in changes], [200, 200, 202])
+        self.assertEqual(user.show("volume", user.make("volume", snapshot_id=snapshot))["volume_type"], "new")
+        self.api("DELETE", f"types/{old}")
+
+    def test_a_type_limits_sizes_and_zones_and_selects_pools(self):
+        sized = self.api.make_type("sized", **{"provisioning:min_vol_size": "2", "provisioning:max_vol_size": "3"})
+        for size in (1, 4):
+            self.assertEqual(self.api.status("POST", "volumes", {"volume": {"size": size, "volume_type": sized}}), 400)
+        volume, small = self.api.make("volume", size=2, volume_type=sized), self.api.make("volume", size=1)
+        self.assertEqual(self.api.status("POST", f"volumes/{volume}/action", {"os-extend": {"new_size": 4}}), 400)
+        self.assertEqual(self.api.status("POST", f"volumes/{small}/action", {"os-retype": {"new_type": sized}}), 400)
+        unclear = {"name": "unclear", "extra_specs": {"provisioning:max_vol_size": "1 TB"}}
+        self.assertEqual(self.api.status("POST", "types", {"volume_type": unclear}), 400)
+        far = self.api.make_type("far", **{"RESKEY:availability_zones": "moon"})
+        self.api.wait("volume", self.api.begin("volume", size=1, volume_type=far), "error")
+        queries = {"volume_type=sized": ["Policy-0"], "volume_type=far": [], "volume_backend_name=file": ["file"]}
+        for query, expected in queries.items():
+            pools = self.api("GET", f"scheduler-stats/get_pools?{query}")["pools"]
+            self.assertEqual([pool["name"].partition("#")[2] for pool in pools], expected)
+
+    def test_an_imported_record_replaces_no_other_backup(self):
+        volume = self.api.make("volume", size=1)
+        first, second = (self.api.make("backup", volume_id=volume) for _ in range(2))
+        record = self.api("GET", f"backups/{first}/export_record")["backup-record"]
+        contents = json.loads(base64.b64decode(record["backup_url"])) | {"id": second}
+        record["backup_url"] = base64.b64encode(json.dumps(contents).encode()).decode()
+        self.assertIn(b"another backup", self.api.send("POST", "backups/import_record", {"backup-record": record}).body)
 
     def test_a_type_that_no_backend_suits_gives_an_error_and_a_message(self):
         volume = self.api.begin("volume", size=1, volume_type=self.api.make_type("odd", storage_protocol="iSCSI"))

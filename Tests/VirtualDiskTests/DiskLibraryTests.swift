@@ -101,6 +101,22 @@ import Testing
         #expect(isInvalid { try library.openWriter("disk").zero(-1..<5) })
     }
 
+    @Test func extendingKeepsTheOwnerAndItsUnflushedWrites() throws {
+        let session = try library.attach("disk")
+        try session.write(.pattern(1, count: 4096), at: 0)
+        try library.extend("disk", to: 2 << 30)
+        _ = try session.maintain()
+        #expect(session.disk.size == 2 << 30)
+        try session.write(.pattern(2, count: 4096), at: 1 << 30)
+        // The checkpoint of a session that has not seen the newest size must not take it back.
+        try library.extend("disk", to: 3 << 30)
+        try session.close()
+        let next = try library.attach("disk")
+        let found = [try next.read(0..<4096), try next.read((1 << 30)..<(1 << 30) + 4096)]
+        #expect(next.disk.size == 3 << 30)
+        #expect(found == [.pattern(1, count: 4096), .pattern(2, count: 4096)])
+    }
+
     @Test func aFlushIsOneWrite() throws {
         let session = try library.attach("disk")
         let before = store.writeCount

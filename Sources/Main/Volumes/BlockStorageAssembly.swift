@@ -10,7 +10,11 @@ final class BlockStorageAssembly: ServiceAssembly {
     static let database = "volumes"
 
     let services: [Service]
-    let catalog = [CatalogEntry(type: "block-storage", name: "cinder", path: "/volume/v3")]
+    /// Programs built with gophercloud before 2.7 look only for `volumev3`.
+    let catalog = [
+        CatalogEntry(type: "block-storage", name: "cinder", path: "/volume/v3"),
+        CatalogEntry(type: "volumev3", name: "cinderv3", path: "/volume/v3"),
+    ]
     let tasks: [PeriodicTask]
     private let blockStorage: BlockStorageService
     private let requests = WorkerPool(named: "volume", threads: 6)
@@ -28,7 +32,8 @@ final class BlockStorageAssembly: ServiceAssembly {
                 policies: { stores.places },
                 disks: { proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0)) },
                 backups: { proxy.diskStore(container: "volume-backups", policy: UInt8(clamping: $0)) },
-                images: try context.requireService("image"), caller: context.caller, publish: context.events.publish,
+                images: try context.requireService("image"), compute: { context.service("compute") },
+                caller: context.caller, publish: context.events.publish,
                 work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) })
             blockStorage = try BlockStorageService(configuration, logger: context.logger)
             try requests.start()

@@ -5,8 +5,8 @@ import Synchronization
 /// A disk that still belongs to another host, as on the destination of a live migration. The first request that needs
 /// its contents asks for the handover, and all such requests wait for it.
 final class StandbyDisk: BlockDevice {
-    let size: Int64
     let isReadOnly: Bool
+    private let standbySize: Int64
     private let onFirstRequest: @Sendable () -> Void
     private let state = Mutex(State())
 
@@ -17,10 +17,12 @@ final class StandbyDisk: BlockDevice {
     }
 
     init(size: Int64, isReadOnly: Bool, onFirstRequest: @escaping @Sendable () -> Void) {
-        self.size = size
+        standbySize = size
         self.isReadOnly = isReadOnly
         self.onFirstRequest = onFirstRequest
     }
+
+    var size: Int64 { state.withLock { $0.disk }?.size ?? standbySize }
 
     /// Passes the waiting requests, and all later ones, to the disk that has been taken over.
     func activate(_ disk: ExportedDisk) {

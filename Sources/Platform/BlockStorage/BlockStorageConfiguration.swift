@@ -19,6 +19,8 @@ package struct BlockStorageConfiguration: Sendable {
     /// The objects of backups, by storage policy.
     let backups: @Sendable (_ policy: Int) -> any DiskStore
     let images: LocalService
+    /// `nil` until the compute service has started, which it does after this one.
+    let compute: @Sendable () -> LocalService?
     let caller: @Sendable (_ token: String) throws -> Caller?
     /// Returns true once the broker has taken the notification.
     let publish: @Sendable (JSONValue) -> Bool
@@ -30,10 +32,12 @@ package struct BlockStorageConfiguration: Sendable {
         database: String, directory: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
         policies: @escaping @Sendable () -> [BulkPlace], disks: @escaping @Sendable (Int) -> any DiskStore,
         backups: @escaping @Sendable (Int) -> any DiskStore, images: LocalService,
+        compute: @escaping @Sendable () -> LocalService? = { nil },
         caller: @escaping @Sendable (String) throws -> Caller?, publish: @escaping @Sendable (JSONValue) -> Bool,
         work: @escaping LongWork, copying: LongWork? = nil, clock: WallClock = .system
     ) {
         (self.database, self.directory, self.nodeID, self.hostName) = (database, directory, nodeID, hostName)
+        self.compute = compute
         self.copying = copying ?? work
         (self.clusterKey, self.policies, self.disks, self.backups) = (clusterKey, policies, disks, backups)
         (self.images, self.caller, self.publish, self.work, self.clock) = (images, caller, publish, work, clock)

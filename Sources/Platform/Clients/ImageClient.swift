@@ -19,6 +19,18 @@ package struct ImageClient: Sendable {
         /// All fields and properties that are a string or a number.
         package let fields: [String: String]
 
+        /// Whether the image has no bytes. A disk made of it would hold only zeros.
+        package var isEmpty: Bool { size == 0 }
+
+        /// For the image of a volume-backed server, which has no bytes: the volume snapshot with its root disk.
+        package var bootSnapshotID: String? {
+            guard isEmpty, let text = fields["block_device_mapping"],
+                let mappings = try? JSONValue(parsing: Array(text.utf8)).array
+            else { return nil }
+            let root = mappings.first { $0["source_type"]?.string == "snapshot" && $0["boot_index"]?.integer == 0 }
+            return root?["snapshot_id"]?.string
+        }
+
         fileprivate init(_ json: JSONValue) {
             (id, status) = (json["id"]?.string ?? "", json["status"]?.string ?? "")
             (diskFormat, containerFormat) = (json["disk_format"]?.string, json["container_format"]?.string)
@@ -37,6 +49,11 @@ package struct ImageClient: Sendable {
         "id", "name", "status", "visibility", "owner", "size", "virtual_size", "checksum", "os_hash_algo",
         "os_hash_value", "created_at", "updated_at", "self", "file", "schema", "stores", "direct_url", "locations",
         "tags", "protected", "os_hidden", "disk_format", "container_format", "min_disk", "min_ram",
+    ]
+
+    /// Properties that say where a disk came from. A new image of that disk does not inherit them.
+    package static let originProperties: Set<String> = [
+        "image_id", "image_name", "block_device_mapping", "bdm_v2", "root_device_name",
     ]
 
     private let service: LocalService
@@ -75,6 +92,11 @@ package struct ImageClient: Sendable {
         ]
         let body = fields.with(properties.sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) })
         return Image(try send("POST", [], body: body).body ?? .null)
+    }
+
+    /// Lets a project use an image whose visibility is `shared`.
+    package func share(_ id: String, with project: String) throws {
+        _ = try send("POST", [id, "members"], body: ["member": .string(project)])
     }
 
     /// Hands the bytes of an image to `receive`, in order.

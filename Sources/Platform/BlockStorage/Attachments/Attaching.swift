@@ -93,6 +93,7 @@ struct Attaching: Sendable {
     ) throws -> Reply {
         try context.write { change in
             var attachment = try call.find(VolumeAttachment.self, in: change.rows)
+            try requireUnmanaged([attachment], call)
             try body(&attachment, change.now)
             try attachment.update(in: change.rows)
             var volume = try call.find(Volume.self, attachment.volumeID, in: change.rows)

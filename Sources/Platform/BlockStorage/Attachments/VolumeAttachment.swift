@@ -35,10 +35,12 @@ struct VolumeAttachment: Owned {
         ["id": .string(id), "status": status.stored, "instance": JSONValue(instanceID), "volume_id": .string(volumeID)]
     }
 
-    var viewInVolume: JSONValue {
-        [
+    /// As in Cinder, only administrators and services learn the host, which is a hypervisor.
+    func viewInVolume(for call: Call) -> JSONValue {
+        let host = call.isAdmin || call.caller?.isService == true ? hostName : nil
+        return [
             "id": .string(volumeID), "attachment_id": .string(id), "volume_id": .string(volumeID),
-            "server_id": JSONValue(instanceID), "host_name": JSONValue(hostName), "device": JSONValue(device),
+            "server_id": JSONValue(instanceID), "host_name": JSONValue(host), "device": JSONValue(device),
             "attached_at": Timestamp.view(attachedAt),
         ]
     }

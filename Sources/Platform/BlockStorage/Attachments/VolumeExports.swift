@@ -53,14 +53,14 @@ package struct VolumeExports: Sendable {
             }
             for attachment in earlier { try attachment.delete(in: rows) }
             let status = volume.status
-            // An export that has crashed must be able to come back while its volume is being backed up or uploaded.
-            let isBeingRead = !earlier.isEmpty && [.backingUp, .uploading].contains(status)
-            if isBeingRead { volume.status = .inUse }
+            // An export that has crashed must be able to come back while its volume is backed up, uploaded or extended.
+            let hasOnlineJob = !earlier.isEmpty && [.backingUp, .uploading, .extending].contains(status)
+            if hasOnlineJob { volume.status = .inUse }
             let change = Change(rows, host: hostName, clock: .system)
             let attachment = try volume.attach(
                 instance: nil, host: hostName, device: nil, mode: isReadOnly ? .ro : .rw, as: .attached, isExport: true,
                 change)
-            if isBeingRead {
+            if hasOnlineJob {
                 volume.status = status
                 try change.save(volume)
             }

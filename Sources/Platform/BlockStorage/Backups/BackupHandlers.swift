@@ -98,8 +98,11 @@ struct BackupHandlers: Sendable {
         guard request.incremental == true else { return backup }
         let earlier = try Backup.all(
             where:
-                "volume_id = ? AND archive = ? AND status IN ('available', 'restoring') ORDER BY data_timestamp DESC LIMIT 1",
-            [.text(volume.id), .text(backup.archive.stored.text)], in: change.rows)
+                """
+                project_id = ? AND volume_id = ? AND archive = ? AND status IN ('available', 'restoring')
+                ORDER BY data_timestamp DESC LIMIT 1
+                """,
+            [.text(volume.projectID), .text(volume.id), .text(backup.archive.stored.text)], in: change.rows)
         guard let parent = earlier.first else {
             throw Fault.invalid("Invalid backup: No backups available to do an incremental backup.")
         }

@@ -32,6 +32,10 @@ struct BackupRecords: Sendable {
     func `import`(_ call: Call) throws -> Reply {
         let contents = try Self.contents(of: call)
         let (location, manifest) = try locate(contents)
+        // A record with a new id has the manifest copied, which must not replace that of another backup.
+        guard try contents.id == contents.manifest || self.manifest(of: contents.id, at: location) == nil else {
+            throw Fault.invalid("Invalid backup: The backup target has another backup with id \(contents.id).")
+        }
         let details = try BackupDetails.read(manifest.details)
         let size = try Validation.size(Int((manifest.size + 1.gibibytes - 1) >> 30))
         return try context.start { change in
@@ -69,6 +73,12 @@ struct BackupRecords: Sendable {
         return contents
     }
 
+    private func manifest(of backup: String, at location: ArchiveLocation) throws -> BackupManifest? {
+        do { return try context.archive(at: location).manifest(of: backup) } catch {
+            throw Outages.isOne(error) ? Fault(503, JobRunner.fault(error).message) : JobRunner.fault(error)
+        }
+    }
+
     /// Looks for the backup in this store, or at each target that has the record's bucket.
     private func locate(_ contents: Contents) throws -> (ArchiveLocation, BackupManifest) {
         let project = contents.archive.project
@@ -79,13 +89,7 @@ struct BackupRecords: Sendable {
             : try context.backupTargets.all().filter { $0.endpoint.bucket == contents.bucket }
                 .map { ArchiveLocation(target: $0.name, policy: nil, project: project) }
         for location in candidates {
-            do {
-                if let manifest = try context.archive(at: location).manifest(of: contents.manifest) {
-                    return (location, manifest)
-                }
-            } catch {
-                throw Outages.isOne(error) ? Fault(503, JobRunner.fault(error).message) : JobRunner.fault(error)
-            }
+            if let manifest = try manifest(of: contents.manifest, at: location) { return (location, manifest) }
         }
         let advice = contents.bucket.map { " Add bucket \($0.prefix(63)) with `ringfort volume backup-target add`." }
         throw Fault.invalid("Invalid backup: The backup of this record was not found.\(advice ?? "")")

@@ -41,6 +41,11 @@ struct Backends: Sendable {
                 return refusal("none has \(key)=\(value)")
             }
         }
+        if let zones = type.specs[VolumeType.zonesSpec].nonEmpty,
+            !zones.split(whereSeparator: { $0 == "," || $0 == " " }).contains(HostService.zone[...])
+        {
+            return refusal("the only availability zone is \(HostService.zone)")
+        }
         guard let driver = Backend.Driver(rawValue: Self.driverSpecs.compactMap({ type.specs[$0] }).first ?? "store")
         else {
             return refusal("volume_backend_name must be store or file")

@@ -39,6 +39,7 @@ protocol VolumeDriver: Sendable {
     func snapshot(_ disk: String, as snapshot: String, progress: Progress) throws
     func clone(_ snapshot: String, as disk: String, size: Int64, progress: Progress) throws
     func open(_ snapshot: String, progress: Progress) throws -> any BlockSource
+    /// Whoever has a disk of the `store` driver open keeps it. A file must not be open.
     func extend(_ disk: String, to size: Int64) throws
     /// Gives a disk the contents of a snapshot, atomically. Returns false if that needs a new disk instead.
     func revert(_ disk: String, to snapshot: String) throws -> Bool

@@ -135,11 +135,30 @@ struct HostHandlers: Sendable {
     private func pools(_ call: Call) throws -> Reply {
         let inDetail = try call.flag("detail")
         let capacity = ["total_capacity_gb", "free_capacity_gb"].map { JSONMember($0, "unknown") }
-        let views = try backends().map { name, backend -> JSONValue in
+        let views = try chosenPools(call).map { name, backend -> JSONValue in
             inDetail
                 ? ["name": .string(name), "capabilities": facts(of: backend).with(capacity)] : ["name": .string(name)]
         }
         return Reply(200, ["pools": .array(views)])
+    }
+
+    /// From 3.28 on a query selects by name and capabilities, and from 3.35 on by volume type.
+    private func chosenPools(_ call: Call) throws -> [(name: String, backend: Backend)] {
+        var pools = try backends()
+        for (key, value) in call.query where key != "detail" && call.speaks(28) {
+            if key == "volume_type" {
+                guard call.speaks(35) else { continue }
+                let wanted = try context.write { change in
+                    let type = try VolumeType.find(value, for: call, in: change.rows)
+                    return try context.backends.schedule(type, preferring: nil, in: change.rows)
+                }
+                guard case .success(let suitable) = wanted else { return [] }
+                pools.removeAll { $0.backend.driver != suitable.driver || $0.backend.policy != suitable.policy }
+            } else {
+                pools.removeAll { value != (key == "name" ? $0.name : facts(of: $0.backend)[key]?.string) }
+            }
+        }
+        return pools
     }
 
     private func capabilities(_ call: Call) throws -> Reply {

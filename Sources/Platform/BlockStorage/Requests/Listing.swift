@@ -21,6 +21,9 @@ struct Listing<Item: Record> {
     let sorting: Page.Listing
     let filters: [String: Filter]
 
+    /// Values that one query compares each row with. A metadata item or a substring takes two.
+    private static var maxComparisons: Int { 64 }
+
     private static var pageParameters: Set<String> {
         ["limit", "marker", "offset", "sort", "sort_key", "sort_dir", "all_tenants", "with_count"]
     }
@@ -41,6 +44,9 @@ struct Listing<Item: Record> {
         var filter = visible
         for (name, value) in call.query where !Self.pageParameters.contains(name) {
             try add(name, value, to: &filter, isStrict: call.speaks(31))
+            guard filter.values.count - visible.values.count <= Self.maxComparisons else {
+                throw Fault.invalid("The query has too many filters.")
+            }
         }
         guard let offset = Int(call.query("offset") ?? "0"), (0...Int(Int32.max)).contains(offset) else {
             throw Fault.invalid("offset param must be an integer, and not negative")
@@ -75,7 +81,7 @@ struct Listing<Item: Record> {
         switch filters[name] {
         case nil: if isStrict { throw invalid }
         case .text(let column): filter.add("\(column) = ?", [.text(value)])
-        case .constant(let constant): if value != constant { filter.add("1 = 0") }
+        case .constant(let constant): if value != constant { filter.add("1 = ?", [.integer(0)]) }
         case .integer(let column):
             guard let number = Int64(value) else { throw invalid }
             filter.add("\(column) = ?", [.integer(number)])

@@ -33,11 +33,13 @@ extension Call {
     /// The record with this id, or the one in the path. Those of other projects do not exist, except for administrators.
     func find<Item: Owned>(_ type: Item.Type, _ id: String? = nil, in rows: SQLConnection) throws -> Item {
         let id = id ?? self["id"]
-        guard let item = try Item.find(id, in: rows), isAdmin || item.projectID == caller?.project?.id else {
+        guard let item = try Item.find(id, in: rows), maySee(item) else {
             throw Fault.notFound(Item.kind, id)
         }
         return item
     }
+
+    func maySee(_ item: some Owned) -> Bool { isAdmin || item.projectID == caller?.project?.id }
 
     /// The id for a new resource. Another service may choose it, so that it can repeat a request after a crash.
     func newID(_ chosen: String?) throws -> String {

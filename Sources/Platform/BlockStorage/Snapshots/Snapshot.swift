@@ -17,7 +17,8 @@ struct Snapshot: Resource {
     var name: String?
     var description: String?
     let volumeID: String
-    let typeID: String
+    /// That of its volume.
+    var typeID: String
     /// In GiB.
     let size: Int
     var status = Status.creating

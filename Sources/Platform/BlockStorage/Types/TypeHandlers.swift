@@ -115,10 +115,7 @@ struct TypeHandlers: Sendable {
             guard type.id != VolumeType.defaultID,
                 try change.rows.row("SELECT 1 FROM default_type WHERE type_id = ?", id) == nil
             else { throw Fault.invalid("The volume type \(type.id) is a default volume type and cannot be deleted.") }
-            let uses =
-                try Volume.count(where: "type_id = ?1 OR reserved_type_id = ?1", id, in: change.rows)
-                + Snapshot.count(where: "type_id = ?", id, in: change.rows)
-            guard uses == 0 else { throw Fault.invalid("Target volume type is still in use.") }
+            guard try !type.isInUse(in: change.rows) else { throw Fault.invalid("Target volume type is still in use.") }
             try type.delete(in: change.rows)
             for resource in Usage.resourcesOfTypes {
                 try change.rows.run("DELETE FROM quota WHERE resource = ?", [.text(Usage.key(resource, type.id))])
@@ -132,7 +129,6 @@ struct TypeHandlers: Sendable {
         try context.write { change in
             var type = try VolumeType.find(call["id"], for: call, in: change.rows)
             try body(&type, change.rows)
-            _ = try Self.validated(type.specs)
             try type.update(in: change.rows)
             return type
         }
@@ -156,7 +152,23 @@ struct TypeHandlers: Sendable {
                 throw Fault.invalid("The only extra spec in the scope ringfort is \(Backends.policySpec).")
             }
         }
+        for key in [VolumeType.minSizeSpec, VolumeType.maxSizeSpec] {
+            guard let value = specs[key], Int(value).map({ $0 > 0 }) != true else { continue }
+            throw Fault.invalid("The extra spec \(key) must be a whole number of GiB, and greater than 0.")
+        }
         return try Validation.metadata(specs)
+    }
+
+    /// The specs choose the backend, so those of a type in use would no longer describe its volumes.
+    private func changeSpecs(_ call: Call, _ body: (inout [String: String]) throws -> Void) throws {
+        try change(call) { type, rows in
+            let before = type.specs
+            try body(&type.specs)
+            try Validation.metadata(type.specs)
+            guard try type.specs == before || !type.isInUse(in: rows) else {
+                throw Fault.invalid("Volume Type is currently in use.")
+            }
+        }
     }
 
     private func specs(_ call: Call) throws -> [String: String] {
@@ -164,8 +176,8 @@ struct TypeHandlers: Sendable {
     }
 
     private func addSpecs(_ call: Call) throws -> Reply {
-        let specs: [String: String] = try call.decode("extra_specs")
-        try change(call) { type, _ in type.specs.merge(specs) { $1 } }
+        let specs = try Self.validated(call.decode("extra_specs"))
+        try changeSpecs(call) { existing in existing.merge(specs) { $1 } }
         return Reply(200, ["extra_specs": specs.stored])
     }
 
@@ -179,13 +191,13 @@ struct TypeHandlers: Sendable {
         guard Array(spec.keys) == [call["key"]] else {
             throw Fault.invalid("The body must hold exactly the key that the URL names.")
         }
-        try change(call) { type, _ in type.specs.merge(spec) { $1 } }
+        try changeSpecs(call) { existing in try existing.merge(Self.validated(spec)) { $1 } }
         return Reply(200, spec.stored)
     }
 
     private func deleteSpec(_ call: Call) throws -> Reply {
-        try change(call) { type, _ in
-            guard type.specs.removeValue(forKey: call["key"]) != nil else {
+        try changeSpecs(call) { specs in
+            guard specs.removeValue(forKey: call["key"]) != nil else {
                 throw Fault.notFound("Extra spec", call["key"])
             }
         }

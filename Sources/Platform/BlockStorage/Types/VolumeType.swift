@@ -6,6 +6,9 @@ import SQL
 struct VolumeType: Record {
     static let table = "volume_type"
     static let defaultID = "5d1f0c3e-7a42-4b6e-9c58-0e2a6f4d8b17"
+    static let minSizeSpec = "provisioning:min_vol_size"
+    static let maxSizeSpec = "provisioning:max_vol_size"
+    static let zonesSpec = "RESKEY:availability_zones"
 
     let id: String
     var name: String
@@ -51,9 +54,25 @@ struct VolumeType: Record {
         return type
     }
 
+    /// Whether a volume or a snapshot has this type, or is getting it.
+    func isInUse(in rows: SQLConnection) throws -> Bool {
+        try Volume.count(where: "type_id = ?1 OR reserved_type_id = ?1", [.text(id)], in: rows) > 0
+            || Snapshot.count(where: "type_id = ?", [.text(id)], in: rows) > 0
+    }
+
+    /// Throws unless the type's extra specs allow a volume of this many GiB.
+    func requireSize(_ size: Int) throws {
+        if let minimum = specs[Self.minSizeSpec].flatMap({ Int($0) }), size < minimum {
+            throw Fault.invalid("Invalid input received: A volume of type \(name) has at least \(minimum) GiB.")
+        }
+        if let maximum = specs[Self.maxSizeSpec].flatMap({ Int($0) }), size > maximum {
+            throw Fault.invalid("Invalid input received: A volume of type \(name) has at most \(maximum) GiB.")
+        }
+    }
+
     /// As in Cinder, only administrators see the specs that describe the backend.
     func visibleSpecs(for call: Call) -> [String: String] {
-        let forUsers = ["RESKEY:availability_zones", "multiattach", "replication_enabled"]
+        let forUsers = [Self.zonesSpec, "multiattach", "replication_enabled"]
         return specs.filter { call.isAdmin || forUsers.contains($0.key) }
     }
 

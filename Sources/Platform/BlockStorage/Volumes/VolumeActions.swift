@@ -34,9 +34,7 @@ struct VolumeActions: Sendable {
         let size = try Validation.size(call.decode("os-extend", as: Request.self).newSize)
         return try context.start { change in
             var volume = try call.find(Volume.self, in: change.rows)
-            // QEMU cannot grow a disk that it reaches over NBD.
-            try volume.require(.available, to: "extend it")
-            try volume.requireDetached(to: "extend it", in: change.rows)
+            try requireExtendable(volume, call, in: change.rows)
             try volume.requireNoPendingCopy(to: "extend it", in: change.rows)
             guard size > volume.size else {
                 throw Fault.invalid(
@@ -44,6 +42,7 @@ struct VolumeActions: Sendable {
                         + "(current: \(volume.size), extended: \(size)).")
             }
             let type = try VolumeType.of(volume, in: change.rows)
+            try type.requireSize(size)
             try Usage.require(
                 gigabytes: size - volume.size, volumeSize: size, of: type, in: volume.projectID, change.rows)
             var job = Job(.extend, for: volume, call)
@@ -51,6 +50,25 @@ struct VolumeActions: Sendable {
             volume.begin(job, as: .extending)
             try change.save(volume, event: "resize.start")
             return (job, .accepted)
+        }
+    }
+
+    private func requireExtendable(_ volume: Volume, _ call: Call, in rows: SQLConnection) throws {
+        guard volume.status == .inUse else {
+            try volume.require(.available, to: "extend it")
+            return try volume.requireDetached(to: "extend it", in: rows)
+        }
+        guard call.speaks(42) else {
+            throw Fault.invalid(
+                "Invalid volume: Volume \(volume.id) status must be available to extend it, but is in-use. "
+                    + "Extending an attached volume needs microversion 3.42 or later.")
+        }
+        guard try volume.existingDisk().backend.driver == .store else {
+            throw Fault.invalid("Invalid volume: The file driver cannot extend an attached volume. Detach it first.")
+        }
+        // Both ends of a live migration must have disks of the same size.
+        guard try volume.attachments(in: rows).count <= 1 else {
+            throw Fault.invalid("Invalid volume: Cannot extend volume \(volume.id) while its server is moving.")
         }
     }
 
@@ -73,10 +91,17 @@ struct VolumeActions: Sendable {
             guard type.id != volume.typeID else {
                 throw Fault.invalid("Invalid input received: New volume type must be different from the current one.")
             }
+            try type.requireSize(volume.size)
+            let snapshots = try volume.snapshots(in: change.rows)
             try Usage.require(
-                volumes: 1, gigabytes: volume.size, of: type, onlyType: true, in: volume.projectID, change.rows)
+                volumes: 1, snapshots: snapshots.count, gigabytes: snapshots.map(\.size).reduce(volume.size, +),
+                of: type, onlyType: true, in: volume.projectID, change.rows)
             let backend = try context.backends.schedule(type, preferring: disk.backend, in: change.rows).get()
             guard backend != disk.backend else {
+                for var snapshot in snapshots {
+                    snapshot.typeID = type.id
+                    try change.save(snapshot)
+                }
                 volume.typeID = type.id
                 try change.save(volume, event: "retype")
                 return (nil, .accepted)
@@ -87,7 +112,7 @@ struct VolumeActions: Sendable {
             }
             try volume.requireDetached(to: "migrate it", in: change.rows)
             try volume.requireNoPendingCopy(to: "migrate it", in: change.rows)
-            guard try volume.snapshots(in: change.rows).isEmpty else {
+            guard snapshots.isEmpty else {
                 throw Fault.invalid("Invalid volume: A volume with snapshots cannot be migrated.")
             }
             try Job.requireOneNode(disk.backend, backend)
@@ -147,7 +172,7 @@ struct VolumeActions: Sendable {
             return (volume, try volume.diskToCopy(in: rows))
         }
         let properties = try context.read(uploadable).0.imageMetadata.filter { key, _ in
-            !ImageClient.managedFields.contains(key) && !["image_id", "image_name"].contains(key)
+            !ImageClient.managedFields.contains(key) && !ImageClient.originProperties.contains(key)
         }
         let images = try context.images(for: call)
         let visibility = request.visibility.nonEmpty ?? "private"

@@ -43,7 +43,8 @@ struct VolumeCreation {
         var backend: Backend?
     }
 
-    /// `image` has been looked up with the caller's token. There is no job if no backend suits the volume.
+    /// `image` has been looked up with the caller's token, and is `nil` if it was not found.
+    /// There is no job if no backend suits the volume.
     func prepare(_ request: CreateVolumeRequest, image: ImageClient.Image?) throws -> (Volume, Job?) {
         var volume = Volume(
             id: try call.newID(request.id), projectID: try call.projectID, userID: call.userID,
@@ -67,6 +68,7 @@ struct VolumeCreation {
             ?? source.typeID.flatMap { try VolumeType.find($0, in: change.rows) }
             ?? VolumeType.default(of: volume.projectID, in: change.rows)
         volume.typeID = type.id
+        try type.requireSize(size)
         try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change.rows)
         var isScheduled = true
         switch try context.backends.schedule(type, preferring: source.backend, in: change.rows) {
@@ -87,14 +89,9 @@ struct VolumeCreation {
     }
 
     private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+        if let id = request.image { return try useDeletedImage(id, &volume, &job) }
         if let id = request.snapshotID.nonEmpty {
-            let snapshot = try call.find(Snapshot.self, id, in: change.rows)
-            try snapshot.require(.available, .backingUp, to: "create a volume from it")
-            (volume.snapshotID, volume.bootable, volume.imageMetadata) = (id, snapshot.bootable, snapshot.imageMetadata)
-            job.snapshot = snapshot.disk
-            return Source(
-                minSize: snapshot.size, defaultSize: snapshot.size, typeID: snapshot.typeID,
-                backend: snapshot.disk.backend)
+            return try use(call.find(Snapshot.self, id, in: change.rows), &volume, &job)
         }
         if let id = request.sourceVolid.nonEmpty {
             let other = try call.find(Volume.self, id, in: change.rows)
@@ -111,10 +108,49 @@ struct VolumeCreation {
         return Source(minSize: backup.size, defaultSize: backup.size)
     }
 
+    private func use(_ snapshot: Snapshot, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+        try snapshot.require(.available, .backingUp, to: "create a volume from it")
+        volume.snapshotID = snapshot.id
+        volume.bootable = snapshot.bootable
+        volume.imageMetadata = snapshot.imageMetadata
+        job.snapshot = snapshot.disk
+        return Source(
+            minSize: snapshot.size, defaultSize: snapshot.size, typeID: snapshot.typeID, backend: snapshot.disk.backend)
+    }
+
+    /// The compute service rescues a server with its image even after that has been deleted.
+    private func useDeletedImage(_ id: String, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+        guard call.isByService, volume.projectID == VolumeClient.serverDiskProject else {
+            throw Fault.invalid("Invalid image identifier or unable to access requested image.")
+        }
+        guard let base = try ImageBase.all(where: "image_id = ? ORDER BY id", [.text(id)], in: change.rows).first else {
+            throw Fault.invalid("Image \(id.prefix(100)) has been deleted, and no copy is left. Name another image.")
+        }
+        volume.imageMetadata = ["image_id": id]
+        volume.bootable = true
+        job.snapshot = base.disk
+        return Source(minSize: Int((base.size + 1.gibibytes - 1) >> 30), backend: base.disk.backend)
+    }
+
+    /// Cinder does this from 3.46 on, and before that makes a volume of zeros, which nobody wants.
+    private func useSnapshot(of image: ImageClient.Image, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+        guard let id = image.bootSnapshotID else {
+            throw Fault.invalid("Invalid input received: Image \(image.id) has no data.")
+        }
+        guard let snapshot = try Snapshot.find(id, in: change.rows), call.maySee(snapshot) else {
+            throw Fault(
+                404,
+                "Image \(image.id) stands for volume snapshot \(id.prefix(100)), which has been deleted or belongs to "
+                    + "another project.")
+        }
+        return try use(snapshot, &volume, &job)
+    }
+
     private func use(_ image: ImageClient.Image, _ volume: inout Volume, _ job: inout Job) throws -> Source {
         guard image.status == "active" else {
             throw Fault.invalid("Invalid input received: Image \(image.id) is not active.")
         }
+        guard !image.isEmpty else { return try useSnapshot(of: image, &volume, &job) }
         guard let format = image.diskFormat, QemuImage.formats[format] != nil,
             ["bare", "ami", "aki", "ari", "ovf"].contains(image.containerFormat ?? "")
         else { throw Fault.invalid("Invalid input received: A volume cannot be made of an image of this format.") }

@@ -45,7 +45,8 @@ struct VolumeHandlers: Sendable {
             (
                 try rows.row(
                     "SELECT count(*) AS n, sum(size) AS total FROM volume WHERE \(visible.sql)", visible.values),
-                try rows.rows("SELECT DISTINCT metadata FROM volume WHERE \(visible.sql)", visible.values)
+                call.speaks(36)
+                    ? try rows.rows("SELECT DISTINCT metadata FROM volume WHERE \(visible.sql)", visible.values) : []
             )
         }
         var values: [String: Set<String>] = [:]
@@ -66,12 +67,7 @@ struct VolumeHandlers: Sendable {
         let request: CreateVolumeRequest = try call.decode(
             "volume", source: call.speaks(53) ? .request : .lenientRequest)
         try request.validate(call)
-        let image = try request.image.map { id in
-            guard UUIDText.isOne(id), let image = try context.images(for: call).find(id) else {
-                throw Fault.invalid("Invalid image identifier or unable to access requested image.")
-            }
-            return image
-        }
+        let image = try request.image.flatMap { UUIDText.isOne($0) ? try context.images(for: call).find($0) : nil }
         return try context.start { change in
             let (volume, job) = try VolumeCreation(context: context, call: call, change: change).prepare(
                 request, image: image)

@@ -24,7 +24,8 @@ struct VolumeViews {
             "volume_type": JSONValue(try VolumeType.find(volume.typeID, in: rows)?.name),
             "volume_type_id": .string(volume.typeID), "snapshot_id": JSONValue(volume.snapshotID),
             "source_volid": JSONValue(volume.sourceVolid), "metadata": metadata.stored,
-            "bootable": .string("\(volume.bootable)"), "attachments": .array(attached.map(\.viewInVolume)),
+            "bootable": .string("\(volume.bootable)"),
+            "attachments": .array(attached.map { $0.viewInVolume(for: call) }),
         ]
         let constant: JSONValue = [
             "encrypted": false, "multiattach": false, "replication_status": nil, "consistencygroup_id": nil,

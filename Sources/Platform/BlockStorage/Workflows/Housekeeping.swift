@@ -47,6 +47,7 @@ struct Housekeeping: Sendable {
         let images = ImageClient(context.configuration.images, as: .service("cinder", in: "service"), requestID: "")
         for base in try context.read({ try ImageBase.all(in: $0) }) where try images.find(base.imageID) == nil {
             try context.write { change in
+                guard try !base.isUsedByServer(in: change.rows) else { return }
                 try base.delete(in: change.rows)
                 try change.discard(base.disk, isSnapshot: true)
             }

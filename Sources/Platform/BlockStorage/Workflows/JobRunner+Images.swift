@@ -5,7 +5,9 @@ import PlatformClients
 import PlatformKit
 import SQL
 
-/// An image that has been converted for one backend. Volumes are clones of it, and it goes when the image does.
+/// An image that has been converted for one backend. Volumes are clones of it.
+///
+/// It outlives the image while a server's own disk was made of it, so that the server can be rescued.
 struct ImageBase: Record {
     static let table = "image_base"
 
@@ -15,6 +17,13 @@ struct ImageBase: Record {
     let disk: Disk
     /// In bytes.
     let size: Int64
+
+    func isUsedByServer(in rows: SQLConnection) throws -> Bool {
+        let member = "\"image_id\": \(JSONValue.string(imageID).text)"
+        return try rows.row(
+            "SELECT 1 FROM volume WHERE project_id = ? AND replace(image_metadata, ?, '') <> image_metadata LIMIT 1",
+            [.text(VolumeClient.serverDiskProject), .text(member)]) != nil
+    }
 }
 
 extension JobRunner {
@@ -90,6 +99,7 @@ extension JobRunner {
             }
             length += Int64(buffer.readableBytes)
         }
+        guard length > 0 else { throw Fault.invalid("Image \(image) has no data.") }
         try download.resize(to: length)
         if let refusal = inspection.refusal(of: declared, in: "bare") { throw Fault.invalid(refusal) }
         guard let format = QemuImage.formats[declared], format != "raw" else { return download }

@@ -1,4 +1,5 @@
 import DiskImages
+import JSON
 import PlatformKit
 import SQL
 import VolumeBackups
@@ -65,6 +66,30 @@ extension JobRunner {
             volume.size = job.size
             try volume.settle(in: change.rows)
             try change.save(volume, event: "resize.end")
+        }
+    }
+
+    /// Sends Nova's `volume-extended` event, after the new size has been recorded.
+    func notifyServer() throws {
+        let attachments = try context.read { try Volume.find(job.resourceID, in: $0)?.attachments(in: $0) ?? [] }
+        // Any other attachment names a server that its user has chosen, which may be another project's.
+        guard let server = attachments.first(where: \.isManaged)?.instanceID else { return }
+        let event: JSONValue = [
+            "name": "volume-extended", "server_uuid": .string(server), "tag": .string(job.resourceID),
+        ]
+        do {
+            guard let compute = context.configuration.compute() else {
+                throw Fault(503, "The compute service is not running.")
+            }
+            _ = try compute.send(
+                "POST", ["v2.1", "os-server-external-events"], version: Microversion(2, 51), body: ["events": [event]],
+                as: .service("cinder", in: job.projectID), requestID: job.requestID)
+        } catch let fault as Fault where fault != .ending {
+            // The server has been deleted meanwhile.
+            if fault.status == 404 { return }
+            throw Fault(
+                fault.status, "The volume has its new size, but its server sees that only after a hard reboot.",
+                detail: fault.message)
         }
     }
 

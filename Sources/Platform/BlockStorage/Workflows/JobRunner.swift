@@ -8,7 +8,8 @@ import SQL
 import VirtualDisk
 import VolumeBackups
 
-/// Runs a job as a workflow of one step: work that is safe to repeat, then one transaction that records its result.
+/// Runs a job as a workflow step: work that is safe to repeat, then one transaction that records its result.
+/// An extension has a second step, which notifies the volume's server.
 struct JobRunner: Sendable {
     let context: Context
     let job: Job
@@ -21,7 +22,9 @@ struct JobRunner: Sendable {
 
     var workflow: Workflow {
         let step = Workflow.Step(job.kind.rawValue, act: { try run($0) }, undo: { _ in try undo() })
-        return Workflow(id: job.id, project: job.queue, input: job.stored, steps: [step]) { problem, attempt in
+        let notification = Workflow.Step("notify server", act: { _ in try waitingOutOutages(notifyServer) })
+        let steps = job.kind == .extend ? [step, notification] : [step]
+        return Workflow(id: job.id, project: job.queue, input: job.stored, steps: steps) { problem, attempt in
             try attempt.complete { try fail(problem, context.change(in: $0)) }
         }
     }
@@ -71,7 +74,7 @@ struct JobRunner: Sendable {
             reported = now
             try report(fraction)
         }
-        do {
+        try waitingOutOutages {
             try progress(0)
             // Wait for the right node before anything is done.
             for disk in [job.disk, job.snapshot, job.target] { _ = try disk.map(driver) }
@@ -81,7 +84,11 @@ struct JobRunner: Sendable {
                 try commit(change)
                 try release(change)
             }
-        } catch  where !Workflow.isInterruption(error) {
+        }
+    }
+
+    private func waitingOutOutages(_ body: () throws -> Void) throws {
+        do { try body() } catch  where !Workflow.isInterruption(error) {
             guard Outages.isOne(error), context.outages.tolerate(job: job.id, now: context.configuration.clock.seconds)
             else { throw Self.fault(error) }
             throw Workflow.Wait(for: Self.fault(error).message)
