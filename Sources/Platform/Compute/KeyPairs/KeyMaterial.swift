@@ -1,5 +1,4 @@
 import CCrypto
-import Encoding
 import PlatformKit
 
 /// Generates and checks keys with libcrypto.
@@ -19,14 +18,26 @@ enum KeyMaterial {
         else { throw failure }
         let privateKey = try pem { PEM_write_bio_PrivateKey_traditional($0, key, nil, nil, 0, nil, nil) }
         if kind == .x509 { return (try certificate(of: key, for: user), privateKey) }
-        let fields = [Array("ssh-rsa".utf8), try integer("e", of: key), try integer("n", of: key)]
-        let blob = fields.flatMap { field in withUnsafeBytes(of: UInt32(field.count).bigEndian) { Array($0) } + field }
-        return ("ssh-rsa \(String(decoding: ByteText.base64(blob), as: UTF8.self)) Generated-by-Nova", privateKey)
+        guard let publicKey = try sshKey(key) else { throw failure }
+        return ("\(publicKey.text) Generated-by-Nova", privateKey)
     }
 
-    /// MD5 of an SSH key or SHA-1 of a certificate, as clients expect them; `nil` if the text is neither.
-    static func fingerprint(of text: String, _ kind: KeyPair.Kind) -> String? {
-        guard kind == .x509 else { return sshBlob(text).map { hexDigest("MD5", of: $0, separator: ":") } }
+    /// The key in a SubjectPublicKeyInfo or, with `isPKCS1`, an RSAPublicKey. `nil` if SSH has no such key.
+    static func sshKey(der: [UInt8], isPKCS1: Bool) throws -> SSHKey? {
+        let key = der.withUnsafeBufferPointer { bytes in
+            var cursor = bytes.baseAddress
+            return isPKCS1
+                ? d2i_PublicKey(EVP_PKEY_RSA, nil, &cursor, bytes.count) : d2i_PUBKEY(nil, &cursor, bytes.count)
+        }
+        defer {
+            EVP_PKEY_free(key)
+            ERR_clear_error()
+        }
+        return try key.flatMap(sshKey)
+    }
+
+    /// The SHA-1 of a certificate, as clients expect it; `nil` if the text has none.
+    static func fingerprint(ofCertificate text: String) -> String? {
         let certificate = Array(text.utf8).withUnsafeBytes { bytes -> OpaquePointer? in
             guard !bytes.isEmpty, let input = BIO_new_mem_buf(bytes.baseAddress, Int32(bytes.count)) else { return nil }
             defer { BIO_free(input) }
@@ -43,22 +54,21 @@ enum KeyMaterial {
         return hexDigest("SHA1", of: Array(UnsafeBufferPointer(start: encoded, count: count)), separator: ":")
     }
 
-    /// The key in an OpenSSH line, if it has the fields that its type needs (RFC 4253 6.6).
-    private static func sshBlob(_ line: String) -> [UInt8]? {
-        let fieldCounts: [Substring: Int] = [
-            "ssh-rsa": 3, "ssh-dss": 5, "ssh-ed25519": 2, "ecdsa-sha2-nistp256": 3, "ecdsa-sha2-nistp384": 3,
-            "ecdsa-sha2-nistp521": 3, "sk-ssh-ed25519@openssh.com": 3, "sk-ecdsa-sha2-nistp256@openssh.com": 4,
-        ]
-        let words = line.split(whereSeparator: \.isWhitespace)
-        guard words.count >= 2, let blob = ByteText.bytes(base64: Array(words[1].utf8)) else { return nil }
-        var (rest, fields) = (blob[...], [ArraySlice<UInt8>]())
-        while !rest.isEmpty {
-            let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
-            guard rest.count >= 4 + length else { return nil }
-            fields.append(rest.dropFirst(4).prefix(length))
-            rest = rest.dropFirst(4 + length)
+    /// RFC 4253 6.6, RFC 5656 3.1 and RFC 8709 4.
+    private static func sshKey(_ key: OpaquePointer?) throws -> SSHKey? {
+        if EVP_PKEY_is_a(key, "RSA") == 1 {
+            return SSHKey(type: "ssh-rsa", fields: [try integer("e", of: key), try integer("n", of: key)])
         }
-        return fields.count == fieldCounts[words[0]] && fields[0].elementsEqual(words[0].utf8) ? blob : nil
+        var (point, count) = ([UInt8](repeating: 0, count: 256), 0)
+        let parameter = EVP_PKEY_is_a(key, "EC") == 1 ? "encoded-pub-key" : "pub"
+        guard EVP_PKEY_get_octet_string_param(key, parameter, &point, point.count, &count) == 1 else { return nil }
+        point.removeLast(point.count - count)
+        if EVP_PKEY_is_a(key, "ED25519") == 1 { return SSHKey(type: "ssh-ed25519", fields: [point]) }
+        var group = [CChar](repeating: 0, count: 64)
+        guard EVP_PKEY_get_group_name(key, &group, group.count, &count) == 1, point.first == 4 else { return nil }
+        let curves = ["prime256v1": "nistp256", "secp384r1": "nistp384", "secp521r1": "nistp521"]
+        let name = String(decoding: group.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return curves[name].map { SSHKey(type: "ecdsa-sha2-\($0)", fields: [Array($0.utf8), point]) }
     }
 
     /// A parameter of a key as SSH writes integers: big-endian, with a sign bit.

@@ -89,11 +89,15 @@ struct KeyPairHandlers: Sendable {
             throw Fault.invalid("Keypair data is invalid: Keypair name contains unsafe characters")
         }
         let (user, kind) = (try owner(call, request.userID), request.type ?? .ssh)
-        let generated = try request.publicKey == nil ? KeyMaterial.generate(kind, for: user) : nil
-        let publicKey = try Validation.length(request.publicKey, "public_key", max: 16384) ?? generated?.publicKey ?? ""
-        guard let fingerprint = KeyMaterial.fingerprint(of: publicKey, kind) else {
-            throw Fault.invalid("Keypair data is invalid: failed to generate fingerprint")
+        let text: String
+        let privateKey: String?
+        if let pasted = try Validation.length(request.publicKey, "public_key", max: 16384) {
+            (text, privateKey) = (pasted, nil)
+        } else {
+            let generated = try KeyMaterial.generate(kind, for: user)
+            (text, privateKey) = (generated.publicKey, generated.privateKey)
         }
+        let imported = try ImportedKey(text, kind)
         return try context.write { change in
             guard try KeyPair.find(named: request.name, of: user, in: change.rows) == nil else {
                 throw Fault.conflict("Key pair '\(request.name)' already exists.")
@@ -102,10 +106,10 @@ struct KeyPairHandlers: Sendable {
             try Usage.require("key_pairs", total: used + 1, in: call.caller?.project?.id ?? "", change.rows)
             let key = KeyPair(
                 id: UUIDText.make(), number: try change.nextNumber(of: KeyPair.table), userID: user, name: request.name,
-                kind: kind, publicKey: publicKey, fingerprint: fingerprint, createdAt: change.now)
+                kind: kind, publicKey: imported.text, fingerprint: imported.fingerprint, createdAt: change.now)
             try key.insert(in: change.rows)
             var view = key.view(call) + ["user_id": user.stored]
-            if let generated { view = view + ["private_key": generated.privateKey.stored] }
+            if let privateKey { view = view + ["private_key": privateKey.stored] }
             return Reply(call.minor >= 2 ? 201 : 200, ["keypair": view])
         }
     }
