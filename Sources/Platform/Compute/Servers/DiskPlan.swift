@@ -5,19 +5,14 @@ import PlatformKit
 /// Turns an image, a flavor and block device mappings into a server's disks. Looks everything up as the caller.
 struct DiskPlan {
     static let rootDevice = "/dev/vda"
+    static let maxDisks = devices.count + 1
+    /// In GiB: the most that an image can ask for where no flavor gives the size, since no quota counts local disks.
+    private static let unsizedDiskLimit = 20
     private static let cdromDevice = "/dev/sdz"
     private static let devices = "bcdefghijklmnopqrstuvwxy".map { "/dev/vd\($0)" }
 
-    private struct Mapping: Decodable {
-        enum Source: String, Decodable { case volume, image, snapshot, blank }
-        enum Destination: String, Decodable { case volume, local }
-
-        let sourceType: Source?
-        let destinationType: Destination?
-        let uuid, volumeID, snapshotID, imageID, deviceName, deviceType, diskBus, guestFormat, volumeType, tag: String?
-        let bootIndex, volumeSize: Int?
-        let deleteOnTermination, noDevice: Bool?
-    }
+    /// A mapping, and the image that it comes from unless the request has it.
+    private typealias Entry = (mapping: BlockDeviceMapping, origin: ImageClient.Image?)
 
     let context: Context
     let call: Call
@@ -25,7 +20,7 @@ struct DiskPlan {
     /// The first device that no disk has.
     static func freeDevice(among disks: some Sequence<ServerDisk>) throws -> String {
         guard let device = devices.first(where: { name in !disks.contains { $0.device == name } }) else {
-            throw Fault(403, "A server can have at most \(devices.count + 1) disks.")
+            throw Fault(403, "A server can have at most \(maxDisks) disks.")
         }
         return device
     }
@@ -34,34 +29,31 @@ struct DiskPlan {
         guard mappings ?? [] == [] || legacy ?? [] == [] else {
             throw Fault.invalid("Using different block_device_mapping syntaxes is not allowed in the same request.")
         }
-        var mappings = try decode(mappings ?? [] == [] ? legacy : mappings)
-        let local = mappings.filter { $0.sourceType == .image && $0.destinationType != .volume }
-        guard local.allSatisfy({ $0.bootIndex == 0 && ($0.uuid ?? $0.imageID) == reference }), local.count <= 1 else {
+        let requested = try BlockDeviceMapping.list(mappings ?? [] == [] ? legacy : mappings, call)
+        let local = requested.filter { $0.isLocalImage && $0.noDevice != true }
+        guard local.allSatisfy({ $0.bootIndex == 0 && $0.sourceID == reference }), local.count <= 1 else {
             throw Fault.invalid("Mapping image to local is not supported.")
         }
-        mappings.removeAll { $0.sourceType == .image && $0.destinationType != .volume }
         let image = try reference.map(find(image:))
-        if !mappings.contains(where: isRoot), let stored = image?.fields["block_device_mapping"] {
-            // The snapshot of a server that boots from a volume.
-            mappings = try decode(try? JSONValue(parsing: Array(stored.utf8))) + mappings
+        let entries = try merge(requested.filter { !$0.isLocalImage }, with: image)
+        let roots = entries.filter(\.mapping.isRoot)
+        // A root disk that the image itself names takes the place of the local one.
+        guard roots.count <= 1, local.isEmpty || roots.allSatisfy({ $0.origin != nil }) else {
+            throw BlockDeviceMapping.invalid("More than one device has the boot index 0.")
         }
-        guard mappings.count(where: isRoot) + (mappings.contains(where: isRoot) ? local.count : 0) <= 1 else {
-            throw Fault.invalid("Block Device Mapping is Invalid: More than one device has the boot index 0.")
-        }
-        if let root = mappings.first(where: isRoot) {
+        if let root = roots.first {
             var (disk, properties) = try self.disk(for: root, server)
-            guard !disk.isLocal else {
-                throw Fault.invalid("Block Device Mapping is Invalid: A blank disk cannot boot.")
-            }
+            guard !disk.isLocal else { throw BlockDeviceMapping.invalid("A blank disk cannot boot.") }
             (disk.role, disk.device, disk.bootIndex) = (disk.role == .cdrom ? .cdrom : .root, Self.rootDevice, 0)
             server.image = try bootImage(properties, server.flavor)
             server.disks = StoredList([disk])
         } else {
             guard let image else { throw Fault.invalid("Missing imageRef attribute") }
             (server.imageID, server.image) = (image.id, try bootImage(image.fields, server.flavor))
-            server.disks = StoredList(try Self.bootDisks(image, server.flavor))
+            server.disks = StoredList(try bootDisks(image, for: server))
         }
-        var others = try mappings.filter { !isRoot($0) }.map { try disk(for: $0, server).0 }
+        try BlockDeviceMapping.applyBuses(of: local + entries.map(\.mapping), to: &server.image)
+        var others = try entries.filter { !$0.mapping.isRoot }.map { try disk(for: $0, server).0 }
         guard others.filter({ $0.role == .ephemeral }).map(\.size).reduce(0, +) <= server.flavor.ephemeral else {
             throw Fault.invalid("Ephemeral disks requested are larger than the flavor allows.")
         }
@@ -71,7 +63,7 @@ struct DiskPlan {
         others = Self.scratchDisks(server.flavor).filter { disk in !others.contains { $0.role == disk.role } } + others
         for var disk in others {
             guard !server.disks.contains(where: { $0.volumeID == disk.volumeID }) else {
-                throw Fault.invalid("Block Device Mapping is Invalid: A volume is named twice.")
+                throw BlockDeviceMapping.invalid("A volume is named twice.")
             }
             disk.device = try Self.freeDevice(among: server.disks)
             server.disks.append(disk)
@@ -87,13 +79,25 @@ struct DiskPlan {
         return image
     }
 
+    /// Throws if the image has no bytes, so that a disk made of it would hold only zeros.
+    static func requireData(in image: ImageClient.Image) throws {
+        guard image.isEmpty else { return }
+        guard image.bootSnapshotID != nil else { throw Fault.invalid("Image \(image.id) has no data.") }
+        throw Fault.invalid(
+            "Image \(image.id) has no data of its own: it is the snapshot of a volume-backed server. "
+                + "Create a new server or a volume from it.")
+    }
+
     /// Checks an image's fields, or a volume's copy of them, against a flavor.
     func bootImage(_ fields: [String: String], _ flavor: Flavor) throws -> BootImage {
         guard Int(fields["min_ram"] ?? "") ?? 0 <= flavor.ram else {
             throw Fault.invalid("Flavor's memory is too small for requested image.")
         }
-        let files = try ["kernel_id", "ramdisk_id"].map { key in
-            try fields[key].nonEmpty.flatMap { $0 == "nokernel" ? nil : try find(image: $0).id }
+        let files = try ["kernel_id", "ramdisk_id"].map { key -> String? in
+            guard let id = fields[key].nonEmpty, id != "nokernel" else { return nil }
+            let file = try find(image: id)
+            try Self.requireData(in: file)
+            return file.id
         }
         let properties = fields.filter { key, _ in
             key == "min_ram" || !ImageClient.managedFields.contains(key) && !key.hasPrefix("os_glance")
@@ -107,18 +111,30 @@ struct DiskPlan {
         return max(1, image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum())
     }
 
+    /// A server can always have another disk as large as its root disk.
+    static func maxUnsizedDisk(of server: Server) -> Int { max(server.rootDisk?.size ?? 0, unsizedDiskLimit) }
+
     /// A root disk with the image. An ISO image is a CD beside an empty root disk instead.
-    static func bootDisks(_ image: ImageClient.Image, _ flavor: Flavor) throws -> [ServerDisk] {
-        var root = ServerDisk(role: .root, source: .image, sourceID: image.id, size: size(of: image))
+    func bootDisks(_ image: ImageClient.Image, for server: Server) throws -> [ServerDisk] {
+        try Self.requireData(in: image)
+        let flavor = server.flavor
+        var root = ServerDisk(role: .root, source: .image, sourceID: image.id, size: Self.size(of: image))
+        let maxSize = Self.maxUnsizedDisk(of: server)
+        guard flavor.disk > 0 || root.size <= maxSize || call.isAdmin else {
+            throw Fault(
+                403,
+                "The image needs \(root.size) GiB, and a flavor with zero disk gives at most \(maxSize) GiB. "
+                    + "Boot from a volume, or use a flavor with a disk.")
+        }
         guard flavor.disk == 0 || flavor.disk >= root.size else {
             throw Fault.invalid("Flavor's disk is too small for requested image.")
         }
         var cdrom = root
-        (root.size, root.device, root.bootIndex) = (max(root.size, flavor.disk), rootDevice, 0)
+        (root.size, root.device, root.bootIndex) = (max(root.size, flavor.disk), Self.rootDevice, 0)
         guard image.diskFormat == "iso" else { return [root] }
         (root.source, root.sourceID, root.bootIndex) = (.blank, nil, 1)
         (cdrom.volumeID, cdrom.attachmentID) = (UUIDText.make(), UUIDText.make())
-        (cdrom.role, cdrom.device, cdrom.bootIndex) = (.cdrom, cdromDevice, 0)
+        (cdrom.role, cdrom.device, cdrom.bootIndex) = (.cdrom, Self.cdromDevice, 0)
         return [root, cdrom]
     }
 
@@ -142,79 +158,104 @@ struct DiskPlan {
         return volume
     }
 
-    private func isRoot(_ mapping: Mapping) -> Bool {
-        mapping.bootIndex == 0 || mapping.sourceType == nil && ["vda", Self.rootDevice].contains(mapping.deviceName)
-    }
-
-    private func decode(_ list: JSONValue?) throws -> [Mapping] {
-        guard let items = (list ?? []).array, items.count <= Self.devices.count + 1 else {
-            throw Fault.invalid("block_device_mapping_v2", "It must be a list of at most \(Self.devices.count + 1).")
+    /// Adds the mappings of the image that the server boots from. As in Nova, the request replaces or removes one of
+    /// them by naming its device.
+    private func merge(_ requested: [BlockDeviceMapping], with image: ImageClient.Image?) throws -> [Entry] {
+        let own = requested.filter { $0.noDevice != true }
+        let root = own.first(where: \.isRoot)
+        var origin = image
+        if let root {
+            let source = try root.source == .image ? root.sourceID.map(find(image:)) : nil
+            origin = source?.bootSnapshotID == nil ? nil : source
         }
-        let members: Call.Members = ["tag": 32...latest, "volume_type": 67...latest]
-        let mappings: [Mapping] = try items.map { item in
-            let given = item.members.map { JSONValue.object($0.filter { $0.value != "" && $0.value != .null }) }
-            return try call.request(given ?? item, named: "block_device_mapping_v2", members)
+        let devices = Set(requested.compactMap(\.device))
+        let inherited = try (origin.map { try BlockDeviceMapping.list(of: $0, call) } ?? []).filter { mapping in
+            let isReplaced = mapping.isRoot && root != nil || mapping.device.map(devices.contains) == true
+            return !isReplaced && mapping.noDevice != true
         }
-        return mappings.filter { $0.noDevice != true }
+        return inherited.map { ($0, origin) } + own.map { ($0, nil) }
     }
 
     /// The disk, and the fields of the image that it holds.
-    private func disk(for mapping: Mapping, _ server: Server) throws -> (ServerDisk, [String: String]) {
-        func invalid(_ reason: String) -> Fault { .invalid("Block Device Mapping is Invalid: \(reason)") }
-        let implied: Mapping.Source? = mapping.snapshotID != nil ? .snapshot : mapping.volumeID != nil ? .volume : nil
-        guard let source = mapping.sourceType ?? implied else { throw invalid("It has no source_type.") }
-        let isCDROM = mapping.deviceType == "cdrom"
-        guard isCDROM || mapping.deviceType ?? "disk" == "disk" && mapping.diskBus ?? "virtio" == "virtio" else {
-            throw invalid("A device is a cdrom or a disk. The image property hw_disk_bus chooses the bus.")
+    private func disk(for entry: Entry, _ server: Server) throws -> (ServerDisk, [String: String]) {
+        let (mapping, invalid) = (entry.mapping, BlockDeviceMapping.invalid)
+        guard let source = mapping.source else { throw invalid("It has no source_type.") }
+        guard mapping.isCDROM || mapping.deviceType ?? "disk" == "disk" else {
+            throw invalid("The device_type must be disk or cdrom.")
         }
-        let id = mapping.uuid ?? mapping.snapshotID ?? mapping.volumeID ?? mapping.imageID ?? ""
-        let volumes = try context.volumes(as: call.user, call.id)
+        guard source != .blank || mapping.destinationType == .volume else {
+            return (try Self.scratchDisk(for: mapping, server.flavor), [:])
+        }
+        if let type = mapping.volumeType,
+            try source == .volume || !context.volumes(as: call.user, call.id).hasType(type)
+        {
+            throw invalid("The volume type \(type.prefix(100)) cannot be used.")
+        }
         var disk = ServerDisk(
-            role: isCDROM ? .cdrom : .data, source: .blank, sourceID: source == .blank ? nil : id.lowercased(),
-            volumeType: mapping.volumeType, isLocal: false, deletesWithServer: mapping.deleteOnTermination ?? false,
+            role: mapping.isCDROM ? .cdrom : .data, source: .blank, volumeType: mapping.volumeType, isLocal: false,
+            deletesWithServer: mapping.deleteOnTermination ?? false,
             bootIndex: mapping.bootIndex.flatMap { (1..<100).contains($0) ? $0 : nil },
             tag: try Validation.tag(mapping.tag))
-        var (holder, least): (JSONValue?, Int) = (.none, 1)
+        func sourceID() throws -> String {
+            guard let id = mapping.sourceID else { throw invalid("It has no uuid.") }
+            return id
+        }
         var fields: [String: String] = [:]
         switch source {
         case .volume:
-            holder = try find(volume: id, for: server, missing: 400)
-            guard !isRoot(mapping) || holder?.field("bootable") == "true" else {
-                throw invalid("\(id) is not bootable.")
-            }
-            (disk.source, disk.volumeID, disk.sourceID) = (.existing, id, nil)
-            disk.isReadOnly = holder?["metadata"]?.field("readonly") == "True"
-        case .snapshot:
-            guard let snapshot = try volumes.find(.snapshot, id), snapshot.field("status") == "available" else {
-                throw invalid("There is no available snapshot \(id.prefix(100)).")
-            }
-            (disk.source, least) = (.snapshot, snapshot["size"]?.integer ?? 1)
-            holder = try volumes.find(.volume, snapshot.field("volume_id"))
+            let id = try sourceID()
+            let volume = try find(volume: id, for: server, missing: 400)
+            guard !mapping.isRoot || volume.field("bootable") == "true" else { throw invalid("\(id) is not bootable.") }
+            (disk.source, disk.volumeID) = (.existing, id)
+            disk.isReadOnly = volume["metadata"]?.field("readonly") == "True"
+            return (disk, Self.imageFields(of: volume))
+        case .snapshot: fields = try use(snapshot: sourceID(), namedBy: entry.origin, for: &disk)
         case .image:
-            let image = try find(image: id)
-            (disk.source, least, fields) = (.image, Self.size(of: image), image.fields)
-        case .blank where mapping.destinationType != .volume:
-            let isSwap = mapping.guestFormat == "swap"
-            let size = mapping.volumeSize ?? (isSwap ? server.flavor.swap : server.flavor.ephemeral)
-            try Validation.number(
-                size, "volume_size", min: 1, max: max(1, isSwap ? server.flavor.swap : Validation.maxInteger))
-            return (
-                ServerDisk(
-                    role: isSwap ? .swap : .ephemeral, source: .blank, size: isSwap ? (size + 1023) / 1024 : size,
-                    tag: disk.tag), [:]
-            )
+            let image = try find(image: sourceID())
+            if let snapshot = image.bootSnapshotID {
+                fields = try use(snapshot: snapshot, namedBy: image, for: &disk)
+            } else {
+                try Self.requireData(in: image)
+                (disk.source, disk.sourceID, disk.size) = (.image, image.id, Self.size(of: image))
+                fields = image.fields
+            }
         case .blank: break
         }
-        guard mapping.volumeSize != nil || [.volume, .snapshot].contains(source) else {
-            throw invalid("It has no volume_size.")
-        }
-        if source != .volume {
-            disk.size = try Validation.number(mapping.volumeSize ?? least, "volume_size", min: least)
-        }
-        if let type = mapping.volumeType, try source == .volume || !volumes.hasType(type) {
-            throw invalid("The volume type \(type.prefix(100)) cannot be used.")
-        }
-        for member in holder?["volume_image_metadata"]?.members ?? [] { fields[member.name] = member.value.string }
+        guard mapping.volumeSize != nil || disk.source == .snapshot else { throw invalid("It has no volume_size.") }
+        disk.size = try Validation.number(mapping.volumeSize ?? disk.size, "volume_size", min: max(1, disk.size))
         return (disk, fields)
+    }
+
+    /// Makes the disk a copy of a snapshot, and returns its image fields. Those of the image that names it prevail.
+    private func use(snapshot id: String, namedBy image: ImageClient.Image?, for disk: inout ServerDisk) throws
+        -> [String: String]
+    {
+        let volumes = try context.volumes(as: call.user, call.id)
+        guard let snapshot = try volumes.find(.snapshot, id), snapshot.field("status") == "available" else {
+            let origin = image.map { ", which image \($0.id) needs" } ?? ""
+            throw BlockDeviceMapping.invalid("The project has no available snapshot \(id.prefix(100))\(origin).")
+        }
+        (disk.source, disk.sourceID, disk.size) = (.snapshot, snapshot.field("id"), snapshot["size"]?.integer ?? 1)
+        let fields = Self.imageFields(of: try volumes.find(.volume, snapshot.field("volume_id")))
+        return fields.merging(image?.fields ?? [:]) { $1 }
+    }
+
+    private static func imageFields(of volume: JSONValue?) -> [String: String] {
+        var fields: [String: String] = [:]
+        for member in volume?["volume_image_metadata"]?.members ?? [] { fields[member.name] = member.value.string }
+        return fields
+    }
+
+    /// An ephemeral or swap disk.
+    private static func scratchDisk(for mapping: BlockDeviceMapping, _ flavor: Flavor) throws -> ServerDisk {
+        let isSwap = mapping.guestFormat == "swap"
+        guard isSwap || mapping.guestFormat == nil else {
+            throw BlockDeviceMapping.invalid("Ephemeral disks are not formatted. Leave guest_format out.")
+        }
+        let size = mapping.volumeSize ?? (isSwap ? flavor.swap : flavor.ephemeral)
+        try Validation.number(size, "volume_size", min: 1, max: max(1, isSwap ? flavor.swap : Validation.maxInteger))
+        return ServerDisk(
+            role: isSwap ? .swap : .ephemeral, source: .blank, size: isSwap ? (size + 1023) / 1024 : size,
+            tag: try Validation.tag(mapping.tag))
     }
 }

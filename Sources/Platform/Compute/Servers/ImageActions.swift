@@ -5,9 +5,6 @@ import SQL
 
 /// The actions that boot a server from another image, or make an image of it.
 struct ImageActions: Sendable {
-    /// In GiB, unless the root disk is larger. No quota counts a rescue disk.
-    private static let maxRescueSize = 20
-
     let context: Context
 
     var all: [Action] {
@@ -49,7 +46,7 @@ struct ImageActions: Sendable {
             let blank = old.filter { [.ephemeral, .swap].contains($0.role) }.map {
                 ServerDisk(role: $0.role, source: .blank, size: $0.size, device: $0.device, tag: $0.tag)
             }
-            job.stage(try DiskPlan.bootDisks(image, server.flavor) + blank, replacing: Array(old), in: &server)
+            job.stage(try plan.bootDisks(image, for: server) + blank, replacing: Array(old), in: &server)
             (job.previousImageID, job.previousImage) = (server.imageID, server.image)
             (server.imageID, server.image, server.postedPassword, server.rescueImage) = (image.id, boot, nil, nil)
             return job
@@ -62,27 +59,40 @@ struct ImageActions: Sendable {
     private func rescue(_ call: Call) throws -> Reply {
         struct Request: Decodable { let adminPass, rescueImageRef: String? }
         let request: Request = try call.request("rescue")
-        let (plan, known) = (DiskPlan(context: context, call: call), try context.server(call))
+        let known = try context.server(call)
         try known.require([.active, .stopped, .error], to: "rescue", call)
-        guard let own = known.imageID else { throw Fault.invalid("Cannot rescue a volume-backed instance") }
-        let image = try plan.find(image: request.rescueImageRef ?? own)
-        let maxSize = max(known.rootDisk?.size ?? 0, Self.maxRescueSize)
-        guard DiskPlan.size(of: image) <= maxSize else {
-            throw Fault.invalid("A rescue image can need at most \(maxSize) GiB.")
-        }
-        let (boot, password) = (
-            try plan.bootImage(image.fields, known.flavor), try Validation.password(request.adminPass)
-        )
+        let rescue = try rescueDisk(named: request.rescueImageRef.nonEmpty, for: known, call)
+        let password = try Validation.password(request.adminPass)
         try context.start(call) { server, _ in
             try server.require([.active, .stopped, .error], to: "rescue", call)
             var job = Job(.rescue, for: server, call)
-            var disk = ServerDisk(role: .rescue, source: .image, sourceID: image.id, size: DiskPlan.size(of: image))
+            var disk = rescue.disk
             disk.device = try DiskPlan.freeDevice(among: server.disks)
             job.stage([disk], replacing: server.disks.filter { $0.role == .rescue }, in: &server)
-            (server.rescueImage, server.adminPass) = (boot, server.hasConfigDrive ? password : nil)
+            (server.rescueImage, server.adminPass) = (rescue.image, server.hasConfigDrive ? password : nil)
             return job
         }
         return Reply(200, ["adminPass": password.stored])
+    }
+
+    /// The disk with the named image, or else with the server's own.
+    private func rescueDisk(named reference: String?, for server: Server, _ call: Call) throws -> (
+        disk: ServerDisk, image: BootImage
+    ) {
+        guard let own = server.imageID else { throw Fault.invalid("Cannot rescue a volume-backed instance") }
+        var disk = ServerDisk(role: .rescue, source: .image, sourceID: own)
+        if reference == nil, try context.images(as: call.user, call.id).find(own) == nil {
+            // Block storage keeps a deleted image for as long as a server has a disk that was made of it.
+            disk.size = server.disks.filter { $0.isLocal && [.root, .cdrom].contains($0.role) }.map(\.size).max() ?? 1
+            return (disk, server.image)
+        }
+        let plan = DiskPlan(context: context, call: call)
+        let image = try plan.find(image: reference ?? own)
+        try DiskPlan.requireData(in: image)
+        (disk.sourceID, disk.size) = (image.id, DiskPlan.size(of: image))
+        let maxSize = DiskPlan.maxUnsizedDisk(of: server)
+        guard disk.size <= maxSize else { throw Fault.invalid("A rescue image can need at most \(maxSize) GiB.") }
+        return (disk, try plan.bootImage(image.fields, server.flavor))
     }
 
     private func createImage(_ call: Call) throws -> Reply {
@@ -135,13 +145,16 @@ struct ImageActions: Sendable {
             (properties["bdm_v2"], properties["root_device_name"]) = ("True", DiskPlan.rootDevice)
         }
         let images = try context.images(as: call.user, call.id)
+        // The image belongs to whoever asks for it. As in Nova, the server's owner can use an administrator's.
+        let isShared = try call.projectID != known.projectID
         let image = try images.create(
             name: Validation.name(name), diskFormat: known.imageID == nil ? "raw" : JobRunner.snapshotFormat,
-            containerFormat: "bare", visibility: "private", isProtected: false,
+            containerFormat: "bare", visibility: isShared ? "shared" : "private", isProtected: false,
             properties: properties.filter { !ImageClient.managedFields.contains($0.key) },
             minDisk: known.rootDisk?.size ?? 0, minRAM: Int(known.image.properties["min_ram"] ?? "") ?? 0)
         (job.imageID, job.rotation) = (image.id, rotation)
         do {
+            if isShared { try images.share(image.id, with: known.projectID) }
             try context.start(call) { server, _ in
                 try server.require(states, to: kind.names.action, call)
                 if let root = server.rootDisk, root.isLocal {
@@ -159,15 +172,14 @@ struct ImageActions: Sendable {
         return Reply(202, headers: [("Location", "\(call.origin)/image/v2/images/\(image.id)")])
     }
 
-    private static let uninherited: Set = [
-        "image_id", "image_name", "backup_type", "backup_time", "block_device_mapping", "bdm_v2", "root_device_name",
-    ]
+    private static let uninherited = ImageClient.originProperties.union(["backup_type", "backup_time"])
 
     private func mapping(_ disk: ServerDisk, _ job: Job) -> JSONValue {
         [
             "source_type": "snapshot", "destination_type": "volume", "snapshot_id": job.snapshots[disk.volumeID].stored,
             "boot_index": disk.bootIndex.stored, "delete_on_termination": disk.deletesWithServer.stored,
             "device_name": disk.device.stored, "device_type": .string(disk.role == .cdrom ? "cdrom" : "disk"),
+            "tag": disk.tag.stored,
         ]
     }
 }
