@@ -15,6 +15,7 @@ import swiftclient.shell
 from client import ClientTestCase
 from mode import IS_FULL
 from ringfort import call, ringfort
+from test_join import eventually
 from test_reaper import add_user
 
 ODD_NAMES = [
@@ -246,6 +247,13 @@ class OptionTests(ClientTestCase):
         self.assertRegex(self.swift("list", self.name, "--long").stdout, r"(?m)^ *2000 20\d\d-\S+ \S+ +x/y in/b$")
         rows = json.loads(self.swift("list", self.name, "--json", "-H", "X-Newest: true").stdout)
         self.assertEqual([row["bytes"] for row in rows], [1, 2000, 3000, 4])
+
+        def is_counted():
+            (row,) = json.loads(self.client("GET", f"?format=json&prefix={self.name}").body)
+            return (row["count"], row["bytes"]) == (4, 5005)
+
+        # A container reports its counts to its account a moment after a write.
+        eventually(is_counted, "the account has the container's counts")
         account = self.swift("list", "--long", "--prefix", self.name).stdout
         self.assertRegex(account, rf"(?m)^ +4 +5005 20\d\d-\S+ \S+ Policy-0 +{self.name}$")
 

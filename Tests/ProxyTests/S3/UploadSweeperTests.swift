@@ -54,8 +54,6 @@ struct UploadSweeperTests {
             if await parts(cluster) != [] { break }
             try await Task.sleep(for: .milliseconds(10))
         }
-        // On a majority of the replicas, whichever are asked.
-        _ = await cluster.commits {}
         try await cluster.sweepUploads()
         #expect(await parts(cluster)?.count == 1)
         try await cluster.sweepUploads(after: Self.twoDays)
@@ -72,13 +70,7 @@ struct UploadSweeperTests {
         try await cluster.sweepUploads(after: Self.twoDays)
         #expect(await parts(cluster)?.count == 1)
         #expect(await cluster.put("o", [2]).isStored)
-        // The last replica may still be at that write, or at the sweep's deletion.
-        for _ in 0..<500 {
-            try await cluster.sweepUploads()
-            if await cluster.list() == ["o"] { break }
-            try await Task.sleep(for: .milliseconds(10))
-        }
-        _ = await cluster.commits {}
+        try await cluster.sweepUploads()
         #expect(await cluster.list() == ["o"])
         try await cluster.stop()
     }
