@@ -80,13 +80,13 @@ def carols_token(store):
     return store.token("carol", "carols-password", {"project": {"name": "garden", "domain": {"id": "default"}}})
 
 
-def make_small_rings(data):
+def make_small_rings(data, devices=2):
     """The default rings would be half of the fixture."""
     data.mkdir()
     for name in ("account", "container", "object"):
         builder = data / f"{name}.builder"
-        ringfort("ring", "create", builder, "--part-power", 6, "--replicas", 2, "--min-part-hours", 1)
-        for zone in (1, 2):
+        ringfort("ring", "create", builder, "--part-power", 6, "--replicas", devices, "--min-part-hours", 1)
+        for zone in range(1, devices + 1):
             place = ["--zone", zone, "--ip", "127.0.0.1", "--port", 6200, "--device", f"d{zone}", "--weight", 100]
             ringfort("ring", "add", builder, *place)
         ringfort("ring", "rebalance", builder)
