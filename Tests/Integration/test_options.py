@@ -39,7 +39,7 @@ class EnvironmentTests(unittest.TestCase):
     def setUpClass(cls):
         cls.scratch = scratch_directory(cls.addClassCleanup)
         cls.data, cls.port, cls.cloud_port = cls.scratch / "my data", free_port(), free_port()
-        (cls.scratch / "password").write_text(PASSWORD + "\n")
+        (cls.scratch / "password").write_bytes(f"\ufeff{PASSWORD}\r\n".encode())
         cls.disks = [str(cls.scratch / name) for name in ("a", "b")]
         cls.store = start_from_environment(
             cls.addClassCleanup,
@@ -52,7 +52,7 @@ class EnvironmentTests(unittest.TestCase):
             NAME="first",
             DEVICE=", ".join(cls.disks),
             REPLICAS=2,
-            ZONE=7,
+            ZONE="7\r",
             REGION=3,
             ENCRYPT="Yes",
             TLS="false",
@@ -126,6 +126,7 @@ class StartTests(unittest.TestCase):
         data = self.scratch / "data"
         for variables, message in [
             ({"RINGFORT_PORT": "http"}, "RINGFORT_PORT"),
+            ({"\ufeffRINGFORT_PORT": "8080"}, "byte order mark"),
             ({"RINGFORT_ENCRYPT": "perhaps"}, "true or false"),
             ({"RINGFORT_ADMIN_PASSWORD_FILE": self.scratch / "none"}, "does not exist"),
             ({"RINGFORT_NAME": "a", "RINGFORT_NAME_FILE": "b"}, "not both"),

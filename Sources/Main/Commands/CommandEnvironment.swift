@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import Daemon
 import Glibc
@@ -36,6 +37,11 @@ struct CommandEnvironment {
     /// An option on the command line overrides its variable.
     init(arguments given: [String]) throws {
         arguments = given
+        if let entry = Self.all.first(where: { $0.unicodeScalars.starts(with: "\u{FEFF}\(Self.prefix)".unicodeScalars) }
+        ) {
+            let name = String(entry.unicodeScalars.dropFirst().prefix { $0 != "=" })
+            throw CommandError("a byte order mark stands before \(name); save its file as UTF-8 without one")
+        }
         guard let command = Self.commands.first(where: { $0.configuration.commandName == given.first }),
             !Self.variables.isEmpty, !given.contains("--help"), !given.contains("-h")
         else { return }
@@ -60,18 +66,22 @@ struct CommandEnvironment {
     /// Returns a variable's value, or the content of the file in `NAME_FILE`. An empty variable counts as unset.
     static func value(of variable: String) throws -> String? {
         func read(_ name: String) -> String? {
-            getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+            guard var value = getenv(name).map({ String(cString: $0) }) else { return nil }
+            // A file of variables with CRLF line ends leaves a CR in each value when a shell reads it.
+            if value.last == "\r" { value.removeLast() }
+            return value.isEmpty ? nil : value
         }
         guard let path = read(variable + "_FILE") else { return read(variable) }
         guard read(variable) == nil else { throw CommandError("set either \(variable) or \(variable)_FILE, not both") }
         do { return try contents(ofFile: path) } catch { throw CommandError("\(variable)_FILE: \(error)") }
     }
 
-    /// Reads a one-line file, such as a secret, without its final line break.
+    /// Reads a one-line file, such as a secret, without a byte order mark or its final line break.
     static func contents(ofFile path: String) throws -> String {
-        guard var bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: maxFileSize) }) else {
+        guard let saved = try FileOwner.asCaller({ try AtomicFile.read(path, limit: maxFileSize) }) else {
             throw CommandError("\(path) does not exist")
         }
+        var bytes = SavedText.utf8(saved)
         while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
         guard !bytes.isEmpty, let text = String(validating: bytes, as: UTF8.self) else {
             throw CommandError("\(path) is empty or is not UTF-8 text")
