@@ -33,15 +33,11 @@ demo: release
 test:
 	@scripts/test
 
-# The same with new seeds, long rounds, limits on elapsed time and torture; then the slow checks and other projects' test suites.
-SLOW_CHECKS := simulate planted races upgrade conformance conformance-s3 conformance-sync conformance-volumes conformance-access
-SLOW_CHECKS += conformance-networks conformance-compute
-SLOW_CHECKS += conformance-orchestration conformance-metering
-SLOW_CHECKS += conformance-databases
-SLOW_CHECKS += test-dashboard
-SLOW_CHECKS += layers
+# The same with new seeds, long rounds and limits on elapsed time; then the slow checks and other projects' test suites.
+# It takes hours. `make test-all PARTS="cloud guests"` runs some of the parts that Documentation/testing.md lists.
+PARTS ?=
 test-all:
-	@RINGFORT_TEST_ALL=1 SIMULATE_SECONDS=300 scripts/test $(SLOW_CHECKS)
+	@scripts/test-all $(PARTS)
 
 release:
 	scripts/install-dependencies build
@@ -75,10 +71,12 @@ unit: build-tests
 TESTING := $(FAST) --disable-xctest -Xswiftc -use-ld=lld $(CHECKS)
 ifdef RINGFORT_TEST_ALL
 # The long form runs the unit tests in a debug build, which has assertions, and the integration tests on the release build.
-build-tests: release-programs
+build-tests:
 	scripts/install-dependencies test
 	swift build --scratch-path .build/tests $(TESTING) --build-tests
+INTEGRATION_BUILD := release-programs
 else
+INTEGRATION_BUILD := build-tests
 # One partly optimized build for all tests (see the end of Package.swift). SwiftPM would compile AMQP last, and Proxy, the
 # slowest target, would wait for it and then keep only one core busy. The packages take the licenses from .build/checkouts.
 CHECK_BUILD := RINGFORT_TEST_BUILD=1 swift build -c release --scratch-path .build/check $(TESTING)
@@ -94,7 +92,8 @@ endif
 
 # Real processes, real clients: uploads, hostile bytes, SIGKILL. `make integration TESTS=test_durability` runs one file.
 TESTS ?=
-integration: build-tests
+integration: $(INTEGRATION_BUILD)
+	scripts/install-dependencies test
 	.venv/bin/python Tests/Integration/run.py $(TESTS)
 
 # 200 clients race for one key through two proxies while a storage server is killed: 1,000 rounds of each condition, in some ten minutes.

@@ -32,6 +32,23 @@ LONG = (
     "test_admin", "test_image_stores", "test_client", "test_large_objects", "test_s3_lifecycle", "test_alarms",
     "test_durability", "test_stopped", "test_buffer_budget", "test_tombstones", "test_versions", "test_tools",
 )  # fmt: skip
+# The parts of `make test-all`. A file belongs to the first one with a name that its own begins with.
+PARTS = {
+    "torture": ("test_torture",),
+    "guests": ("test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets"),
+    "cloud": (
+        "test_alarms", "test_cloud", "test_compute", "test_dashboard", "test_database", "test_federation",
+        "test_identity", "test_image", "test_load_balancer", "test_messaging", "test_metering", "test_network",
+        "test_placement", "test_released", "test_server", "test_stack", "test_volume",
+    ),
+    "s3": ("test_s3", "test_iam"),
+    "cluster": (
+        "test_admin", "test_audit", "test_cluster", "test_disks", "test_durability", "test_encryption", "test_erasure",
+        "test_join", "test_manual", "test_operations", "test_policies", "test_reaper", "test_rebalance",
+        "test_replication", "test_simulation", "test_stopped", "test_tombstones", "test_upgrade", "test_users",
+    ),
+    "store": ("test_",),
+}  # fmt: skip
 # What `make build-tests` has built.
 PROGRAM = HERE.resolve().parents[1] / (".build/release/ringfort" if IS_FULL else ".build/check/release/ringfort")
 FIRST_PORT, END_PORT = 12_000, 32_000
@@ -63,13 +80,18 @@ def all_files():
     return sorted(path.stem for path in HERE.glob("test_*.py") if IS_FULL or path.stem not in FULL_ONLY)
 
 
+def part_of(name):
+    return next(part for part, starts in PARTS.items() if name.startswith(starts))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tests", nargs="*", help="files, classes or tests, as unittest names them")
+    parser.add_argument("--part", choices=PARTS, help="only the files of this part of `make test-all`")
     parser.add_argument("--jobs", type=int, default=3 if IS_FULL else 5, help="files at a time (%(default)s)")
     parser.add_argument("--tally", type=pathlib.Path, help="append 'PASSED FAILED SKIPPED' to this file")
     options = parser.parse_args()
-    names = options.tests or all_files()
+    names = [name for name in options.tests or all_files() if options.part in (None, part_of(name))]
     alone = [name for name in names if name.startswith(ALONE)]
     others = sorted(
         (name for name in names if name not in alone),
