@@ -172,7 +172,7 @@ let package = Package(
             "Compute", "Platform/Compute",
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "PlatformClients",
-                "Hypervisor", "HostNetwork", "CCrypto", nioCore, logging,
+                "Hypervisor", "HostNetwork", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
         target(

@@ -1,6 +1,8 @@
 """The compute API over plain HTTP, and a cloud whose host runs libvirt's test driver instead of QEMU."""
 
+import contextlib
 import json
+import sqlite3
 import uuid
 
 from ringfort import call
@@ -21,6 +23,11 @@ class ComputeCloud(Cloud):
     def __init__(self):
         super().__init__()
         self.arguments += ["--host-name", "one"]
+
+    def sql(self, statement, *values):
+        """Runs a statement on the compute service's tables, for states that the API cannot bring about."""
+        with contextlib.closing(sqlite3.connect(self.data / "cloud/compute.db", 60, isolation_level=None)) as database:
+            return database.execute(statement, values).fetchall()
 
 
 class ComputeAPI(VolumeAPI):
@@ -102,6 +109,16 @@ class ComputeAPI(VolumeAPI):
         volume = self("POST", "/volume/v3/volumes", {"volume": {"size": 1, **fields}})["volume"]["id"]
         eventually(lambda: self.volume(volume)["status"] == "available", "the volume exists", DEADLINE_SECONDS)
         return volume
+
+    def extend(self, server, volume, size):
+        """Extends an attached volume, and waits until its server has been told."""
+        before = len(self.actions(server))
+        self("POST", f"/volume/v3/volumes/{volume}/action", {"os-extend": {"new_size": size}})
+        eventually(lambda: len(self.actions(server)) > before, "the server gets the event", DEADLINE_SECONDS)
+        self.settle(server, None)
+        assert (self.actions(server)[0]["action"], self.last_result(server)) == ("extend_volume", "Success"), (
+            self.actions(server)[0]
+        )
 
     def local_disks(self, server):
         """For administrators: the hidden volumes of a server."""

@@ -4,11 +4,13 @@ import base64
 import concurrent.futures
 import json
 import shlex
+import shutil
 import subprocess
 import unittest
 import uuid
 
 from compute_api import DEADLINE_SECONDS, HOST, TASK, ComputeAPI, ComputeCloud
+from ringfort import call
 from test_identity import Cloud, CloudTestCase
 from test_join import eventually
 
@@ -214,12 +216,106 @@ class ServerTests(ComputeTestCase):
         (root,) = self.user.server(self.user.boot(image["id"]))["os-extended-volumes:volumes_attached"]
         self.assertEqual(self.user.volume(root["id"])["snapshot_id"], stored["snapshot_id"])
 
+    def test_an_attachment_is_updated_and_its_volume_extended(self):
+        data, read_only = self.user.new_volume(), self.user.new_volume()
+        self.user("POST", f"/volume/v3/volumes/{read_only}/action", {"os-update_readonly_flag": {"readonly": True}})
+        disks = [mapping("volume", data, delete_on_termination=True), mapping("volume", read_only)]
+        server = self.user.boot(self.image, block_device_mapping_v2=disks)
+        path, keep = (
+            f"servers/{server}/os-volume_attachments/{data}",
+            {"volumeId": data, "delete_on_termination": False},
+        )
+        self.refused(403, "PUT", path, {"volumeAttachment": keep}, version="2.84")
+        self.refused(403, "PUT", path, {"volumeAttachment": {**keep, "volumeId": read_only}})
+        self.refused(501, "PUT", path, {"volumeAttachment": {"volumeId": read_only}}, user=self.admin)
+        self.refused(400, "PUT", path, {"volumeAttachment": {**keep, "device": "/dev/vdz"}})
+        self.assertTrue(self.user("GET", path)["volumeAttachment"]["delete_on_termination"])
+        self.user("PUT", path, {"volumeAttachment": keep})
+
+        def event(**tag):
+            return {"events": [{"name": "volume-extended", "server_uuid": server, **tag}]}
+
+        self.refused(403, "POST", "os-server-external-events", event(tag=data))
+        self.refused(400, "POST", "os-server-external-events", event(tag=data), user=self.admin, version="2.50")
+        for tag, code in (({}, 400), ({"tag": str(uuid.uuid4())}, 404)):
+            self.assertEqual(self.admin("POST", "os-server-external-events", event(**tag))["events"][0]["code"], code)
+        for volume, result in ((data, "Success"), (read_only, "Error")):
+            self.admin("POST", "os-server-external-events", event(tag=volume))
+            self.user.settle(server)
+            action = self.user.actions(server)[0]
+            self.assertEqual((action["action"], self.user.last_result(server)), ("extend_volume", result))
+        shown = self.user("GET", f"servers/{server}/os-instance-actions/{action['request_id']}")["instanceAction"]
+        self.assertIn("after a hard reboot", shown["events"][0]["details"])
+        self.user.remove(server)
+        self.assertEqual(self.user.volume(data)["status"], "available")
+
+    def test_properties_that_no_host_acts_on_are_refused(self):
+        server = self.user.boot(self.image)
+        path, image = f"servers/{server}/action", self.admin.public_image()
+
+        def patch(**operation):
+            headers = {"X-Auth-Token": self.admin.token, "Content-Type": "application/openstack-images-v2.1-json-patch"}
+            response = call(self.admin.port, "PATCH", f"/image/v2/images/{image}", json.dumps([operation]), headers)
+            self.assertEqual(response.status, 200)
+
+        properties = {
+            "hw_firmware_type": "uefi", "os_secure_boot": "required", "hw_tpm_version": "2.0", "hw_numa_nodes": "2",
+            "hw_disk_bus": "virtio'/><x", "architecture": "aarch64", "hw_cpu_policy": "dedicated", "hw_cpu_cores": "x",
+            "hw_mem_encryption": "true", "hypervisor_type": "vmware", "trait:HW_CPU_X86_SGX": "preferred",
+        }  # fmt: skip
+        for name, value in properties.items():
+            patch(op="add", path=f"/{name}", value=value)
+            self.refused(400, "POST", "servers", self.user.request(image), says=name)
+            self.refused(400, "POST", path, {"rebuild": {"imageRef": image}}, says=name)
+            self.refused(400, "POST", path, {"rescue": {"rescue_image_ref": image}}, says=name)
+            patch(op="remove", path=f"/{name}")
+        specs = {
+            "hw:cpu_policy": "dedicated", "hw:mem_page_size": "1GB", "pci_passthrough:alias": "gpu:1",
+            "quota:cpu_quota": "5000", "quota:vif_inbound_average": "1", "quota:disk_read_iops_sec": "-1",
+            "resources:VCPU": "two", "resources1:VCPU": "1", "capabilities:cpu_info:arch": "x86_64",
+        }  # fmt: skip
+        for name, value in specs.items():
+            flavor = self.admin.flavor({name: value})
+            self.refused(400, "POST", "servers", self.user.request(self.image, flavorRef=flavor), says=name)
+            self.refused(400, "POST", path, {"resize": {"flavorRef": flavor}}, says=name)
+        cramped = self.admin.flavor({f"hw:cpu_max_{level}": "1" for level in ("sockets", "cores", "threads")}, vcpus=2)
+        self.refused(400, "POST", "servers", self.user.request(self.image, flavorRef=cramped), says="do not fit")
+        self.refused(400, "POST", "servers", self.user.request(self.image, hints=["group"]), says="scheduler_hints")
+        self.assertEqual((len(self.user.actions(server)), self.user.used()), (1, (1, 1, 512)))
+
+        # A server of an earlier release may have any of them.
+        stored = json.dumps({"properties": {"hw_numa_nodes": "2", "hw_cpu_cores": "x", "os_require_quiesce": "yes"}})
+        self.store.sql("UPDATE server SET image = ? WHERE id = ?", stored, server)
+        self.user.do(server, "reboot", type="HARD")
+        self.user.do(server, "createImage", result="Error", name="not quiesced")
+        self.assertIn("os_require_quiesce", self.user.actions(server)[0]["message"])
+        patch(op="add", path="/trait:HW_CPU_X86_SGX", value="required")
+        self.assertIn(
+            "HW_CPU_X86_SGX", self.user.do(server, "rebuild", "ERROR", "Error", imageRef=image)["fault"]["message"]
+        )
+
+    def test_members_are_not_told_the_names_of_hosts(self):
+        # The simulated host cannot make its guest's directory where a file is.
+        server = self.user.boot(self.image)
+        self.user.do(server, "os-stop", "SHUTOFF")
+        private = self.store.data / "hypervisor/lib/simulated" / server / "private"
+        shutil.rmtree(private)
+        private.touch()
+        self.addCleanup(private.unlink)
+        shown = self.user.do(server, "reboot", "ERROR", "Error", type="HARD")
+        self.assertEqual(
+            {shown["fault"]["message"], self.user.actions(server)[0]["message"]}, {"The hypervisor has failed."}
+        )
+        self.assertIn(str(private), self.admin.server(server)["fault"]["message"])
+
     def test_a_failed_create_gives_everything_back(self):
         volume = self.user.new_volume()
         disks = [mapping("volume", volume, delete_on_termination=True), mapping("blank", volume_size=1)]
-        # The host refuses the bus, which is the last step before the guest runs.
-        server = self.user.launch(self.admin.public_image(hw_disk_bus="abacus"), block_device_mapping_v2=disks)
-        self.assertIn("hw_disk_bus", self.user.settle(server, "ERROR")["fault"]["message"])
+        # The host refuses so many vCPUs, which is the last step before the guest runs.
+        self.admin("PUT", f"os-quota-sets/{self.user.project}", {"quota_set": {"cores": 256}})
+        flavor = self.admin.flavor({"resources:VCPU": "1"}, vcpus=256)
+        server = self.user.launch(self.image, flavorRef=flavor, block_device_mapping_v2=disks)
+        self.assertIn("255 vCPUs", self.user.settle(server, "ERROR")["fault"]["message"])
         self.assert_released(server)
         self.assertEqual(self.user.used(), (0, 0, 0))
         self.refused(409, "POST", f"servers/{server}/action", {"reboot": {"type": "HARD"}})
@@ -311,12 +407,17 @@ class ServerTests(ComputeTestCase):
             "": [3, 2], "name=b-[12]$": [2], "status=SHUTOFF": [2], "tags=a,b": [3], "not-tags-any=b": [2],
             "limit=1": [3], "limit=0": [], "changes-since=2020-01-01": [3, 2, 1],
             f"marker={servers[0]}": [2], "sort_key=display_name&sort_dir=asc": [2, 3],
+            "name=web&limit=1": [3], f"name=web&limit=1&marker={servers[0]}": [2], "vm_state=stopped": [2],
+            "power_state=1": [3], "availability_zone=nova": [3, 2], "progress=1": [], "created_at=2020-01-01": [],
+            f"launched_at={self.user.server(servers[1])['OS-SRV-USG:launched_at']}": [2],
         }  # fmt: skip
         for query, numbers in cases.items():
             names = [one["name"] for one in self.user("GET", f"servers/detail?{query}")["servers"]]
             self.assertEqual(names, [f"web-{number}" for number in numbers], query)
         for query in ("name=(", "status=bad", "limit=-1", "marker=x", "changes-since=x", "sort_key=x", "bad=1"):
             self.refused(400, "GET", f"servers?{query}")
+        self.refused(400, "GET", "servers?" + "&".join(["status=ACTIVE"] * 101), says="number of query parameters")
+        self.assertEqual(len(self.user("GET", "servers?vm_state=stopped", version="2.82")["servers"]), 2)
         old = self.user("GET", f"servers/{servers[0]}", version="2.1")["server"]
         self.assertEqual((old["flavor"]["id"], {"tags", "locked", "description"} & set(old)), ("1", set()))
 
@@ -333,6 +434,11 @@ class RaceTests(ComputeTestCase):
     def test_quota_is_exact(self):
         self.admin("PUT", f"os-quota-sets/{self.user.project}", {"quota_set": {"cores": 3}})
         self.assertEqual(sorted(one.status for one in self.launch_together(8)), [202] * 3 + [403] * 5)
+
+    def test_as_many_servers_are_made_as_the_quota_allows(self):
+        self.admin("PUT", f"os-quota-sets/{self.user.project}", {"quota_set": {"cores": 2}})
+        self.user.launch(self.image, max_count=1000)
+        self.assertEqual(self.user.used()[0], 2)
 
     def test_a_host_is_never_overcommitted(self):
         provider = self.admin("GET", "os-hypervisors")["hypervisors"][0]["id"]
@@ -373,6 +479,35 @@ class RestartTests(ComputeTestCase):
             [("ACTIVE", None), ("SHUTOFF", None)],
         )
 
+    def test_a_restart_keeps_the_operators_inventory_and_encrypts_old_passwords(self):
+        new, old = (self.user.boot(self.image, config_drive=True, adminPass="swordfish") for _ in range(2))
+        provider = self.admin("GET", "os-hypervisors")["hypervisors"][0]["id"]
+        path = f"/placement/resource_providers/{provider}/inventories"
+        self.admin("PUT", "/placement/resource_classes/CUSTOM_LICENCE")
+        body = self.admin("GET", path)
+        body["inventories"]["MEMORY_MB"].update(reserved=16384, step_size=2)
+        body["inventories"]["VCPU"].update(allocation_ratio=1.0, max_unit=8)
+        body["inventories"]["CUSTOM_LICENCE"] = {"total": 2}
+        wanted = self.admin("PUT", path, body)["inventories"]
+        # What the host had before: a little more memory, and half of the processors.
+        body = self.admin("GET", path)
+        body["inventories"]["MEMORY_MB"].update(total=(256 << 10) + 3, max_unit=(256 << 10) + 3)
+        body["inventories"]["VCPU"].update(total=32)
+        self.admin("PUT", path, body)
+        self.store.stop()
+        self.store.sql("UPDATE compute_host SET ram = ram + 3, vcpus = 32")
+        self.store.sql("UPDATE server SET admin_pass = 'swordfish', encrypted_admin_pass = NULL WHERE id = ?", old)
+        self.assertNotIn("swordfish", str(self.store.sql("SELECT * FROM server WHERE id = ?", new)))
+        self.store.start()
+        self.assertEqual(self.admin("GET", path)["inventories"], wanted)
+        eventually(
+            lambda: "swordfish" not in str(self.store.sql("SELECT * FROM server")), "it is encrypted", DEADLINE_SECONDS
+        )
+        self.assertEqual(
+            self.store.sql("SELECT count(encrypted_admin_pass) FROM server WHERE id IN (?, ?)", new, old), [(2,)]
+        )
+        self.user.do(old, "reboot", type="HARD")
+
 
 class AdministrationTests(ComputeTestCase):
     def test_private_flavors(self):
@@ -408,6 +543,12 @@ class AdministrationTests(ComputeTestCase):
             self.refused(400, "POST", "os-keypairs", {"keypair": {"name": "bad", "public_key": bad}})
         self.refused(409, "POST", "os-keypairs", {"keypair": {"name": "made", "public_key": public}})
         self.refused(404, "GET", "os-keypairs/made", user=self.admin)
+
+    def test_images_to_cache_must_exist(self):
+        aggregate = self.admin("POST", "os-aggregates", {"aggregate": {"name": "a"}})["aggregate"]["id"]
+        path = f"os-aggregates/{aggregate}/images"
+        for images, status in (([self.image], 202), ([], 400), ([self.image] * 2, 400), ([str(uuid.uuid4())], 400)):
+            self.refused(status, "POST", path, {"cache": [{"id": image} for image in images]}, user=self.admin)
 
     def test_zones_and_disabled_hosts(self):
         self.run_client("aggregate create --zone east rack")

@@ -1,6 +1,7 @@
 """Servers and their ports, on libvirt's test driver."""
 
 from compute_api import DEADLINE_SECONDS
+from mode import full_only
 from test_compute import ComputeTestCase
 from test_join import eventually
 
@@ -81,3 +82,78 @@ class NetworkTests(ComputeTestCase):
         self.assertIn("10.1.0.9", self.user.settle(server, "ERROR")["fault"]["message"])
         self.assertEqual(self.admin.ports(f"device_id={server}"), [])
         self.assert_released(server)
+
+    def test_a_failed_detach_gives_the_guest_its_port_back(self):
+        server = self.user.boot(self.image, networks=[{"uuid": self.user.network()}])
+        (port,) = self.user.ports(f"device_id={server}")
+        self.user.neutron("trunk", port_id=port["id"])
+        self.user("DELETE", f"servers/{server}/os-interface/{port['id']}")
+        self.user.settle(server)
+        self.assertIn("trunk", self.user.actions(server)[0]["message"])
+        self.assertEqual(len(self.user("GET", f"servers/{server}/os-interface")["interfaceAttachments"]), 1)
+        self.assertEqual(self.admin("GET", f"servers/{server}/diagnostics")["num_nics"], 1)
+        self.user.remove(server)
+        self.assertEqual(self.user.ports(f"id={port['id']}")[0]["device_id"], "")
+
+    def make_ports_time_out(self):
+        """The host passes for a real one, whose ports count, and every wait for them has already lasted too long."""
+        self.store.sql("UPDATE compute_host SET virt_type = 'qemu'")
+        self.addCleanup(self.store.sql, "UPDATE compute_host SET virt_type = 'test'")
+        self.store.sql(
+            """CREATE TRIGGER late AFTER UPDATE OF step ON workflow WHEN NEW.step IN ('await ports', 'finish')
+            BEGIN UPDATE server_action SET updated_at = 0 WHERE id = NEW.id; END"""
+        )
+        self.addCleanup(self.store.sql, "DROP TRIGGER late")
+
+    def test_a_port_that_stays_down_fails_a_create_an_attach_and_a_rebuild(self):
+        network = self.user.network()
+        server = self.user.boot(self.image, networks=[{"uuid": network}])
+        (disk,) = self.admin.local_disks(server)
+        self.make_ports_time_out()
+        failed = self.user.launch(self.image, networks=[{"uuid": network}])
+        self.assertIn("did not become ACTIVE", self.user.settle(failed, "ERROR")["fault"]["message"])
+        self.assertEqual(self.admin.ports(f"device_id={failed}"), [])
+        self.assert_released(failed)
+
+        path = f"servers/{server}/os-interface"
+        self.refused(500, "POST", path, {"interfaceAttachment": {"net_id": network}}, says="did not become ACTIVE")
+        self.assertEqual(len(self.admin.ports(f"device_id={server}")), 1)
+        self.assertEqual(self.admin("GET", f"servers/{server}/diagnostics")["num_nics"], 1)
+        # Ports that are meant to be down hold nothing up.
+        self.user(
+            "POST",
+            path,
+            {
+                "interfaceAttachment": {
+                    "port_id": self.user.neutron("port", network_id=network, admin_state_up=False)["id"]
+                }
+            },
+        )
+        closed = self.user.network("closed", "10.2.0.0/24")
+        self.user("PUT", f"/networking/v2.0/networks/{closed}", {"network": {"admin_state_up": False}})
+        self.user("POST", path, {"interfaceAttachment": {"net_id": closed}})
+
+        shown = self.user.do(server, "rebuild", "ERROR", "Error", imageRef=self.admin.public_image())
+        self.assertEqual(shown["image"]["id"], self.image)
+        self.assertEqual([one["id"] for one in self.admin.local_disks(server)], [disk["id"]])
+
+    @full_only
+    def test_a_port_that_stays_down_fails_every_other_way_to_become_active(self):
+        networks = [{"uuid": self.user.network()}]
+        server, shelved, resized = (self.user.boot(self.image, networks=networks) for _ in range(3))
+        larger = self.admin.flavor(disk=2)
+        self.user.do(shelved, "shelve", "SHELVED_OFFLOADED")
+        self.user.do(resized, "resize", "VERIFY_RESIZE", flavorRef=larger)
+        self.make_ports_time_out()
+        self.user.do(shelved, "unshelve", "SHELVED_OFFLOADED", "Error")
+        self.assertEqual(self.admin.claims(shelved), {})
+        self.user.do(resized, "revertResize", "ERROR", "Error")
+        self.assertEqual(self.user.do(server, "resize", result="Error", flavorRef=larger)["flavor"]["disk"], 1)
+        self.user.do(server, "suspend", "SUSPENDED")
+        self.user.do(server, "resume", "SUSPENDED", "Error")
+        self.user.do(server, "reboot", "ERROR", "Error", type="HARD")
+        self.user.do(server, "os-stop", "SHUTOFF")
+        self.user.do(server, "os-start", "SHUTOFF", "Error")
+        self.assertIn("did not become ACTIVE", self.user.actions(server)[0]["message"])
+        # A stopped server's ports are down anyway.
+        self.user.do(server, "resize", "VERIFY_RESIZE", flavorRef=larger)

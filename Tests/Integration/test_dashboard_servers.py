@@ -258,8 +258,10 @@ class ServerTests(unittest.TestCase):
         self.assertIn("Addresses 192.168.10.77 Image", first.text)
         with self.cloud.database("compute") as database:
             database.execute("UPDATE server SET posted_password = 'c2VjcmV0' WHERE name = 'first'")
-            stored = database.execute("SELECT admin_pass FROM server WHERE id = ?", [first.url[-36:]]).fetchall()
-        self.assertEqual((stored, user.do(first, "Retrieve password").result), ([("secret",)], "c2VjcmV0"))
+            select = "SELECT admin_pass, length(encrypted_admin_pass) FROM server WHERE id = ?"
+            stored = database.execute(select, [first.url[-36:]]).fetchall()
+        # Base64 of a nonce, these six characters and a tag. A generated password is longer.
+        self.assertEqual((stored, user.do(first, "Retrieve password").result), ([(None, 48)], "c2VjcmV0"))
         refused = user.submit(user.click(first.main, "Change password"), adminPass="a", repeated="a")
         self.assertEqual(refused.errors, ["The guest does not run the QEMU guest agent."])
         self.launch(name="second", same_host="first")

@@ -48,7 +48,8 @@ class TwoHostTests(unittest.TestCase):
         probe = api.neutron("port", network_id=network)
         ringfort("host", "plug", probe["id"], "--namespace", "probe", "--data", self.one.data)
         shell(f"ip -n probe address add {probe['fixed_ips'][0]['ip_address']}/24 dev eth0")
-        disk = {"source_type": "volume", "destination_type": "volume", "uuid": api.new_volume()}
+        self.volume = api.new_volume()
+        disk = {"source_type": "volume", "destination_type": "volume", "uuid": self.volume}
         fields = {"networks": [{"uuid": network}], "key_name": "key", "block_device_mapping_v2": [disk]}
         self.server = api.boot(api.tiny_image(), flavorRef=api.flavor(ram=128), host="two", config_drive=True, **fields)
         self.address = api.ports(f"device_id={self.server}")[0]["fixed_ips"][0]["ip_address"]
@@ -85,10 +86,11 @@ class TwoHostTests(unittest.TestCase):
         self.assertEqual(vnc.recv(), b"RFB 003.008\n")
         vnc.close()
 
-        for source, destination in ((self.two, self.one), (self.one, self.two)):
+        for size, source, destination in ((2, self.two, self.one), (3, self.one, self.two)):
+            api.extend(server, self.volume, size)
             api.do(server, "os-migrateLive", host=None, block_migration="auto")
             self.assert_counting_on(destination)
-            self.assertEqual(ssh.boot_id(), boot_id)
+            self.assertEqual((ssh.boot_id(), int(ssh("blockdev --getsize64 /dev/vdb"))), (boot_id, size << 30))
             self.assertFalse(self.guest_files(source).exists())
 
         # Host two is only cut off: its guest lives on, in the middle of a write.

@@ -41,6 +41,11 @@ def host_file(pattern):
     return next((cloud.data / "hypervisor").glob(pattern))
 
 
+def wait_for_size(ssh, disk, gibibytes):
+    size = f"blockdev --getsize64 {disk}"
+    eventually(lambda: int(ssh(size)) == gibibytes << 30, "the guest sees the new size", BOOT_SECONDS, pause=1)
+
+
 def receive_until(console, text):
     received = b""
     while text not in received:
@@ -88,6 +93,14 @@ class ClientTests(unittest.TestCase):
         cloud.start()
         ssh(f"echo on-the-volume | dd of={disk} conv=fsync")
 
+        # The volume grows twice under a writer, which must not notice.
+        writer = f"while echo x | dd of={disk} seek=8 conv=fsync; do usleep 20000; done; touch /failed"
+        ssh(f"setsid sh -c '{writer}' >/dev/null 2>&1 &")
+        for size in (2, 3):
+            api.extend(server, volume, size)
+            wait_for_size(ssh, disk, size)
+        ssh(f"echo at-the-new-end | dd of={disk} seek={(3 << 21) - 1} conv=fsync; ! test -e /failed")
+
         # It is not synced: the snapshot has to freeze the file system.
         ssh("echo in-the-snapshot-$((6 * 7)) > /note")
         snapshot = openstack("server", "image", "create", "--name", "snapshot", server, "-f", "json")["id"]
@@ -103,6 +116,7 @@ class ClientTests(unittest.TestCase):
         self.assertGreater(int(ssh("awk '/MemTotal/ { print $2 }' /proc/meminfo")), 128 << 10)
         self.assertEqual(int(ssh("blockdev --getsize64 /dev/vda")), 2 << 30)
         self.assertEqual(ssh(f"cat /note; head -c 13 {ssh.disk_of(volume)}"), "in-the-snapshot-42\non-the-volume")
+        self.assertEqual(ssh(f"dd if={ssh.disk_of(volume)} skip={(3 << 21) - 1} | head -c 14"), "at-the-new-end")
 
         openstack("server", "remove", "volume", server, volume)
         api.settle(server)
@@ -159,11 +173,31 @@ class BootSectorTests(GuestTestCase):
             # At most a TLS alert.
             self.assertIn(plain.recv(100)[:1], (b"", b"\x15"))
 
-    def test_a_bad_image_property_is_refused_and_leaves_nothing(self):
-        server = api.launch(api.public_image(boot_sector("x"), hw_disk_bus="virtio'/><x"), flavorRef=small)
+    def test_properties_choose_the_hardware(self):
+        properties = {
+            "hw_cpu_cores": "2", "hw_watchdog_action": "reset", "hw_pointer_model": "usbtablet",
+            "hw_qemu_guest_agent": "no", "hw_vif_multiqueue_enabled": "true", "hw_scsi_model": "virtio-scsi",
+            "hw_rng_model": "virtio", "hw_pmu": "false", "img_config_drive": "mandatory", "hw_time_hpet": "false",
+        }  # fmt: skip
+        flavor = api.flavor({"hw_rng:rate_bytes": "24", "hw_rng:rate_period": "5000", "hw:boot_menu": "True"}, vcpus=4)
+        server = self.boot(
+            api.public_image(boot_sector("booted"), **properties), flavorRef=flavor, adminPass="swordfish"
+        )
+        api.wait_for_console(server, "booted")
+        command = host_file(f"log/qemu/ringfort-{server}.log").read_text()
+        wanted = ("sockets=2,.*cores=2,threads=1", "i6300esb", "usb-tablet", "no-hpet|hpet=off", "pmu=off", "menu=on")
+        for pattern in (*wanted, "max-bytes.{1,2}24,.?period.{1,2}5000"):
+            self.assertRegex(command, pattern)
+        self.assertNotIn("guest_agent", command)
+        self.assertTrue(b'"swordfish"' in host_file(f"lib/ringfort/{server}/config.iso").read_bytes())
+
+    def test_a_network_that_the_host_does_not_reach_fails_a_create(self):
+        provider = {"provider:network_type": "flat", "provider:physical_network": "elsewhere"}
+        elsewhere = api.neutron("network", port_security_enabled=False, **provider)["id"]
+        server = api.launch(image, flavorRef=small, networks=[{"uuid": elsewhere}])
         self.addCleanup(api.remove, server)
-        self.assertIn("hw_disk_bus must be one of", api.settle(server, "ERROR")["fault"]["message"])
-        self.assertFalse((cloud.data / "hypervisor/lib/ringfort" / server).exists())
+        self.assertIn("Binding failed", api.settle(server, "ERROR")["fault"]["message"])
+        self.assertEqual(api.ports(f"device_id={server}"), [])
 
     def test_a_guest_comes_back_when_its_export_dies(self):
         server = self.boot(api.public_image(boot_sector("booted")))
@@ -211,14 +245,24 @@ class LifeCycleTests(GuestTestCase):
         api.wait_for_console(server)
         self.assertIn("datasource config-drive", api.console_log(server))
         boot_id = ssh.boot_id()
-        for action, status in (
-            ("pause", "PAUSED"),
-            ("unpause", "ACTIVE"),
-            ("suspend", "SUSPENDED"),
-            ("resume", "ACTIVE"),
-        ):
+        volume = api.new_volume()
+        api("POST", f"servers/{server}/os-volume_attachments", {"volumeAttachment": {"volumeId": volume}})
+        api.settle(server)
+        disk = ssh.disk_of(volume)
+        for size, action, status, back in ((2, "pause", "PAUSED", "unpause"), (3, "suspend", "SUSPENDED", "resume")):
             api.do(server, action, status)
-        self.assertEqual(ssh.boot_id(), boot_id)
+            api.extend(server, volume, size)
+            api.do(server, back)
+            wait_for_size(ssh, disk, size)
+        # A disk that the guest ejects comes back, and one that has grown can be detached.
+        api.extend(server, volume, 4)
+        slot = f"$(readlink -f /sys/block/{disk[5:]} | sed -E 's/.*0000:00:(..).*/\\1/')"
+        ssh(f"echo 0 > /sys/bus/pci/slots/$((0x{slot}))/power")
+        wait_for_size(ssh, ssh.disk_of(volume), 4)
+        api.extend(server, volume, 5)
+        api("DELETE", f"servers/{server}/os-volume_attachments/{volume}")
+        api.settle(server)
+        self.assertEqual((ssh("ls -d /sys/block/vd*"), ssh.boot_id()), ("/sys/block/vda", boot_id))
 
         request = {"interfaceAttachment": {"net_id": api.network("second", "10.2.0.0/24")}}
         port = api("POST", f"servers/{server}/os-interface", request)["interfaceAttachment"]

@@ -28,7 +28,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             let channel = GuestChannel(credentials: try context.directory.open().wireCredentials())
             let configuration = ComputeConfiguration(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
-                address: context.address, driver: driver,
+                address: context.address, clusterKey: try context.directory.open().accessKey, driver: driver,
                 channel: { try channel.exchange($0, with: $1, at: $2, seconds: $3) },
                 service: { context.service($0) }, caller: context.caller, bus: { events.bus },
                 publish: events.publish, work: { jobs.submit(for: $0, $1) })

@@ -84,6 +84,11 @@ package struct NetworkClient: Sendable {
         try send("DELETE", ["ports", port, "bindings", host])
     }
 
+    /// Whether the host cannot carry the port's network, or has no network agent while others have.
+    package func hasFailedBinding(of port: String, on host: String) throws -> Bool {
+        try binding(of: port, on: host)?["vif_type"]?.string == "binding_failed"
+    }
+
     private func binding(of port: String, on host: String) throws -> JSONValue? {
         try unlessMissing { try send("GET", ["ports", port, "bindings"]) }?["bindings"]?.array?.first {
             $0["host"]?.string == host

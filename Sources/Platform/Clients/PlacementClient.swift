@@ -71,12 +71,9 @@ package struct PlacementClient: Sendable {
 
     // MARK: Providers
 
-    /// Creates or renames a provider, and replaces its inventories. Writes nothing if they are as given.
-    /// Traits and aggregates are replaced unless they are `nil`.
-    package func ensureProvider(
-        _ id: String, name: String, inventories: [String: Inventory], traits: Set<String>? = nil,
-        aggregates: Set<String>? = nil
-    ) throws {
+    /// Creates or renames a provider, and gives it these totals. An inventory that it has keeps its other settings as
+    /// far as they fit, and one that is not named stays as it is.
+    package func ensureProvider(_ id: String, name: String, totals: [String: Inventory]) throws {
         let path = ["resource_providers", id]
         if let known = try find(path) {
             if known["name"]?.string != name { try send("PUT", path, body: ["name": .string(name)]) }
@@ -87,15 +84,17 @@ package struct PlacementClient: Sendable {
                 if try find(path) == nil { throw fault }
             }
         }
-        for name in inventories.keys where name.hasPrefix("CUSTOM_") { try send("PUT", ["resource_classes", name]) }
-        let wanted = inventories.filter { $0.value.total > 0 }
         try update(id, "inventories") { current in
-            let members = (current.members ?? []).map { ($0.name, Inventory($0.value)) }
-            guard Dictionary(members, uniquingKeysWith: { $1 }) != wanted else { return nil }
-            return .object(wanted.map { JSONMember($0.key, $0.value.json) })
+            let changed = totals.map { name, inventory in
+                JSONMember(name, current[name].map(inventory.resizing) ?? inventory.json)
+            }
+            return .object((current.members ?? []).filter { totals[$0.name] == nil } + changed)
         }
-        if let traits { try changeTraits(of: id) { $0 = traits } }
-        if let aggregates { try changeAggregates(of: id) { $0 = aggregates } }
+    }
+
+    /// The traits that a provider has.
+    package func traits(of provider: String) throws -> Set<String> {
+        Set((try send("GET", ["resource_providers", provider, "traits"])["traits"]?.array ?? []).compactMap(\.string))
     }
 
     /// Changes a provider's traits atomically: `{ $0.insert("COMPUTE_STATUS_DISABLED") }`. Creates `CUSTOM_` traits.
@@ -286,10 +285,17 @@ package struct PlacementClient: Sendable {
 }
 
 extension PlacementClient.Inventory {
-    fileprivate init(_ json: JSONValue) {
-        self.init(
-            total: json["total"]?.integer ?? 0, reserved: json["reserved"]?.integer ?? 0,
-            allocationRatio: json["allocation_ratio"]?.double ?? 1, maxUnit: json["max_unit"]?.integer)
+    /// An existing inventory with this total. A `max_unit` that was the whole total follows it.
+    fileprivate func resizing(_ existing: JSONValue) -> JSONValue {
+        var changes = [JSONMember("total", .integer(total))]
+        if existing["max_unit"]?.integer == existing["total"]?.integer {
+            changes.append(JSONMember("max_unit", .integer(maxUnit)))
+        }
+        // Placement refuses to reserve more than there is.
+        if let reserved = existing["reserved"]?.integer, reserved > total {
+            changes.append(JSONMember("reserved", .integer(total)))
+        }
+        return existing.with(changes)
     }
 
     fileprivate var json: JSONValue {

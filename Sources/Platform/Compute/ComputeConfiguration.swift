@@ -1,3 +1,4 @@
+package import Cryptography
 package import Hypervisor
 package import JSON
 package import Messaging
@@ -15,6 +16,7 @@ package struct ComputeConfiguration: Sendable {
     let hostName: String
     /// Where other nodes reach this one.
     let address: String
+    let clusterKey: ClusterKey
     /// `nil` on a node that runs no guests.
     let driver: (any HypervisorDriver)?
     let channel: Channel
@@ -27,7 +29,8 @@ package struct ComputeConfiguration: Sendable {
     let work: LongWork
 
     package init(
-        database: String, nodeID: String, hostName: String, address: String, driver: (any HypervisorDriver)?,
+        database: String, nodeID: String, hostName: String, address: String, clusterKey: ClusterKey,
+        driver: (any HypervisorDriver)?,
         channel: @escaping Channel, service: @escaping @Sendable (_ name: String) -> LocalService?,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?, bus: @escaping @Sendable () -> any MessageBus,
         publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork
@@ -36,6 +39,7 @@ package struct ComputeConfiguration: Sendable {
         self.nodeID = nodeID
         self.hostName = hostName
         self.address = address
+        self.clusterKey = clusterKey
         self.driver = driver
         self.channel = channel
         self.service = service

@@ -33,7 +33,9 @@ package final class ComputeService: Sendable {
             name: "compute", routes: Routes(context: context).all, caller: context.configuration.caller,
             challenge: { _ in "Keystone" }, countsLastSlash: true
         ) { fault, _ in
-            let error: JSONValue = ["code": .integer(Int(fault.status)), "message": .string(fault.message)]
+            let error: JSONValue = [
+                "code": .integer(Int(fault.status)), "message": .string(HostDetail.removed(from: fault.message)),
+            ]
             return [Self.faultNames[fault.status] ?? "computeFault": error]
         }
         (service.versions, service.path) = (Versions.all, { Versions.resolve($0) })

@@ -1,3 +1,4 @@
+import Cryptography
 import Daemon
 import JSON
 import Logging
@@ -13,6 +14,8 @@ final class Context: Sendable {
     let leases: Leases
     let workflows: Workflows
     let logger: Logger
+    /// Encrypts the passwords that are kept for config drives.
+    let passwords: SealedBox
     private let ownAgent = Mutex<Agent?>(nil)
     /// When each job first and last found something unavailable.
     private let outages = Mutex<[String: (first: Int64, last: Int64)]>([:])
@@ -20,6 +23,7 @@ final class Context: Sendable {
     init(_ configuration: ComputeConfiguration, logger: Logger) throws {
         self.configuration = configuration
         self.logger = logger
+        passwords = SealedBox(key: configuration.clusterKey.derive("server passwords"))
         database = try Database(path: configuration.database, migrations: Schema.migrations)
         leases = try Leases(database: database, node: configuration.nodeID)
         workflows = Workflows(database: database, work: configuration.work, leases: leases, logger: logger)
@@ -43,7 +47,9 @@ final class Context: Sendable {
         try database.write { try body(change(in: $0)) }
     }
 
-    func change(in rows: SQLConnection) -> Change { Change(rows: rows, publisher: "compute.\(configuration.hostName)") }
+    func change(in rows: SQLConnection) -> Change {
+        Change(rows: rows, publisher: "compute.\(configuration.hostName)", passwords: passwords)
+    }
 
     /// The server in the path of a request.
     func server(_ call: Call) throws -> Server { try read { try call.server(in: $0) } }
@@ -112,11 +118,13 @@ extension Caller {
 struct Change {
     let rows: SQLConnection
     let publisher: String
+    let passwords: SealedBox
     let now = Timestamp.now
 
     /// Stores a changed server. `event` is the end of a notification's type, such as `create.end`.
     func save(_ server: inout Server, event: String? = nil) throws {
         (server.updatedAt, server.status) = (max(now, server.updatedAt + 1), server.impliedStatus)
+        try server.encryptPassword(with: passwords)
         try server.update(in: rows)
         if let event { try notify(event, of: server) }
     }

@@ -2,6 +2,9 @@ import PlatformKit
 
 /// The whole API. Paths are below `/v2.1` and also below `/v2.1/{project}`.
 struct Routes {
+    /// Each can be a condition that is tried on every row.
+    private static let maxParameters = 100
+
     let context: Context
 
     var all: [Route] {
@@ -14,11 +17,12 @@ struct Routes {
             AggregateHandlers(context: context).routes, QuotaHandlers(context: context).routes,
             UsageReports(context: context).routes, LegacyHostHandlers(context: context).routes,
             StorageProxies(context: context).routes, ChannelHandlers(context: context).routes,
-            NetworkProxies(context: context).routes,
+            NetworkProxies(context: context).routes, ExternalEvents(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
         ]
         let below = groups.flatMap { $0 }.map { route in
             route.prefixed("") { call in
+                try Validation.number(call.query.count, "number of query parameters", max: Self.maxParameters)
                 var reply = try route.handler(call)
                 reply.headers.append(("x-compute-request-id", call.id))
                 return reply

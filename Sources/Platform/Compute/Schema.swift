@@ -74,5 +74,15 @@ enum Schema {
             expires_at INTEGER NOT NULL);
         CREATE INDEX console_token_by_server ON console_token (server_id);
         """,
+        // `Housekeeping` moves the passwords. Messages that can name a host get the form of `HostDetail`.
+        """
+        ALTER TABLE server ADD COLUMN encrypted_admin_pass TEXT;
+        UPDATE server SET fault = 'The operation has failed. Details for administrators: ' || fault
+            WHERE fault LIKE '%libvirt%' OR fault LIKE 'The host at %' OR fault LIKE '%/hypervisor/%'
+            OR fault LIKE '% could not be opened: %' OR fault LIKE 'No valid host was found: host %';
+        UPDATE server_action SET problem = 'The operation has failed. Details for administrators: ' || problem
+            WHERE problem LIKE '%libvirt%' OR problem LIKE 'The host at %' OR problem LIKE '%/hypervisor/%'
+            OR problem LIKE '% could not be opened: %' OR problem LIKE 'No valid host was found: host %';
+        """,
     ]
 }

@@ -1,3 +1,4 @@
+import Glibc
 import HostNetwork
 package import Hypervisor
 import Libvirt
@@ -7,6 +8,9 @@ extension LibvirtDriver {
     /// A guest that is booting or busy takes a while to release a device.
     private static let (detachAttempts, detachInterval) = (24, Duration.seconds(5))
     private static let agentSeconds: Int32 = 30
+    /// An export notices by itself that its volume has grown.
+    private static let growthTimeout = Duration.seconds(60)
+    private static let growthPollMicroseconds: UInt32 = 250_000
 
     package func attach(_ disk: GuestDisk, to guest: String) throws {
         try DomainXML.check(disk)
@@ -40,13 +44,50 @@ extension LibvirtDriver {
     package func detach(volume: String, from guest: String) throws { try detach(volume, guest) }
     package func detach(port: String, from guest: String) throws { try detach(port, guest) }
 
-    package func whileQuiesced(_ guest: String, _ body: () throws -> Void) throws {
+    package func extend(volume: String, of guest: String, toBytes bytes: Int) throws {
+        try changeIfPresent(guest) { record, domain in
+            guard let domain, [.running, .paused].contains(try powerState(record, domain)) else { return }
+            guard let disk = record.disks.first(where: { $0.volumeID == volume }) else {
+                throw HypervisorError.refused("The guest does not have the volume.")
+            }
+            let advice = "The server will see the volume's new size after a hard reboot."
+            guard !disk.isReadOnly, !disk.isCDROM else {
+                throw HypervisorError.unsupported("A read-only disk cannot grow in a running guest. \(advice)")
+            }
+            guard !configuration.isSimulated else { return }
+            let live = try LiveDisk(disk, of: guest, in: domain)
+            let hasGrown = try wait(Self.growthTimeout) {
+                if try live.reconnect(toHave: bytes) { return true }
+                usleep(Self.growthPollMicroseconds)
+                return false
+            }
+            guard hasGrown else { throw HypervisorError.refused("The volume's export has kept its size. \(advice)") }
+            try live.announceSize()
+        }
+    }
+
+    /// A guest that is restored from saved memory remembers the sizes that its disks had then.
+    func announceDiskSizes(_ record: GuestRecord, _ domain: Domain) {
+        for disk in record.disks where !disk.isReadOnly && !disk.isCDROM && !configuration.isSimulated {
+            do { try LiveDisk(disk, of: record.id, in: domain).announceSize() } catch {
+                logger.warning(
+                    "Failed to tell a resumed guest the size of a disk",
+                    metadata: ["server": "\(record.id)", "volume": "\(disk.volumeID)", "error": "\(error)"])
+            }
+        }
+    }
+
+    package func whileQuiesced(_ guest: String, requiringFreeze: Bool, _ body: () throws -> Void) throws {
         guard record(guest) != nil else { return try body() }
         try change(guest, isRepeatable: false) { record, domain in
             guard let domain, try powerState(record, domain) == .running else { return try body() }
             try update(&record) { $0.isQuiesced = true }
             let outcome = Result {
                 let isFrozen = (try? agent(of: domain).setFileSystems(frozen: true)) != nil
+                guard isFrozen || !requiringFreeze else {
+                    throw HypervisorError.refused(
+                        "The image has os_require_quiesce, but no QEMU guest agent has frozen the file systems.")
+                }
                 // Pausing makes QEMU flush all disks.
                 try domain.perform(.suspend)
                 if isFrozen { try domain.perform(.resume) }
@@ -120,7 +161,7 @@ extension LibvirtDriver {
                 while try !isGone() {
                     guard try domain.state() != .paused else { throw HypervisorError.wrongState(.paused) }
                     guard attempts < Self.detachAttempts else {
-                        throw HypervisorError.failed("The guest did not release the device.")
+                        throw HypervisorError.refused("The guest did not release the device.")
                     }
                     // QEMU may refuse a repeated request while the first is pending.
                     do { try domain.detachDevice(alias: DeviceDefaults.alias(device)) } catch {

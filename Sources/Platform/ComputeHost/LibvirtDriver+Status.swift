@@ -30,10 +30,16 @@ extension LibvirtDriver {
         try translatingErrors {
             // It waits for no other call, so it looks again if one has changed the guest meanwhile.
             while let record = record(guest) {
-                let power = try powerState(record, connection().domain(guest))
+                let domain = try connection().domain(guest)
+                let power = try powerState(record, domain)
+                // A guest can eject a device by itself, or release one long after it was asked to.
+                let xml = power == .running && !configuration.isSimulated ? try domain?.xml() : nil
+                func isPresent(_ device: String) -> Bool { xml?.contains(DeviceDefaults.alias(device)) ?? true }
                 guard record == self.record(guest) else { continue }
                 return GuestStatus(
-                    state: power, disks: record.disks, interfaces: record.interfaces,
+                    state: power, disks: record.disks.filter { isPresent($0.volumeID) },
+                    interfaces: record.interfaces,
+                    ejectedPorts: record.interfaces.map(\.portID).filter { !isPresent($0) },
                     isMigrating: record.phase == .outgoing && (power == .running || power == .paused))
             }
             return nil

@@ -118,6 +118,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 throw error
             }
             try update(&record) { ($0.phase, $0.startedAt) = (.running, Int(WallClock.system.seconds)) }
+            if let saved { announceDiskSizes(record, saved) }
         }
     }
 

@@ -15,15 +15,22 @@ package enum PowerState: String, Sendable, Codable {
 /// A guest's power state and what is connected to it.
 package struct GuestStatus: Sendable, Equatable {
     package var state: PowerState
+    /// Without those that the running guest has ejected.
     package var disks: [GuestDisk]
+    /// All that have a tap device.
     package var interfaces: [GuestInterface]
+    /// The ids of those of the interfaces that the running guest has ejected.
+    package var ejectedPorts: [String]
     /// Whether a live migration from this host is in progress.
     package var isMigrating: Bool
 
-    package init(state: PowerState, disks: [GuestDisk], interfaces: [GuestInterface], isMigrating: Bool = false) {
+    package init(
+        state: PowerState, disks: [GuestDisk], interfaces: [GuestInterface], ejectedPorts: [String], isMigrating: Bool
+    ) {
         self.state = state
         self.disks = disks
         self.interfaces = interfaces
+        self.ejectedPorts = ejectedPorts
         self.isMigrating = isMigrating
     }
 }

@@ -64,10 +64,14 @@ package protocol HypervisorDriver: AnyObject, Sendable {
     func attach(_ interface: GuestInterface, to guest: String) throws
     func detach(port: String, from guest: String) throws
 
+    /// Makes a running or paused guest see that a volume has grown. Any other guest sees that when it starts.
+    func extend(volume: String, of guest: String, toBytes bytes: Int) throws
+
     /// Runs `body`, which takes volume snapshots, while the guest's writes are durable and it makes no new ones.
     ///
-    /// File systems are frozen if the guest runs QEMU's agent; otherwise it is paused. If it is off, `body` just runs.
-    func whileQuiesced(_ guest: String, _ body: () throws -> Void) throws
+    /// File systems are frozen if the guest runs QEMU's agent; otherwise it is paused, or with `requiringFreeze` the
+    /// call is `refused`. If the guest is not running, `body` just runs.
+    func whileQuiesced(_ guest: String, requiringFreeze: Bool, _ body: () throws -> Void) throws
 
     // MARK: Looking inside
 
@@ -104,7 +108,8 @@ package protocol HypervisorDriver: AnyObject, Sendable {
     func finishIncoming(_ guest: String) throws
 }
 
-/// Why a call of a `HypervisorDriver` failed. The texts hold no secrets.
+/// Why a call of a `HypervisorDriver` failed. The texts hold no secrets, but those of `unavailable` and `failed`
+/// can name hosts and their files.
 package enum HypervisorError: Error, Equatable, CustomStringConvertible {
     case noSuchGuest
     case wrongState(PowerState)
@@ -112,6 +117,8 @@ package enum HypervisorError: Error, Equatable, CustomStringConvertible {
     case invalid(String)
     /// This host or guest cannot do it.
     case unsupported(String)
+    /// The guest or its disk did not do what was asked.
+    case refused(String)
     /// libvirt or the other host cannot be reached just now. Repeat the call later.
     case unavailable(String)
     case failed(String)
@@ -120,7 +127,8 @@ package enum HypervisorError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .noSuchGuest: "The guest is not on this host."
         case .wrongState(let state): "The guest is in the power state \(state.rawValue)."
-        case .invalid(let text), .unsupported(let text), .unavailable(let text), .failed(let text): text
+        case .invalid(let text), .unsupported(let text), .refused(let text), .unavailable(let text), .failed(let text):
+            text
         }
     }
 }

@@ -92,6 +92,18 @@ package final class Domain {
     /// Only asks the guest. The device is gone when `xml` no longer has it.
     package func detachDevice(alias: String) throws { try change("virDomainDetachDeviceAlias", alias) }
 
+    /// Sends a QMP command to QEMU, and returns its response, which may be an error. Both are JSON.
+    package func monitorCommand(_ command: String) throws -> String {
+        typealias Output = UnsafeMutablePointer<CChar>?
+        let call: @convention(c) (OpaquePointer, Text, UnsafeMutablePointer<Output>, UInt32) -> Int32 =
+            try Library.function("virDomainQemuMonitorCommand")
+        var response: Output = nil
+        defer { free(response) }
+        try connection.check(call(pointer, command, &response, 0))
+        guard let response else { throw LibvirtError(kind: .other, description: "QEMU has sent no response.") }
+        return String(cString: response)
+    }
+
     /// A socket that is connected to the VNC server. The caller closes it.
     package func openGraphics() throws -> Int32 {
         let call: @convention(c) (OpaquePointer, UInt32, UInt32) -> Int32 =

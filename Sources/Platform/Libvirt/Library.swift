@@ -39,9 +39,13 @@ package enum Library {
         return thread == nil ? nil : handle
     }()
 
+    /// The functions whose names begin with `virDomainQemu`. The library comes in the same package.
+    private nonisolated(unsafe) static let qemuHandle = dlopen("libvirt-qemu.so.0", RTLD_NOW | RTLD_LOCAL)
+
     /// `Function` must be the `@convention(c)` type that libvirt's headers declare for the name.
     static func function<Function>(_ name: String) throws -> Function {
-        guard let handle, let address = dlsym(handle, name) else {
+        guard let library = name.hasPrefix("virDomainQemu") ? qemuHandle : handle, let address = dlsym(library, name)
+        else {
             throw LibvirtError(kind: .other, description: "libvirt.so.0 is missing or has no \(name).")
         }
         return unsafeBitCast(address, to: Function.self)

@@ -72,14 +72,16 @@ final class Agent: Sendable {
             try host.insert(in: change.rows)
             return host
         }
-        // The inventory is written only when the hardware has changed, so that an operator's ratios stay.
-        if (host.vcpus, host.ram) != (resources.vcpus, resources.memoryMiB) {
-            let inventories: [String: PlacementClient.Inventory] = [
-                "VCPU": .init(total: resources.vcpus, allocationRatio: Self.cpuAllocationRatio),
-                "MEMORY_MB": .init(total: resources.memoryMiB, reserved: Self.reservedMemory(of: resources.memoryMiB)),
-            ]
-            try context.placement("").ensureProvider(host.id, name: name, inventories: inventories)
+        // A total that an operator has set stays until that part of the hardware changes.
+        var changed: [String: PlacementClient.Inventory] = [:]
+        if host.vcpus != resources.vcpus {
+            changed["VCPU"] = .init(total: resources.vcpus, allocationRatio: Self.cpuAllocationRatio)
         }
+        if host.ram != resources.memoryMiB {
+            let total = resources.memoryMiB
+            changed["MEMORY_MB"] = .init(total: total, reserved: Self.reservedMemory(of: total))
+        }
+        if !changed.isEmpty { try context.placement("").ensureProvider(host.id, name: name, totals: changed) }
         try context.write { change in
             host = try Host.find(host.id, in: change.rows) ?? host
             (host.nodeID, host.ipAddress, host.address) = (
@@ -156,11 +158,12 @@ final class Agent: Sendable {
             return error as? Fault ?? Fault(500, "An unexpected error occurred.")
         }
         switch failure {
-        case .noSuchGuest, .wrongState: return Fault(409, failure.description)
+        case .noSuchGuest, .wrongState, .refused: return Fault(409, failure.description)
         case .invalid: return Fault(400, failure.description)
         case .unsupported: return Fault(501, failure.description)
-        case .unavailable: return Fault(503, failure.description)
-        case .failed: return Fault(500, failure.description)
+        case .unavailable:
+            return Fault(503, HostDetail.added(failure.description, to: "The hypervisor is unavailable."))
+        case .failed: return Fault(500, HostDetail.added(failure.description, to: "The hypervisor has failed."))
         }
     }
 }

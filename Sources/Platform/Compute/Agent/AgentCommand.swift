@@ -7,7 +7,7 @@ struct AgentCommand: StoredValue, Equatable {
     enum Method: String, StoredValue {
         // These change a guest for a job. They run in the background, one at a time for each guest.
         case start, shutDown, powerOff, pause, unpause, suspend, remove, copyDisks
-        case attachDisk, detachDisk, attachPort, detachPort, prepareIncoming, migrate, finishIncoming
+        case attachDisk, detachDisk, extendDisk, attachPort, detachPort, prepareIncoming, migrate, finishIncoming
         // These are done during the call.
         case uptime, status, consoleLog, statistics, setPassword, abortMigration, forceMigration
         /// Only the agent gives itself this.

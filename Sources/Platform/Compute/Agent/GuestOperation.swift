@@ -76,9 +76,17 @@ struct GuestOperation {
                 try driver.attach(plan.guestInterface(port), to: id)
             }
         case .detachDisk: try driver.detach(volume: device, from: id)
+        case .extendDisk: try extend(volume: device)
         case .detachPort: try driver.detach(port: device, from: id)
         default: throw Fault(501, "The compute host does not know this command.")
         }
+    }
+
+    private func extend(volume: String) throws {
+        guard let size = try context.volumes(as: .nova, "").find(.volume, volume)?["size"]?.integer else {
+            throw Fault.notFound("Volume", volume)
+        }
+        try driver.extend(volume: volume, of: id, toBytes: size << 30)
     }
 
     private func migrate(_ server: Server) throws {
@@ -123,7 +131,8 @@ struct GuestOperation {
                 throw Fault.conflict("The block storage service took too long to copy the server's disks.")
             }
         }
-        try driver.status(of: id) == nil ? copy() : driver.whileQuiesced(id, copy)
+        let mustFreeze = server.image.properties["os_require_quiesce"].flatMap(ValueDecoder.boolean) ?? false
+        try driver.status(of: id) == nil ? copy() : driver.whileQuiesced(id, requiringFreeze: mustFreeze, copy)
     }
 
     private func diagnostics() throws -> JSONValue {
@@ -185,6 +194,7 @@ struct GuestPlan {
         func file(_ id: String) -> BootFile { BootFile(imageID: id) { try images.download(id, $0) } }
         (guest.kernel, guest.ramdisk) = (image.kernelID.map(file), image.ramdiskID.map(file))
         (guest.imageProperties, guest.extraSpecs) = (image.properties, server.flavor.specs)
+        guest.options = GuestProperties(image: image.properties, flavor: server.flavor).options
         if server.hasConfigDrive {
             guest.configDrive = try MetadataDocuments(context: context, server: server).configDrive()
         }

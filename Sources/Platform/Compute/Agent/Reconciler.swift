@@ -34,7 +34,7 @@ final class Reconciler: Sendable {
             state.attempts = state.attempts.filter { abs(now - $0.value) < Self.interval }
         }
         let select = """
-            SELECT \(NetworkCache.columns), host, vm_state, power_state FROM server
+            SELECT \(NetworkCache.columns), disks, host, vm_state, power_state FROM server
             WHERE deleted_at IS NULL AND (host = ?1 OR other_host = ?1)
             """
         let rows = try context.read { try $0.rows(select, [.text(agent.name)]) }
@@ -44,12 +44,11 @@ final class Reconciler: Sendable {
             let id = row.text("id") ?? ""
             let guest = guests.removeValue(forKey: id)
             guard row.text("last_job_id") == nil else { continue }
-            let ports = try (row.json("interfaces").array ?? []).map { $0.field("port_id") }
-            let hasStalePort =
-                guest?.state == .running && guest?.interfaces.contains { !ports.contains($0.portID) } == true
+            let hasOtherDevices =
+                try guest.map { try $0.state == .running && Self.devicesDiffer($0, from: row) } ?? false
             let power = Self.power(guest?.state)
             let isExpected =
-                power == row.number("power_state") && power != Server.Power.crashed && !hasStalePort
+                power == row.number("power_state") && power != Server.Power.crashed && !hasOtherDevices
                 && (row.text("vm_state") != "active" || power == Server.Power.running)
             if row.text("host") == agent.name ? !isExpected : guest != nil { differing.append(id) }
         }
@@ -63,6 +62,27 @@ final class Reconciler: Sendable {
             return !hasNews && state.passes % 4 == 0
         }
         if refreshes { try NetworkCache(context: context).refresh(rows) }
+    }
+
+    /// Whether the guest has a port that its server has not, or lacks one of the server's ports or disks.
+    private static func devicesDiffer(_ guest: GuestStatus, from server: SQLRow) throws -> Bool {
+        let ports = try (server.json("interfaces").array ?? []).map { $0.field("port_id") }
+        let volumes = try (server.json("disks").array ?? []).filter { $0.field("state") == "attached" }
+            .map { $0.field("volume_id") }
+        return Set(ports) != Set(guest.interfaces.map(\.portID)) || !guest.ejectedPorts.isEmpty
+            || !Set(volumes).isSubset(of: guest.disks.map(\.volumeID))
+    }
+
+    /// Gives a running guest exactly its server's ports, and all of its disks. Attaching what it has does nothing.
+    private static func restoreDevices(of server: Server, in guest: GuestStatus, _ agent: Agent) throws {
+        let plan = GuestPlan(context: agent.context, server: server)
+        for port in guest.interfaces.map(\.portID) where !server.portIDs.contains(port) {
+            try agent.driver.detach(port: port, from: server.id)
+        }
+        for interface in server.interfaces where interface.isInGuest {
+            try agent.driver.attach(plan.guestInterface(interface), to: server.id)
+        }
+        for disk in server.disks where disk.isInGuest { try agent.driver.attach(plan.guestDisk(disk), to: server.id) }
     }
 
     private static func power(_ state: PowerState?) -> Int {
@@ -94,7 +114,7 @@ final class Reconciler: Sendable {
         var guest = try driver.status(of: id)
         let wasOn = [Server.Power.running, Server.Power.paused, Server.Power.crashed].contains(server.powerState)
         let shouldRun = [.active, .paused, .rescued].contains(server.vmState) || server.vmState == .resized && wasOn
-        var failure: (any Error)?
+        var failure, deviceFailure: (any Error)?
         let wasNotRestarted = server.powerState == Server.Power.crashed && guest?.state == .shutOff
         if shouldRun, guest?.state ?? .crashed == .crashed || wasNotRestarted {
             context.logger.notice(
@@ -104,15 +124,13 @@ final class Reconciler: Sendable {
             }
         } else if server.vmState == .stopped, guest?.state ?? .shutOff != .shutOff {
             try driver.stop(id, grace: .zero)
-        } else if guest?.state == .running {
-            for port in guest?.interfaces.map(\.portID) ?? [] where !server.portIDs.contains(port) {
-                try driver.detach(port: port, from: id)
-            }
+        } else if let guest, guest.state == .running {
+            do { try restoreDevices(of: server, in: guest, agent) } catch { deviceFailure = error }
         }
         guest = try driver.status(of: id)
         // A start that has failed can leave the guest shut off, which must not pass for the guest's own decision.
         try record(failure != nil ? Server.Power.crashed : power(guest?.state), of: server, context)
-        if let failure { throw failure }
+        if let error = failure ?? deviceFailure { throw error }
     }
 
     private static func record(_ power: Int, of seen: Server, _ context: Context) throws {

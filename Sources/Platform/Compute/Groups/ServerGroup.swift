@@ -95,8 +95,9 @@ struct GroupHandlers: Sendable {
             filter.add("project_id = ?", [.text(try call.projectID)])
         }
         return try context.read { rows in
-            let groups = try ServerGroup.all(where: "\(filter.sql) ORDER BY created_at, id", filter.values, in: rows)
-            return call.list("server_groups", try call.slice(groups).map { try $0.view(call, rows) })
+            let order = "ORDER BY created_at, id LIMIT \(try call.limit) OFFSET \(try call.number("offset") ?? 0)"
+            let groups = try ServerGroup.all(where: "\(filter.sql) \(order)", filter.values, in: rows)
+            return call.list("server_groups", try groups.map { try $0.view(call, rows) })
         }
     }
 

@@ -33,6 +33,7 @@ struct AggregateHandlers: Sendable {
                 return Reply(200)
             },
             Route("POST", "/os-aggregates/{id}/action", rule, Action.dispatch(actions)),
+            Route("POST", "/os-aggregates/{id}/images", rule, in: 81...latest, cacheImages),
             Route("GET", "/os-availability-zone", .anybody("os_compute_api:os-availability-zone:list")) {
                 try zones($0, inDetail: false)
             },
@@ -69,6 +70,18 @@ struct AggregateHandlers: Sendable {
             aggregate.name = request.name ?? aggregate.name
             if hasZone { aggregate.metadata[Aggregate.zoneKey] = request.availabilityZone }
         }
+    }
+
+    /// Hosts read disks from the store and never download an image, so an active one is as ready as it can be on them.
+    private func cacheImages(_ call: Call) throws -> Reply {
+        struct Item: Decodable { let id: String }
+        _ = try context.read { try find(call, $0) }
+        let items = call.body.items("cache")
+        try Validation.number(items.count, "number of images in cache", min: 1, max: Validation.maxItems)
+        let ids = try items.map { try Validation.uuid((call.request($0, named: "cache", [:]) as Item).id, "id") }
+        guard Set(ids).count == ids.count else { throw Fault.invalid("cache", "An image is named twice.") }
+        for id in ids { _ = try DiskPlan(context: context, call: call).find(image: id) }
+        return .accepted
     }
 
     private func setMetadata(_ call: Call) throws -> Reply {

@@ -52,6 +52,15 @@ struct Scheduler {
         return scored.sorted { ($0.1, $0.2) > ($1.1, $1.2) }.map(\.0)
     }
 
+    /// Throws unless a host suits the traits that the server's image names.
+    func requireImageTraits(on host: Host) throws {
+        let wanted = scoped("trait:", server.image.properties)
+        let traits = wanted.isEmpty ? [] : try placement.traits(of: host.id)
+        for (trait, use) in wanted where use == (traits.contains(trait) ? "forbidden" : "required") {
+            throw Self.noValidHost("the image's \(use) trait \(trait) rules out the server's host")
+        }
+    }
+
     /// Whether the server's group still allows a host. Checked in the transaction that assigns it.
     func groupAllows(_ host: String, in rows: SQLConnection) throws -> Bool {
         guard let group = try server.groupID.flatMap({ try ServerGroup.find($0, in: rows) }) else { return true }
@@ -68,7 +77,7 @@ struct Scheduler {
             if hosts.isEmpty { throw Self.noValidHost(reason) }
         }
         try keep("no compute host is up and enabled") { _ in true }
-        if let requested { try keep("host \(requested) is down or disabled") { $0 == requested } }
+        if let requested { try keep("the requested host is down or disabled") { $0 == requested } }
         if let excluded { try keep("there is no other host than the current one") { $0 != excluded } }
         let aggregates = try Aggregate.all(in: rows)
         if let zone = server.requestedZone {

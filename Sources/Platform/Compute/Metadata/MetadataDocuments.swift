@@ -64,7 +64,8 @@ struct MetadataDocuments {
             let key: JSONValue = ["name": name.stored, "type": server.keyType.stored, "data": server.publicKey.stored]
             document = document + ["public_keys": [name: server.publicKey.stored], "keys": [key]]
         }
-        return isForDrive && server.adminPass != nil ? document + ["admin_pass": server.adminPass.stored] : document
+        guard isForDrive, let password = try server.password(with: context.passwords) else { return document }
+        return document + ["admin_pass": password.stored]
     }
 
     /// The tree below `VERSION/meta-data`.

@@ -53,6 +53,8 @@ struct MigrationActions: Sendable {
             guard new.ram >= Int(server.image.properties["min_ram"] ?? "") ?? 0 else {
                 throw Fault.invalid("Flavor's memory is too small for the server's image.")
             }
+            try PropertyRules.check(flavor: new.specs)
+            try GuestProperties(image: server.image.properties, flavor: new).checkCombination()
             let growth = ["cores": new.vcpus - old.vcpus, "ram": new.ram - old.ram]
             try Usage.require(growth, in: server.projectID, user: server.userID, change.rows)
             (server.cores, server.ram) = (max(old.vcpus, new.vcpus), max(old.ram, new.ram))

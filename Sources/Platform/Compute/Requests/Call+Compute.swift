@@ -104,10 +104,14 @@ extension Call {
         return (since ?? before) != nil
     }
 
+    /// The size of a page in the lists that have an `offset`.
+    var limit: Int {
+        get throws { min(try number("limit").flatMap { $0 == 0 ? nil : $0 } ?? 1000, 1000) }
+    }
+
     /// The items from `offset` on, `limit` at most.
     func slice<Item>(_ items: [Item]) throws -> [Item] {
-        let limit = try number("limit").flatMap { $0 == 0 ? nil : $0 } ?? 1000
-        return Array(items.dropFirst(try number("offset") ?? 0).prefix(min(limit, 1000)))
+        Array(items.dropFirst(try number("offset") ?? 0).prefix(try limit))
     }
 
     /// A list, with a link to the next page if there is a marker.

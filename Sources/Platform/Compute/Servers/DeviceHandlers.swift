@@ -10,6 +10,10 @@ struct DeviceHandlers: Sendable {
 
     private static let volumeStates: [Server.State] = [.active, .paused, .stopped, .resized]
     private static let portStates: [Server.State] = [.active, .paused, .stopped]
+    private static let swapRule = Rule.admin("os-volumes-attachments:swap")
+    /// Seconds that a request to attach a port waits for the server's earlier jobs, and then for its own.
+    private static let queueTimeout: Int64 = 20
+    private static let attachTimeout: Int64 = 45
 
     var routes: [Route] {
         let (volumes, ports) = ("/servers/{id}/os-volume_attachments", "/servers/{id}/os-interface")
@@ -22,10 +26,9 @@ struct DeviceHandlers: Sendable {
             Route("GET", volumes + "/{volume}", .reader("os-volumes-attachments:show")) { call in
                 Reply(200, ["volumeAttachment": view(try disk(of: context.server(call), call), call)])
             },
-            Route("PUT", volumes + "/{volume}", .admin("os-volumes-attachments:swap")) { call in
-                _ = try disk(of: context.server(call), call)
-                throw Fault(501, "Swapping volumes is not supported.")
-            },
+            Route("PUT", volumes + "/{volume}", Self.swapRule, in: 1...84, refuseSwap),
+            Route(
+                "PUT", volumes + "/{volume}", .writer("os-volumes-attachments:update"), in: 85...latest, updateVolume),
             Route("DELETE", volumes + "/{volume}", .writer("os-volumes-attachments:delete"), detachVolume),
             Route("GET", ports, .reader("os-attach-interfaces:list")) {
                 $0.list("interfaceAttachments", try portViews($0))
@@ -84,6 +87,43 @@ struct DeviceHandlers: Sendable {
             return job
         }
         return Reply(200, ["volumeAttachment": view(disk, call)])
+    }
+
+    private func refuseSwap(_ call: Call) throws -> Reply {
+        try Self.swapRule.authorize(call.user, call)
+        _ = try disk(of: context.server(call), call)
+        throw Fault(501, "Swapping volumes is not supported.")
+    }
+
+    private func updateVolume(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let volumeId: String
+            let id, serverId, device, tag: String?
+            let deleteOnTermination: Bool?
+        }
+        let request: Request = try call.request("volumeAttachment")
+        guard try Validation.uuid(request.volumeId, "volumeId") == call["volume"].lowercased() else {
+            return try refuseSwap(call)
+        }
+        try context.write { change in
+            var server = try call.server(in: change.rows)
+            let disk = try disk(of: server, call)
+            try server.requireUnlocked(call)
+            let fixed: [(given: String?, actual: String?)] = [
+                (request.id, disk.volumeID), (request.serverId, server.id), (request.device, disk.device),
+                (request.tag, disk.tag),
+            ]
+            guard fixed.allSatisfy({ $0.given == nil || $0.given == $0.actual }) else {
+                throw Fault.invalid("Only delete_on_termination of an attachment can be changed.")
+            }
+            guard server.taskState != .deleting, [.staged, .attached].contains(disk.state) else {
+                throw Fault.conflict("The volume is being detached, or its server deleted.")
+            }
+            guard let deletes = request.deleteOnTermination else { return }
+            server.disks.update(where: { $0.volumeID == disk.volumeID }) { $0.deletesWithServer = deletes }
+            try change.save(&server, event: "update")
+        }
+        return .accepted
     }
 
     private func detachVolume(_ call: Call) throws -> Reply {
@@ -152,6 +192,7 @@ struct DeviceHandlers: Sendable {
             ?? client.create(.port, NetworkPlan.port(for: interface, of: known, groups: [])).field("id")
         (interface.portID, interface.isInGuest) = (port, false)
         let id: String
+        var predecessor: String?
         do {
             id = try context.start(call) { server, change in
                 try server.require(Self.portStates, to: "attach_interface", call)
@@ -161,16 +202,34 @@ struct DeviceHandlers: Sendable {
                 server.interfaces.append(interface)
                 var job = Job(.attachPort, for: server, call)
                 job.portID = port
+                predecessor = server.lastJobID
                 return job
             }
         } catch let fault as Fault {
             if !interface.isPreexisting { try? client.delete(.port, port) }
             throw fault
         }
-        // Clients expect the guest to have the port when this returns. A slow job goes on in the background.
-        _ = try Timestamp.poll(seconds: 10) { try context.read { try !ServerAction.isRunning(id, in: $0) } }
-        if let problem = try context.read({ try ServerAction.find(id, in: $0)?.problem }) { throw Fault(500, problem) }
+        try awaitAttachment(id, behind: predecessor)
         return try showPort(port, call)
+    }
+
+    /// Clients expect the guest to have the port when the request returns. So a job that takes too long is withdrawn,
+    /// and undoes itself.
+    private func awaitAttachment(_ job: String, behind predecessor: String?) throws {
+        func ends(_ job: String?, within seconds: Int64) throws -> Bool {
+            try Timestamp.poll(seconds: seconds) { try context.read { try !ServerAction.isRunning(job, in: $0) } }
+        }
+        let hasBegun = try ends(predecessor, within: Self.queueTimeout)
+        if try !hasBegun || !ends(job, within: Self.attachTimeout) {
+            let cause = hasBegun ? "it took too long" : "the server is busy with an earlier operation"
+            try context.write { change in
+                try change.rows.run(
+                    "UPDATE server_action SET problem = ? WHERE id = ? AND finished_at IS NULL",
+                    [.text("The port was not attached: \(cause)."), .text(job)])
+            }
+        }
+        guard let problem = try context.read({ try ServerAction.find(job, in: $0)?.problem }) else { return }
+        throw Fault(hasBegun ? 500 : 409, problem)
     }
 
     private func detachPort(_ call: Call) throws -> Reply {

@@ -47,8 +47,9 @@ struct Server: Record {
     var rescueImage: BootImage?
     var keyName, keyType, publicKey, userData: String?
     var hasConfigDrive = false
-    /// Kept only for a config drive, which is the one way in which it reaches the guest.
+    /// A password that a request has just set, or that an earlier release has stored. Saving encrypts or drops it.
     var adminPass: String?
+    var encryptedAdminPass: String?
     /// What the guest has sent to the metadata service, encrypted with its key pair.
     var postedPassword: String?
     var metadata: [String: String] = [:]
@@ -126,12 +127,23 @@ struct Server: Record {
 
     /// Puts a job behind the server's others, and saves the server.
     mutating func enqueue(_ job: inout Job, _ call: Call, _ change: Change) throws {
+        try acceptImage(of: job)
         (job.predecessor, lastJobID) = (lastJobID, job.id)
         let names = job.kind.names
         if let task = names.task { (taskState, jobID) = (task, job.id) }
         try change.save(&self, event: "\(names.event).start")
         try ServerAction(job.id, names.action, event: names.step, of: self, call, at: change.now).insert(
             in: change.rows)
+    }
+
+    /// A server can always be rebuilt or rescued with the properties that it runs with.
+    private mutating func acceptImage(of job: Job) throws {
+        if job.kind == .rebuild, let previous = job.previousImage, previous.properties != image.properties {
+            try accept(image)
+        }
+        guard job.kind == .rescue, let rescueImage, rescueImage.properties != image.properties else { return }
+        try PropertyRules.check(rescueImage: rescueImage.properties)
+        try accept(rescueImage)
     }
 
     mutating func use(_ flavor: Flavor) {
@@ -148,6 +160,12 @@ struct Server: Record {
         if state != .error { (fault, faultAt) = (nil, nil) }
     }
 
+    mutating func fail(with problem: String, at time: Int64) {
+        vmState = .error
+        fault = problem
+        faultAt = time
+    }
+
     /// Throws if a server that is not deleted has the port or volume with this id.
     static func requireUnused(_ id: String, column: String, in project: String, _ rows: SQLConnection) throws {
         let condition = "project_id = ? AND deleted_at IS NULL AND \(column) LIKE ?"
@@ -161,7 +179,8 @@ struct Server: Record {
             "instance_id": id.stored, "tenant_id": projectID.stored, "user_id": userID.stored,
             "display_name": name.stored, "hostname": hostname.stored, "host": host.stored, "node": host.stored,
             "state": vmState.stored, "state_description": (taskState?.rawValue ?? "").stored,
-            "metadata": metadata.stored, "image_ref_url": imageID.stored, "message": fault.stored,
+            "metadata": metadata.stored, "image_ref_url": imageID.stored,
+            "message": fault.map(HostDetail.removed).stored,
         ]
         let usage: JSONValue = [
             "instance_type": flavor.name.stored, "instance_flavor_id": flavorID.stored, "vcpus": flavor.vcpus.stored,
@@ -190,7 +209,7 @@ struct ServerDisk: StoredValue {
         /// Being created or attached. The guest does not have it yet.
         case staged
         case attached, detaching
-        /// Replaced by a resize, and kept until that is confirmed.
+        /// Replaced by a resize or a rebuild, and kept until that is confirmed or has succeeded.
         case kept
         /// To be detached, and deleted if it is deleted with the server.
         case discarded

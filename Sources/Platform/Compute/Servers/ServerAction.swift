@@ -7,7 +7,9 @@ struct ServerAction: Record {
     static let table = "server_action"
 
     let id, serverID, name, event, requestID, projectID, userID: String
-    var host, problem: String?
+    var host: String?
+    /// Why it has failed. On an action that is not finished, why its request has withdrawn it.
+    var problem: String?
     let createdAt: Int64
     /// When the last step ended.
     var updatedAt: Int64
@@ -46,10 +48,15 @@ struct ActionHistory: Sendable {
         let view: JSONValue = [
             "action": action.name.stored, "instance_uuid": action.serverID.stored,
             "request_id": action.requestID.stored,
-            "user_id": action.userID.stored, "project_id": action.projectID.stored, "message": action.problem.stored,
+            "user_id": action.userID.stored, "project_id": action.projectID.stored,
+            "message": message(of: action, call),
             "start_time": Timestamp.view(action.createdAt), "updated_at": Timestamp.view(action.updatedAt),
         ]
         return call.versioned(view, ["updated_at": 58...latest])
+    }
+
+    private func message(of action: ServerAction, _ call: Call) -> JSONValue {
+        action.problem.map { HostDetail.shown($0, to: call) }.stored
     }
 
     private func list(_ call: Call) throws -> Reply {
@@ -85,6 +92,7 @@ struct ActionHistory: Sendable {
             "finish_time": Timestamp.view(action.finishedAt),
             "hostId": ServerViews.hostID(action.host, in: server.projectID).stored,
         ]
+        if call.minor >= 84 { event = event + ["details": message(of: action, call)] }
         if call.isAdmin { event = event + ["traceback": action.problem.stored, "host": action.host.stored] }
         let events: JSONValue = ["events": [call.versioned(event, ["hostId": 62...latest, "host": 62...latest])]]
         return Reply(200, ["instanceAction": view(action, call) + (call.isAdmin || call.minor >= 51 ? events : [:])])

@@ -49,7 +49,8 @@ struct ServerCreation {
         guard most == 1 || !server.disks.contains(where: { $0.source == .existing }),
             most == 1 || !server.interfaces.contains(where: { $0.isPreexisting || $0.requestedAddress != nil })
         else { throw Fault.invalid("Several servers cannot share a volume, a port or a fixed address.") }
-        if server.image.properties["img_config_drive"] == "mandatory" { server.hasConfigDrive = true }
+        try PropertyRules.check(flavor: server.flavor.specs)
+        try server.accept(server.image)
         server.reservationID = "r-\(UUIDText.make().prefix(8))"
         let id = try record(server, counts: least...most, host: host)
         if request.returnReservationID == true { return Reply(202, ["reservation_id": server.reservationID.stored]) }
@@ -70,7 +71,7 @@ struct ServerCreation {
         guard hosts.count <= 1 else { throw Fault.invalid("The request names more than one host.") }
         server.requestedZone = parts.first.nonEmpty
         try server.requestedZone.map(Zones(in: rows).require)
-        for hint in (call.body["os:scheduler_hints"] ?? call.body["OS-SCH-HNT:scheduler_hints"])?.members ?? [] {
+        for hint in try hints() {
             func ids() throws -> [String] {
                 let ids = try (hint.value.array ?? [hint.value]).map { try Validation.uuid($0.string ?? "", hint.name) }
                 try Validation.number(
@@ -91,6 +92,14 @@ struct ServerCreation {
         return try Host.requested(hosts.first, in: rows)?.name
     }
 
+    private func hints() throws -> [JSONMember] {
+        try ["os:scheduler_hints", "OS-SCH-HNT:scheduler_hints"].flatMap { name -> [JSONMember] in
+            guard let given = call.body[name], given != .null else { return [] }
+            guard let hints = given.members else { throw Fault.invalid(name, "It is not of type 'object'.") }
+            return hints
+        }
+    }
+
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
     private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> String {
         var jobs: [Job] = []
@@ -106,6 +115,7 @@ struct ServerCreation {
                 server.disks.update(where: { $0.source != .existing }) {
                     ($0.volumeID, $0.attachmentID) = (UUIDText.make(), UUIDText.make())
                 }
+                try server.encryptPassword(with: change.passwords)
                 try server.insert(in: rows)
                 var job = Job(.create, for: server, call)
                 job.host = host
@@ -137,13 +147,14 @@ struct ServerCreation {
         }
         try require(counts.lowerBound)
         var count = try Validation.number(counts.lowerBound, "min_count", max: Self.maxCount)
-        do {
-            while count < min(counts.upperBound, Self.maxCount) {
-                try require(count + 1)
-                count += 1
-            }
-        } catch is Fault {
-            // The quota allows no more than `count`.
+        // A binary search, because each check counts the project's servers.
+        var ceiling = min(counts.upperBound, Self.maxCount)
+        while count < ceiling {
+            let middle = (count + ceiling + 1) / 2
+            do {
+                try require(middle)
+                count = middle
+            } catch is Fault { ceiling = middle - 1 }
         }
         return count
     }

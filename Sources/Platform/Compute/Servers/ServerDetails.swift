@@ -144,40 +144,12 @@ struct ServerDetails: Sendable {
                 _ = try context.server(call)
                 return Reply(200, ["nodes": [], "pagesize_kb": .null])
             },
-            Route(
-                "POST", "/os-server-external-events",
-                Rule("os_compute_api:os-server-external-events") { caller, _ in caller.isService }, externalEvents),
         ]
     }
 
     private func addresses(_ call: Call) throws -> [JSONMember] {
         try? NetworkCache(context: context).refresh(id: context.server(call).id)
         return ServerViews.brief(addresses: try context.server(call).addresses)
-    }
-
-    private func externalEvents(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let name, serverUUID: String
-            let status, tag: String?
-        }
-        let items = call.body.items("events")
-        try Validation.number(items.count, "number of events", min: 1, max: Validation.maxItems)
-        let events: [Request] = try items.map { try call.request($0, named: "events", [:]) }
-        let known = ["network-changed", "network-vif-plugged", "network-vif-unplugged", "network-vif-deleted"]
-        guard events.allSatisfy({ known.contains($0.name) }) else {
-            throw Fault.invalid("name", "It is not supported.")
-        }
-        let views = try events.map { event -> JSONValue in
-            let server = try context.read { try Server.find(event.serverUUID, in: $0) }
-            let code = server == nil || server?.deletedAt != nil ? 404 : server?.host == nil ? 422 : 200
-            if code == 200 { try NetworkCache(context: context).refresh(id: event.serverUUID) }
-            let view: JSONValue = [
-                "name": event.name.stored, "server_uuid": event.serverUUID.stored, "code": code.stored,
-                "status": .string(code == 200 ? event.status ?? "completed" : "failed"),
-            ]
-            return event.tag.map { view + ["tag": $0.stored] } ?? view
-        }
-        return Reply(views.allSatisfy { $0["code"]?.integer == 200 } ? 200 : 207, ["events": .array(views)])
     }
 
     // MARK: Actions

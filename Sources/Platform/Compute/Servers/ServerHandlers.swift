@@ -97,7 +97,7 @@ struct GuestFields: Decodable {
             (server.keyName, server.keyType, server.publicKey) = (key?.name, key?.kind.rawValue, key?.publicKey)
         }
         let password = try Validation.password(adminPass)
-        server.adminPass = server.hasConfigDrive ? password : nil
+        server.adminPass = password
         return password
     }
 }

@@ -13,14 +13,24 @@ struct ServerList {
         "flavor": "flavor_id", "image": "image_id", "image_ref": "image_id", "reservation_id": "reservation_id",
     ]
     private static let adminFilters = [
-        "host": "host", "node": "host", "user_id": "user_id", "uuid": "id", "key_name": "key_name",
-        "hostname": "hostname", "vm_state": "vm_state", "task_state": "task_state", "access_ip_v4": "access_v4",
+        "host": "host", "node": "host", "uuid": "id", "hostname": "hostname", "access_ip_v4": "access_v4",
         "access_ip_v6": "access_v6", "description": "description", "locked_by": "locked_by",
     ]
+    /// For administrators, and for everybody from 2.83 on.
+    private static let extendedFilters = [
+        "user_id": "user_id", "key_name": "key_name", "vm_state": "vm_state", "task_state": "task_state",
+    ]
+    private static let timeFilters = [
+        "created_at": "created_at", "launched_at": "launched_at", "terminated_at": "deleted_at",
+    ]
+    /// On how many servers the filters that SQL cannot apply are tried for one page.
+    private static let maxScanned = 100_000
+    private static let scanBatch = 1000
     private static let otherParameters = [
         "limit", "marker", "sort_key", "sort_dir", "all_tenants", "project_id", "tenant_id", "status", "name",
         "display_name", "ip", "ip6", "changes-since", "changes-before", "deleted", "locked", "tags", "tags-any",
         "not-tags", "not-tags-any", "availability_zone", "config_drive", "power_state", "launch_index", "soft_deleted",
+        "progress",
     ]
     private static let statuses = """
         ACTIVE BUILD DELETED ERROR HARD_REBOOT MIGRATING PASSWORD PAUSED REBOOT REBUILD RESCUE RESIZE REVERT_RESIZE \
@@ -40,10 +50,13 @@ struct ServerList {
         ], texts: ["description", "image_id", "host", "key_name", "task_state", "requested_zone", "locked_by"],
         numbers: ["launched_at", "deleted_at"], isNewestFirst: true, limits: (1000, 1000))
 
+    private var hasExtendedFilters: Bool { call.isAdmin || call.minor >= 83 }
+
     func reply(inDetail: Bool) throws -> Reply {
-        try call.allowQuery(Set(Self.otherParameters).union(Self.filters.keys).union(Self.adminFilters.keys))
+        let tables = [Self.filters, Self.adminFilters, Self.extendedFilters, Self.timeFilters]
+        try call.allowQuery(Set(Self.otherParameters + tables.flatMap(\.keys)))
         let visible = try visibleProjects()
-        let filter = try conditions(among: visible)
+        var filter = try conditions(among: visible)
         let query = call.query.map { name, value in
             (name: name, value: name == "sort_key" ? Self.sortColumns[value] ?? value : value)
         }
@@ -51,9 +64,12 @@ struct ServerList {
             throw Fault(403, "Only administrators can sort servers by host.")
         }
         let page = try Page(call.with(query: query), Self.listing)
+        if let numbers = try context.read({ try scan(filter, query: query, for: page, markers: visible, in: $0) }) {
+            filter.add("number IN (\((numbers + [0]).map { "\($0)" }.joined(separator: ", ")))")
+        }
         func load() throws -> [SQLRow] {
             try context.read { rows in
-                try page.rows(inDetail ? "*" : "id, name", where: narrowed(filter, rows), markers: visible, in: rows)
+                try page.rows(inDetail ? "*" : "id, name", where: filter, markers: visible, in: rows)
             }
         }
         var found = try load()
@@ -82,15 +98,16 @@ struct ServerList {
     private func conditions(among visible: Page.Filter) throws -> Page.Filter {
         var filter = visible
         for (name, value) in call.query {
-            guard let column = Self.filters[name] ?? (call.isAdmin ? Self.adminFilters[name] : nil) else { continue }
+            let restricted =
+                (call.isAdmin ? Self.adminFilters[name] : nil)
+                ?? (hasExtendedFilters ? Self.extendedFilters[name] : nil)
+            guard let column = Self.filters[name] ?? restricted else { continue }
             filter.add("\(column) = ?", [.text(value)])
         }
-        for column in ["power_state", "launch_index"] where call.isAdmin {
-            if let number = try call.number(column) { filter.add("\(column) = ?", [.integer(Int64(number))]) }
+        if call.isAdmin, let index = try call.number("launch_index") {
+            filter.add("launch_index = ?", [.integer(Int64(index))])
         }
-        if call.isAdmin, let flag = try call.flag("config_drive") {
-            filter.add("has_config_drive = ?", [SQLValue(flag)])
-        }
+        if hasExtendedFilters { try addExtendedConditions(to: &filter) }
         if call.minor >= 73, let flag = try call.flag("locked") { filter.add("locked_by IS \(flag ? "NOT " : "")NULL") }
         let statuses = call.query.filter { $0.name == "status" }.map { $0.value.uppercased() }
         if !statuses.isEmpty {
@@ -109,11 +126,54 @@ struct ServerList {
         return filter
     }
 
-    /// Applies the filters that SQL cannot: regular expressions, tags and zones.
-    private func narrowed(_ filter: Page.Filter, _ rows: SQLConnection) throws -> Page.Filter {
+    private func addExtendedConditions(to filter: inout Page.Filter) throws {
+        if let state = try call.number("power_state") { filter.add("power_state = ?", [.integer(Int64(state))]) }
+        if let flag = try call.flag("config_drive") { filter.add("has_config_drive = ?", [SQLValue(flag)]) }
+        // Every server has the progress 0.
+        if let progress = try call.number("progress"), progress != 0 { filter.add("1 = 0") }
+        for (name, column) in Self.timeFilters {
+            guard let time = try call.time(name) else { continue }
+            // A time without a fraction stands for all of its second.
+            let end = time % Timestamp.second == 0 ? time + Timestamp.second - 1 : time
+            filter.add("\(column) >= ? AND \(column) <= ?", [.integer(time), .integer(end)])
+        }
+    }
+
+    /// The numbers of the page's servers, if there are filters that SQL cannot apply. Stops when the page is full.
+    private func scan(
+        _ filter: Page.Filter, query: [(name: String, value: String)], for page: Page, markers: Page.Filter,
+        in rows: SQLConnection
+    ) throws -> [Int]? {
+        let tests = try tests(in: rows)
+        guard !tests.isEmpty else { return nil }
+        var numbers: [Int] = []
+        var marker = call.query("marker")
+        for _ in 0..<Self.maxScanned / Self.scanBatch {
+            var batchQuery = query.filter { !["limit", "marker"].contains($0.name) }
+            batchQuery.append(("limit", "\(Self.scanBatch)"))
+            if let marker { batchQuery.append(("marker", marker)) }
+            let batch = try Page(call.with(query: batchQuery), Self.listing)
+            let columns = "id, number, name, tags, addresses, host, requested_zone"
+            let found = try batch.rows(columns, where: filter, markers: markers, in: rows)
+            do {
+                for row in found where try numbers.count < page.limit && tests.allSatisfy({ try $0(row) }) {
+                    numbers.append(row.number("number"))
+                }
+            } catch is RegularExpression.LimitExceeded {
+                throw Fault.invalid("The regular expression takes too long to match.")
+            }
+            marker = batch.marker(after: found)
+            if marker == nil || numbers.count == page.limit { return numbers }
+        }
+        throw Fault.invalid("The filters would have to be tried on more than \(Self.maxScanned) servers. Add others.")
+    }
+
+    /// The filters that SQL cannot apply: regular expressions, tags and zones.
+    private func tests(in rows: SQLConnection) throws -> [(SQLRow) throws -> Bool] {
         var tests: [(SQLRow) throws -> Bool] = []
         var budget = RegularExpression.Budget(steps: 20_000_000)
-        for (name, value) in call.query {
+        // The last value of each counts, as in Nova, which also bounds the patterns to compile.
+        for (name, value) in Dictionary(call.query.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 }) {
             let tags = Set(value.split(separator: ",").map { JSONValue.string(String($0)) })
             switch name {
             case "name", "display_name", "ip", "ip6":
@@ -129,23 +189,13 @@ struct ServerList {
                 tests.append { try tags.isSubset(of: $0.json("tags").array ?? []) == (name == "tags") }
             case "tags-any" where call.minor >= 26, "not-tags-any" where call.minor >= 26:
                 tests.append { try tags.isDisjoint(with: $0.json("tags").array ?? []) != (name == "tags-any") }
-            case "availability_zone" where call.isAdmin:
+            case "availability_zone" where hasExtendedFilters:
                 let zones = try Zones(in: rows)
-                tests.append { row in row.text("host").map { zones[$0] } == value }
+                tests.append { row in (row.text("host").map { zones[$0] } ?? row.text("requested_zone")) == value }
             default: break
             }
         }
-        guard !tests.isEmpty else { return filter }
-        let all = try rows.rows(
-            "SELECT number, name, tags, addresses, host FROM server WHERE \(filter.sql)", filter.values)
-        var narrowed = filter
-        do {
-            let numbers = try all.filter { row in try tests.allSatisfy { try $0(row) } }.map { $0.number("number") }
-            narrowed.add("number IN (\((numbers + [0]).map { "\($0)" }.joined(separator: ", ")))")
-        } catch is RegularExpression.LimitExceeded {
-            throw Fault.invalid("The regular expression takes too long to match.")
-        }
-        return narrowed
+        return tests
     }
 
     private static func subjects(of filter: String, _ row: SQLRow) throws -> [String] {

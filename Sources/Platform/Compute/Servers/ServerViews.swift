@@ -79,7 +79,8 @@ final class ServerViews {
         copy("OS-DCF:diskConfig", "disk_config")
         if Self.showsProgress.contains(status) { add("progress", 0) }
         if status == "ERROR" || status == "DELETED", let fault = row.text("fault") {
-            add("fault", ["code": 500, "message": fault.stored, "created": Timestamp.brief(row.integer("fault_at"))])
+            let message = HostDetail.shown(fault, to: call)
+            add("fault", ["code": 500, "message": message.stored, "created": Timestamp.brief(row.integer("fault_at"))])
         }
         add("locked", since: 9, .bool(row.text("locked_by") != nil))
         copy("description", "description", since: 19)

@@ -7,6 +7,9 @@ struct Housekeeping: Sendable {
     /// For how long deleted servers count in usage reports, and history is kept.
     private static let retention = 400 * 86400 * Timestamp.second
 
+    /// Servers whose passwords are encrypted in one transaction.
+    private static let passwordBatch = 100
+
     let context: Context
 
     /// Starts the jobs whose wait is over or whose node has died.
@@ -24,6 +27,7 @@ struct Housekeeping: Sendable {
     func sweep(goesOn: () -> Bool) throws {
         guard let lease = try context.leases.acquire("sweep") else { return }
         defer { lease.release() }
+        while goesOn(), try encryptPasswords() == Self.passwordBatch {}
         try context.write { change in
             try change.rows.run("DELETE FROM console_token WHERE expires_at < ?", [.integer(change.now)])
             try change.rows.run("DELETE FROM server WHERE deleted_at < ?", [.integer(change.now - Self.retention)])
@@ -46,5 +50,17 @@ struct Housekeeping: Sendable {
             }
         }
         if let failure { throw failure }
+    }
+
+    /// Encrypts some of the passwords that an earlier release has stored in clear text. Returns their number.
+    private func encryptPasswords() throws -> Int {
+        try context.write { change in
+            let servers = try Server.all(where: "admin_pass IS NOT NULL LIMIT \(Self.passwordBatch)", in: change.rows)
+            for var server in servers {
+                try server.encryptPassword(with: change.passwords)
+                try server.update(in: change.rows)
+            }
+            return servers.count
+        }
     }
 }

@@ -5,7 +5,7 @@ struct Job: StoredValue {
     enum Kind: String, StoredValue {
         case create, delete, start, stop, reboot, hardReboot, pause, unpause, suspend, resume, rebuild, rescue, unrescue
         case shelve, unshelve, snapshot, backup, resize, migrate, confirmResize, revertResize, liveMigrate, evacuate
-        case attachVolume, detachVolume, attachPort, detachPort
+        case attachVolume, detachVolume, extendVolume, attachPort, detachPort
 
         /// What Nova calls the task state, the action, its event in the history, and its notifications.
         var names: (task: Server.Task?, action: String, step: String, event: String) {
@@ -34,6 +34,7 @@ struct Job: StoredValue {
             case .evacuate: (.rebuilding, "evacuate", "compute_rebuild_instance", "evacuate")
             case .attachVolume: (nil, "attach_volume", "compute_attach_volume", "volume.attach")
             case .detachVolume: (nil, "detach_volume", "compute_detach_volume", "volume.detach")
+            case .extendVolume: (nil, "extend_volume", "compute_extend_volume", "volume.extend")
             case .attachPort: (nil, "attach_interface", "compute_attach_interface", "interface_attach")
             case .detachPort: (nil, "detach_interface", "compute_detach_interface", "interface_detach")
             }
@@ -60,7 +61,7 @@ struct Job: StoredValue {
     /// The host that an administrator has asked for.
     var host: String?
     var migrationID, portID, imageID: String?
-    /// The volumes that the job gives the server, and those that it takes away.
+    /// The volumes that the job gives the server, and those that it takes away or extends.
     var staged = StoredList<String>()
     var replaced = StoredList<String>()
     /// The ids of the snapshots to take, by volume.

@@ -2,7 +2,7 @@ import JSON
 import PlatformClients
 import PlatformKit
 
-/// The steps that work on volumes, ports and images.
+/// The steps that work on volumes and images.
 extension JobRunner {
     static let snapshotFormat = "qcow2"
 
@@ -10,7 +10,7 @@ extension JobRunner {
 
     private func staged(_ server: Server) -> [ServerDisk] { server.disks.filter { job.staged.contains($0.volumeID) } }
 
-    private func report(_ task: Server.Task, _ server: inout Server) {
+    func report(_ task: Server.Task, _ server: inout Server) {
         if job.kind == .create, server.jobID == job.id { server.taskState = task }
     }
 
@@ -41,16 +41,23 @@ extension JobRunner {
         return { server, _ in server.disks.removeAll { disk in disks.contains { $0.volumeID == disk.volumeID } } }
     }
 
-    /// Gives the server the job's disks in place of those that they replace.
+    /// Gives the server the job's disks in place of those that they replace. A rebuild keeps those until it succeeds.
     var swapDisks: Step {
         Step("swap disks") { _ in
             { server, _ in
-                server.disks.update(where: { job.replaced.contains($0.volumeID) }) { $0.discard() }
+                server.disks.update(where: { job.replaced.contains($0.volumeID) }) { disk in
+                    if job.kind == .rebuild { disk.state = .kept } else { disk.discard() }
+                }
                 server.disks.update(where: { job.staged.contains($0.volumeID) }) { $0.state = .attached }
             }
         } undo: { _ in
-            guard job.kind == .rescue else { return nil }
-            return { server, _ in server.disks.update(where: { $0.role == .rescue }) { $0.discard() } }
+            { server, _ in
+                if job.kind == .rescue { server.disks.update(where: { $0.role == .rescue }) { $0.discard() } }
+                // Once the old disks are discarded, the new ones are all that the server has.
+                guard job.kind == .rebuild, server.disks.contains(where: { $0.state == .kept }) else { return }
+                server.disks.update(where: { job.staged.contains($0.volumeID) }) { $0.state = .staged }
+                server.disks.update(where: { $0.state == .kept }) { $0.state = .attached }
+            }
         }
     }
 
@@ -59,7 +66,7 @@ extension JobRunner {
         Step("complete attachments") { server in
             try resources.complete(staged(server))
             return nil
-        }.optional
+        }
     }
 
     var releaseDisks: Step {
@@ -106,9 +113,27 @@ extension JobRunner {
             undo: orderingIfHosted(.detachDisk, job.staged.first))
     }
 
-    var unplugDisk: Step {
-        Step("unplug disk", orderingIfHosted(.detachDisk, job.replaced.first)) { _ in
+    /// Takes back what the request has recorded, even if the guest cannot be reached. The reconciler then plugs the disk.
+    var keepDisk: Step {
+        Step("keep disk") { _ in
+            nil
+        } undo: { _ in
             { server, _ in server.disks.update(where: { job.replaced.contains($0.volumeID) }) { $0.state = .attached } }
+        }
+    }
+
+    var unplugDisk: Step {
+        Step(
+            "unplug disk", orderingIfHosted(.detachDisk, job.replaced.first),
+            undo: orderingIfHosted(.attachDisk, job.replaced.first))
+    }
+
+    /// A volume that an earlier job has detached needs nothing.
+    var extendDisk: Step {
+        Step("extend disk") { server in
+            guard let disk = server.disks.first(where: { job.replaced.contains($0.volumeID) }), disk.state == .attached
+            else { return nil }
+            return try orderingIfHosted(.extendDisk, disk.volumeID)(server)
         }
     }
 
@@ -118,6 +143,11 @@ extension JobRunner {
             for index in disks.indices { disks[index].deletesWithServer = false }
             try resources.release(disks)
             return forgetting(disks)
+        } undo: { server in
+            // The attachment may be gone although the call has failed.
+            try resources.restoreAttachments(
+                of: server.disks.filter { job.replaced.contains($0.volumeID) }, on: server.host)
+            return nil
         }
     }
 
@@ -182,76 +212,5 @@ extension JobRunner {
             for image in backups.dropFirst(job.rotation) { try images.delete(image.id) }
             return nil
         }.optional
-    }
-
-    // MARK: Ports
-
-    var createPorts: Step {
-        Step("create ports") { server in
-            let interfaces = try resources.createPorts(of: server)
-            return { server, _ in
-                server.interfaces = StoredList(interfaces)
-                report(.blockDeviceMapping, &server)
-            }
-        } undo: { server in
-            try resources.releasePorts(of: server)
-            return nil
-        }
-    }
-
-    /// Gives the networking service a moment to wire the ports, so that an `ACTIVE` server can be reached.
-    var awaitPorts: Step {
-        Step("await ports") { server in
-            let client = context.networks(job.requestID)
-            let host = try context.read { try Host.find(named: server.host, in: $0) }
-            let isRunning = job.kind == .create || job.stateBefore != .stopped
-            _ = try Timestamp.poll(seconds: isRunning && host?.virtType != "test" ? 5 : 0) {
-                try client.list(.port, where: "id", in: server.portIDs).allSatisfy {
-                    $0.field("status") == "ACTIVE" || $0["admin_state_up"]?.bool == false
-                }
-            }
-            return try refreshAddresses.act(server)
-        }.optional
-    }
-
-    var refreshAddresses: Step {
-        Step("refresh addresses") { server in
-            try NetworkCache(context: context).refresh(id: server.id)
-            return nil
-        }.optional
-    }
-
-    var bindPort: Step {
-        Step("bind port") { server in
-            guard let bound = try resources.bind([job.portID ?? ""], to: server.host).first else {
-                throw Fault.notFound("Port", job.portID ?? "")
-            }
-            return { server, _ in
-                server.interfaces.update(where: { $0.portID == job.portID }) {
-                    ($0.macAddress, $0.mtu) = (bound.mac, bound.mtu)
-                }
-            }
-        } undo: {
-            try releasePort.act($0)
-        }
-    }
-
-    private var markingPlugged: Commit {
-        { server, _ in server.interfaces.update(where: { $0.portID == job.portID }) { $0.isInGuest = true } }
-    }
-
-    var plugPort: Step {
-        Step(
-            "plug port", { try ordering(.attachPort, job.portID ?? "")($0) ?? markingPlugged },
-            undo: ordering(.detachPort, job.portID ?? ""))
-    }
-
-    var unplugPort: Step { Step("unplug port", ordering(.detachPort, job.portID ?? "")) { _ in markingPlugged } }
-
-    var releasePort: Step {
-        Step("release port") { server in
-            try resources.releasePorts(of: server, only: job.portID)
-            return { server, _ in server.interfaces.removeAll { $0.portID == job.portID } }
-        }
     }
 }

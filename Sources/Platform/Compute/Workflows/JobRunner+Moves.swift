@@ -1,3 +1,4 @@
+import Hypervisor
 import JSON
 import PlatformClients
 import PlatformKit
@@ -60,6 +61,19 @@ extension JobRunner {
         }
     }
 
+    /// A rebuild stays on its host, which must suit the new image.
+    var checkHost: Step {
+        Step("check host") { server in
+            guard job.previousImage != nil, job.previousImageID != server.imageID,
+                let host = try context.read({ try Host.find(named: server.host, in: $0) })
+            else { return nil }
+            let placement = try context.placement(job.requestID)
+            try Scheduler(context: context, placement: placement, server: server, flavor: server.flavor)
+                .requireImageTraits(on: host)
+            return nil
+        }
+    }
+
     private func assign(_ host: String, _ server: inout Server, _ change: Change) throws {
         if job.migrationID == nil { server.host = host } else { server.otherHost = host }
         if job.kind == .create, server.jobID == job.id { server.taskState = .networking }
@@ -91,6 +105,14 @@ extension JobRunner {
     }
 
     // MARK: Cold moves
+
+    /// A revert that fails before it has changed anything starts the guest again.
+    var shutDownToRevert: Step {
+        Step(AgentCommand.Method.shutDown.rawValue, ordering(.shutDown)) { server in
+            guard let migration = try migration(), migration.hasSwitched, !migration.wasStopped else { return nil }
+            return try ordering(.start)(server)
+        }
+    }
 
     /// The undo comes after `switchOver` has been undone, and reconnects the source.
     var leaveSource: Step {
@@ -236,6 +258,14 @@ extension JobRunner {
             }
             return nil
         }
+    }
+
+    /// The steps since `transfer` may have been skipped, so this looks at what has become of the guest.
+    @Sendable func requireArrival(_ server: Server) throws {
+        guard [.running, .paused, .shutOff].contains(try powerState(of: server)) else {
+            throw Fault.conflict("The guest did not resume on its new host.")
+        }
+        try requirePortsUp(server)
     }
 
     var activatePorts: Step {

@@ -7,49 +7,58 @@ extension JobRunner {
     /// What each kind of job does. When a step fails, it and those before it are undone, last first.
     var steps: [Step] {
         switch job.kind {
-        case .create: [schedule, createPorts, createDisks, swapDisks, boot, completeAttachments, awaitPorts, launch]
+        case .create:
+            [
+                schedule, createPorts, checkBindings, createDisks, swapDisks, boot, completeAttachments, awaitPorts,
+                launch,
+            ]
         case .delete: [leave(\.host), leave(\.otherHost), releaseAll, releaseClaim, finish(markDeleted)]
-        case .start, .resume: [repair, powerOn, finish(as: .active)]
+        case .start: [repair, powerOn, awaitPorts(else: .shutDown), finish(as: .active)]
+        case .resume: [repair, powerOn, awaitPorts(else: .suspend), finish(as: .active)]
         case .stop: [command(.shutDown), finish(as: .stopped)]
-        case .reboot: [command(.shutDown), powerOn, finish(as: .active)]
-        case .hardReboot: [command(.powerOff), endRescue, connect, powerOn, finish(as: .active)]
+        case .reboot: [command(.shutDown), powerOn, awaitPorts, finish(as: .active)]
+        case .hardReboot: [command(.powerOff), endRescue, connect, powerOn, awaitPorts, finish(as: .active)]
         case .pause: [command(.pause), finish(as: .paused)]
         case .unpause: [command(.unpause), finish(as: .active)]
         case .suspend: [command(.suspend), finish(as: .suspended)]
         case .rebuild:
             [
-                createDisks, command(.shutDown), repair, swapDisks, restart, completeAttachments, releaseDisks,
-                finish(as: resumedState),
+                checkHost, createDisks, command(.shutDown), repair, swapDisks, restart, completeAttachments,
+                awaitPorts(else: .shutDown), discardKeptDisks, releaseDisks, finish(as: resumedState),
             ]
         case .rescue:
             [createDisks, shutDown, repair, swapDisks, boot, completeAttachments, releaseDisks, finish(as: .rescued)]
-        case .unrescue: [command(.powerOff), endRescue, powerOn, releaseDisks, finish(as: .active)]
+        case .unrescue: [command(.powerOff), endRescue, powerOn, releaseDisks, awaitPorts, finish(as: .active)]
         case .shelve: [shutDown, leave(\.host), offload, connect.optional, releaseClaim.optional, finish(as: .shelved)]
-        case .unshelve: [schedule, connect, boot, awaitPorts, finish(as: .active)]
+        case .unshelve: [schedule, connect, checkBindings, boot, awaitPorts(else: .shutDown), finish(as: .active)]
         case .snapshot, .backup: [copyDisks, upload, discardCopy, releaseDisks, rotateBackups, finish()]
         case .resize, .migrate:
-            [schedule, shutDown, createDisks, leaveSource, switchOver, connect, arrive, finish(awaitDecision)]
+            [
+                schedule, shutDown, createDisks, leaveSource, switchOver, connect, checkBindings, arrive,
+                awaitPorts(else: .shutDown), finish(awaitDecision),
+            ]
         case .confirmResize: [releaseSource, discardKeptDisks, releaseDisks, finish(endResize)]
         case .revertResize:
             [
-                command(.shutDown), leaveSource, switchBack, restoreClaim, connect, arrive, releaseDisks,
-                finish(endResize),
+                shutDownToRevert, leaveSource, switchBack, restoreClaim, connect, arrive, releaseDisks,
+                finish(checking: requirePortsUp, endResize),
             ]
         case .liveMigrate:
             [
-                schedule, renewAttachments, prepareDestination, expectGuest, transfer, switchOver, activatePorts,
-                command(.finishIncoming).optional, leave(\.otherHost).optional, connect.optional, releaseSource,
-                finish(endMove),
+                schedule, renewAttachments, prepareDestination, checkBindings, expectGuest, transfer, switchOver,
+                activatePorts, command(.finishIncoming).optional, leave(\.otherHost).optional, connect.optional,
+                releaseSource, finish(checking: requireArrival, endMove),
             ]
         case .evacuate:
             [
-                schedule, endRescue, fenceEarlierHosts, switchOver, connect, arrive, releaseSource, awaitPorts,
-                finish(endMove),
+                schedule, endRescue, fenceEarlierHosts, switchOver, connect, checkBindings, arrive, releaseSource,
+                awaitPorts(else: .shutDown), finish(endMove),
             ]
         case .attachVolume: [createDisks, plugDisk, swapDisks, completeAttachments, finish()]
-        case .detachVolume: [unplugDisk, detachDisk, finish()]
-        case .attachPort: [bindPort, plugPort, awaitPorts, finish()]
-        case .detachPort: [unplugPort, releasePort, refreshAddresses, finish()]
+        case .detachVolume: [keepDisk, unplugDisk, detachDisk, finish()]
+        case .extendVolume: [extendDisk, finish()]
+        case .attachPort: [bindPort, checkBindings, plugPort, awaitPorts, finish()]
+        case .detachPort: [keepPort, unplugPort, releasePort, refreshAddresses, finish()]
         }
     }
 
@@ -73,7 +82,10 @@ extension JobRunner {
     /// Starts a guest that a failure removes again.
     private var boot: Step { Step("boot", ordering(.start), undo: ordering(.remove)) }
 
-    private var restart: Step { Step("restart") { try resumedState == .stopped ? nil : ordering(.start)($0) } }
+    /// The undo makes the guest let go of the new disks.
+    private var restart: Step {
+        Step("restart", { try resumedState == .stopped ? nil : ordering(.start)($0) }, undo: ordering(.powerOff))
+    }
 
     /// Stops a guest that a failure starts again.
     private var shutDown: Step {
@@ -149,5 +161,6 @@ extension JobRunner {
     @Sendable private func markDeleted(_ server: inout Server, _ change: Change) {
         server.settle(as: .deleted)
         (server.deletedAt, server.otherHost, server.userData, server.adminPass) = (change.now, nil, nil, nil)
+        server.encryptedAdminPass = nil
     }
 }

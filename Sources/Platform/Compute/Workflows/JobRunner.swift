@@ -60,8 +60,28 @@ struct JobRunner: Sendable {
     func finish(_ commit: @escaping @Sendable (inout Server, Change) throws -> Void = { _, _ in }) -> Step {
         Step("finish") { _ in
             { server, change in
+                try requireWanted(in: change.rows)
                 try commit(&server, change)
                 try conclude(&server, problem: nil, change)
+            }
+        }
+    }
+
+    /// The last step of a job that cannot be undone. If `check` throws, the job ends as failed where it is.
+    func finish(
+        checking check: @escaping @Sendable (Server) throws -> Void,
+        _ commit: @escaping @Sendable (inout Server, Change) throws -> Void
+    ) -> Step {
+        Step("finish") { server in
+            var failure: Fault?
+            do { try check(server) } catch let fault as Fault where !Workflow.isInterruption(fault) {
+                try waitOut(fault, limit: Self.outageLimit)
+                failure = fault
+            }
+            return { server, change in
+                try commit(&server, change)
+                if let failure, failure.name == Self.portDown { server.fail(with: failure.message, at: change.now) }
+                try conclude(&server, problem: failure?.message, change)
             }
         }
     }
@@ -76,9 +96,11 @@ struct JobRunner: Sendable {
     }
 
     /// Most steps end in a moment, so they keep their thread at first. Slow ones then only look, once a second.
-    private func pollSeconds() throws -> Int64 {
-        let began = try context.read { try ServerAction.find(job.id, in: $0)?.updatedAt ?? 0 }
-        return Timestamp.now - began < 2 * Timestamp.second ? 3 : 0
+    func pollSeconds() throws -> Int64 { try timeInStep() < 2 * Timestamp.second ? 3 : 0 }
+
+    /// How long ago the previous step has ended, on whichever node.
+    func timeInStep() throws -> Int64 {
+        try Timestamp.now - context.read { try ServerAction.find(job.id, in: $0)?.updatedAt ?? 0 }
     }
 
     /// Has a host do something with the server's guest, and throws `Workflow.Wait` while it is at it.
@@ -98,9 +120,15 @@ struct JobRunner: Sendable {
 
     private func isCancelled(_ server: Server) -> Bool { server.taskState == .deleting && job.kind != .delete }
 
+    /// Throws if the job's request has stopped waiting for it, and has told its client that it failed.
+    private func requireWanted(in rows: SQLConnection) throws {
+        if let reason = try ServerAction.find(job.id, in: rows)?.problem { throw Fault.conflict(reason) }
+    }
+
     private func act(_ step: Step, _ attempt: Workflow.Attempt) throws {
         let server = try context.read(load)
         guard !isCancelled(server) else { throw Self.cancelled }
+        if job.kind == .attachPort { try context.read(requireWanted) }
         do { try commit(attempt, step.act(server)) } catch  where !Workflow.isInterruption(error) {
             try waitOut(error, limit: step.isOptional ? Self.undoOutageLimit : Self.outageLimit)
             guard step.isOptional else { throw error }
@@ -162,7 +190,7 @@ struct JobRunner: Sendable {
         }
         if !isCancelled(server), !isUndecided {
             if job.kind.failsServer, job.kind != .evacuate || hasMoved {
-                (server.vmState, server.fault, server.faultAt) = (.error, problem, change.now)
+                server.fail(with: problem, at: change.now)
             }
             // Disks that a cleanup step has left, or that no step has come to, are the sweeper's.
             server.disks.update(where: { $0.state == .staged && job.staged.contains($0.volumeID) }) { $0.discard() }

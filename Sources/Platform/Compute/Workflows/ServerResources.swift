@@ -65,6 +65,12 @@ struct ServerResources: Sendable {
         for disk in disks { try client(disk).complete(attachment: disk.attachmentID) }
     }
 
+    func restoreAttachments(of disks: [ServerDisk], on host: String?) throws {
+        let missing = try disks.filter { try client($0).find(.attachment, $0.attachmentID) == .none }
+        try attach(missing, to: host)
+        try complete(missing)
+    }
+
     func dropStaleAttachments(of disks: [ServerDisk]) throws {
         let client = try context.volumes(as: .nova, requestID)
         for id in disks.compactMap(\.staleAttachmentID) { try client.delete(.attachment, id) }
@@ -145,8 +151,11 @@ struct ServerResources: Sendable {
     /// Deletes the ports that were made for the server, and gives the user's own back.
     func releasePorts(of server: Server, only chosen: String? = nil) throws {
         let client = context.networks(requestID)
-        for id in try ownPorts().map({ $0.field("id") }) where chosen ?? id == id {
-            if server.interfaces.contains(where: { $0.portID == id && $0.isPreexisting }) {
+        for port in try ownPorts() where chosen == nil || chosen == port.field("id") {
+            let id = port.field("id")
+            // The parent port of a trunk cannot be deleted, which must not keep its server from going.
+            let outlivesServer = chosen == nil && port["trunk_details"]?.members != nil
+            if outlivesServer || server.interfaces.contains(where: { $0.portID == id && $0.isPreexisting }) {
                 try client.update(.port, id, ["device_id": "", "device_owner": "", "binding:host_id": ""])
             } else {
                 try client.delete(.port, id)

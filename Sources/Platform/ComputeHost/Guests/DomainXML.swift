@@ -5,13 +5,6 @@ import PlatformKit
 struct DomainXML {
     private let guest: GuestSpecification
     private let virtType: HostConfiguration.VirtType
-    /// The first value of each is the default.
-    private static let choices = [
-        "hw_disk_bus": ["virtio", "scsi", "sata", "ide"], "hw_cdrom_bus": ["scsi", "sata", "ide"],
-        "hw_vif_model": ["virtio", "e1000", "e1000e", "rtl8139"], "hw_video_model": ["vga", "virtio", "cirrus"],
-        "hw_machine_type": ["pc", "q35"], "hw_firmware_type": ["bios"], "hw_architecture": ["x86_64", "i686"],
-        "hw_guest_channel": ["false", "true"],
-    ]
     private static let limitNames = ["total", "read", "write"].flatMap { ["\($0)_bytes_sec", "\($0)_iops_sec"] }
     /// On q35, each device takes a root port, and those for later ones must exist from the start.
     private static let sparePorts = 16
@@ -21,13 +14,14 @@ struct DomainXML {
         self.guest = guest
         self.virtType = virtType
         for id in [guest.id, guest.kernel?.imageID, guest.ramdisk?.imageID] { try id.map(Self.check(id:)) }
-        try Self.require((1...255).contains(guest.vcpus), "A guest has 1 to 255 vCPUs.")
+        try Self.require(
+            (1...GuestOptions.maxVCPUs).contains(guest.vcpus), "A guest has 1 to \(GuestOptions.maxVCPUs) vCPUs.")
         try Self.require((1...(16 << 20)).contains(guest.memoryMiB), "A guest has 1 MiB to 16 TiB of memory.")
         try guest.disks.forEach(Self.check)
         try guest.interfaces.forEach(Self.check)
         let names = guest.disks.flatMap { [$0.letters, $0.volumeID] } + guest.interfaces.map(\.portID)
         try Self.require(Set(names).count == names.count, "A device name, volume or port is used twice.")
-        for (name, values) in Self.choices {
+        for (name, values) in GuestOptions.models {
             try Self.require(
                 values.contains(property(name)),
                 "The image property \(name) must be one of: \(values.joined(separator: ", ")).")
@@ -97,28 +91,31 @@ struct DomainXML {
         let system = ["manufacturer": "Ringfort", "product": "OpenStack Compute", "serial": guest.id, "uuid": guest.id]
         let entries = system.sorted { $0.key < $1.key }.map { "<entry name='\($0)'>\($1)</entry>" }.joined()
         let clock = guest.imageProperties["os_type"] == "windows" ? "localtime" : "utc"
+        let timers = options.hasHPET.map { "<timer name='hpet' present='\($0 ? "yes" : "no")'/>" } ?? ""
         return """
             \(head)
             <sysinfo type='smbios'><system>\(entries)</system></sysinfo>
             <os><type arch='x86_64' machine='\(property("hw_machine_type"))'>hvm</type>
-            <smbios mode='sysinfo'/>\(kernel)</os>
-            \(processor)<clock offset='\(clock)'/>
+            <smbios mode='sysinfo'/>\(kernel)\(options.hasBootMenu ? "<bootmenu enable='yes'/>" : "")</os>
+            \(processor)<clock offset='\(clock)'>\(timers)</clock>
             <on_poweroff>destroy</on_poweroff><on_reboot>restart</on_reboot><on_crash>destroy</on_crash>
             <pm><suspend-to-mem enabled='no'/><suspend-to-disk enabled='no'/></pm>
             <devices><emulator>\(Self.emulator)</emulator>
             \(controllers)\(disks)\(interfaces.joined())
             <serial type='unix'><source mode='bind' path='\(path("serial"))'/>
             <log file='\(path("console.log"))' append='on'/></serial>
-            <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>\(channel)
+            \(agentChannel)\(channel)
             <graphics type='vnc'><listen type='none'/></graphics>
-            <video><model type='\(property("hw_video_model"))'/></video><input type='tablet' bus='virtio'/>
-            <controller type='usb' model='none'/><memballoon model='none'/>
-            <rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>
+            <video><model type='\(property("hw_video_model"))'/></video>
+            \(tablet)<memballoon model='none'/>\(randomDevice)\(watchdog)
             </devices></domain>
             """
     }
 
-    private func property(_ name: String) -> String { guest.imageProperties[name] ?? Self.choices[name]?.first ?? "" }
+    private func property(_ name: String) -> String {
+        guest.imageProperties[name] ?? GuestOptions.models[name]?.first ?? ""
+    }
+    private var options: GuestOptions { guest.options }
     private func path(_ name: String) -> String { "\(LibvirtDaemon.guestsInXML)/\(guest.id)/\(name)" }
 
     private var kernel: String {
@@ -134,12 +131,41 @@ struct DomainXML {
             + "<target type='virtio' name='org.ringfort.channel.0'/></channel>"
     }
 
+    private var agentChannel: String {
+        guard options.hasAgentChannel else { return "" }
+        return "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>"
+    }
+
+    private var tablet: String {
+        guard options.hasUSBTablet else {
+            return "<input type='tablet' bus='virtio'/><controller type='usb' model='none'/>"
+        }
+        return "<input type='tablet' bus='usb'/><controller type='usb'/>"
+    }
+
+    private var randomDevice: String {
+        guard options.hasRandomDevice else { return "" }
+        let rate = options.randomRate.map { "<rate bytes='\($0.bytes)' period='\($0.milliseconds)'/>" } ?? ""
+        return "<rng model='virtio'>\(rate)<backend model='random'>/dev/urandom</backend></rng>"
+    }
+
+    private var watchdog: String {
+        options.watchdog.map { "<watchdog model='i6300esb' action='\($0.rawValue)'/>" } ?? ""
+    }
+
     private var processor: String {
-        guard virtType == .qemu else { return "<features><acpi/><apic/></features><cpu mode='host-model'/>" }
+        let common = "<acpi/><apic/>" + (options.hasPMU.map { "<pmu state='\($0 ? "on" : "off")'/>" } ?? "")
+        let topology =
+            options.topology.map { "<topology sockets='\($0.sockets)' cores='\($0.cores)' threads='\($0.threads)'/>" }
+            ?? ""
+        guard virtType == .qemu else {
+            let hidden = options.hidesHypervisor ? "<kvm><hidden state='on'/></kvm>" : ""
+            return "<features>\(common)\(hidden)</features><cpu mode='host-model'>\(topology)</cpu>"
+        }
         // The x86-64-v2 level, which several distributions require. The default translation cache has 1 GiB.
         let features = ["ssse3", "sse4.1", "sse4.2", "popcnt"].map { "<feature policy='require' name='\($0)'/>" }
-        return "<features><acpi/><apic/><tcg><tb-cache unit='MiB'>128</tb-cache></tcg></features>"
-            + "<cpu mode='custom' check='none'><model>qemu64</model>\(features.joined())</cpu>"
+        return "<features>\(common)<tcg><tb-cache unit='MiB'>128</tb-cache></tcg></features>"
+            + "<cpu mode='custom' check='none'><model>qemu64</model>\(topology)\(features.joined())</cpu>"
     }
 
     private var controllers: String {
