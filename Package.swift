@@ -177,7 +177,7 @@ let package = Package(
 
         target(
             "Networking", "Platform/Networking",
-            ["Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "HostNetwork", logging]),
+            ["Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "HostNetwork", nioCore, logging]),
         target(
             "NetworkAgent", "Platform/NetworkAgent",
             [

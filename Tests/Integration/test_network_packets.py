@@ -104,6 +104,11 @@ class SwitchingTests(HostTestCase):
         }
         self.assertEqual({key: lease.get(key) for key in expected}, expected)
 
+    def test_dhcp_gives_a_route_to_a_gateway_outside_the_subnet(self):
+        lease = self.lease(self.guest(self.api.subnet("10.1.0.0/24", gateway_ip="192.0.2.1"), is_bare=True))
+        routes = "32 169 254 169 254 0 0 0 0 32 192 0 2 1 0 0 0 0 0 192 0 2 1"
+        self.assertEqual(lease["new_rfc3442_classless_static_routes"], routes)
+
     def test_dhcpv6_gives_the_address(self):
         subnet = self.api.subnet("fd00:6::/64", ipv6_address_mode="dhcpv6-stateful", dns_nameservers=["fd00:6::53"])
         guest = self.guest(subnet, is_bare=True)
@@ -285,7 +290,9 @@ class FirewallTests(HostTestCase):
         liar.reach(server.address, 80)
         liar.ip(f"address add {shared}/24 dev eth0")
         self.assertIsNone(liar.ask(server.address, 80, source=shared))
-        self.api.change("port", liar.port, allowed_address_pairs=[{"ip_address": shared}])
+        self.api.change(
+            "port", liar.port, allowed_address_pairs=[{"ip_address": shared}, {"ip_address": "10.0.0.65/26"}]
+        )
 
         def is_heard():
             for guest in (liar, server):
@@ -293,6 +300,8 @@ class FirewallTests(HostTestCase):
             return liar.ask(server.address, 80, source=shared)
 
         self.assertEqual(eventually(is_heard, "the allowed address works")[1], shared)
+        liar.ip("address add 10.0.0.99/24 dev eth0")
+        self.assertEqual(liar.reach(server.address, 80, source="10.0.0.99")[1], "10.0.0.99")
         liar.ip("link set eth0 address 02:00:00:00:00:01")
         liar.lose(server.address, 80)
 
@@ -361,6 +370,16 @@ class RoutingTests(HostTestCase):
         )
         self.assertEqual(self.host.reach(address, 8000)[0], guest.name)
         self.assertIsNone(self.host.ask(address, 80))
+
+    def test_a_router_reaches_a_gateway_outside_the_external_subnet(self):
+        network = self.admin.create("network", router__external=True)["id"]
+        external = self.admin.subnet("192.0.2.8/29", network, gateway_ip="192.0.2.254")
+        upstream = self.guest(external, self.admin, is_bare=True, port_security_enabled=False)
+        upstream.ip("address add 192.0.2.254/24 dev eth0")
+        upstream.ip("address add 203.0.113.5/32 dev lo")
+        subnet = self.api.subnet("10.1.0.0/24")
+        (fixed,) = self.api.router(subnet, gateway=network)["external_gateway_info"]["external_fixed_ips"]
+        self.assertEqual(self.guest(subnet).reach("203.0.113.5", 80), (upstream.name, fixed["ip_address"]))
 
     def test_subnets_are_routed_while_they_are_on_a_router(self):
         left, right = self.api.subnet("10.1.0.0/24"), self.api.subnet("10.2.0.0/24")

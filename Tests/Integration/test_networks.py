@@ -42,7 +42,7 @@ class RuleTests(NetworkTestCase):
             (400, "HTTPBadRequest", {"cidr": "10.01.0.0/24"}),
             (400, "HTTPBadRequest", {"colour": "red"}),
             (400, "BadRequest", {"cidr": None}),
-            (400, "InvalidInput", {"gateway_ip": "10.2.0.1"}),
+            (400, "InvalidInput", {"gateway_ip": "10.1.0.255"}),
             (400, "InvalidInput", {"ipv6_ra_mode": "slaac"}),
             (400, "InvalidAllocationPool", {"allocation_pools": [{"start": "10.1.0.9", "end": "10.1.0.5"}]}),
             (400, "OutOfBoundsAllocationPool", {"allocation_pools": [{"start": "10.1.0.9", "end": "10.1.0.255"}]}),

@@ -34,5 +34,12 @@ import Testing
         #expect(
             whole.firstFree(length: length, used: used)
                 == candidates.first { addresses([$0]).isDisjoint(with: addresses(used)) })
+
+        let set = PrefixSet(used)
+        let range = IPPrefix(whole.address(UInt128(next(64))), length: 26 + next(7))
+        #expect(set.overlaps(range) == !addresses([range]).isDisjoint(with: addresses(used)))
+        #expect(set.contains(range) == addresses([range]).isSubset(of: addresses(used)))
+        #expect(addresses(set.gaps(in: range)) == addresses([range]).subtracting(addresses(used)))
+        #expect(set.firstGap(length: length, in: range) == range.firstFree(length: length, used: used))
     }
 }

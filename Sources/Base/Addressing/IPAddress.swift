@@ -119,11 +119,21 @@ package struct IPPrefix: Hashable, Comparable, Sendable, CustomStringConvertible
 package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
     package let bytes: [UInt8]
 
-    /// Six pairs of hexadecimal digits, separated by colons or dashes.
+    /// Twelve hexadecimal digits in one, two, three or six groups, such as `fa16.3eaa.bb02` or `FA-16-3E-AA-BB-02`.
+    /// Six groups may lack their leading zeros.
     package init?(_ text: String) {
-        let parts = text.split(separator: text.contains("-") ? "-" : ":", omittingEmptySubsequences: false)
-        bytes = parts.compactMap { $0.count == 2 && $0.allSatisfy(\.isHexDigit) ? UInt8($0, radix: 16) : nil }
-        guard parts.count == 6, bytes.count == 6 else { return nil }
+        let separator = text.first { ":-.".contains($0) } ?? ":"
+        let groups = text.split(separator: separator, omittingEmptySubsequences: false)
+        guard [1, 2, 3, 6].contains(groups.count) else { return nil }
+        let width = 12 / groups.count
+        var value: UInt64 = 0
+        for group in groups {
+            guard group.count == width || group.count == 1 && width == 2, group.allSatisfy(\.isHexDigit),
+                let digits = UInt64(group, radix: 16)
+            else { return nil }
+            value = value << UInt64(4 * width) | digits
+        }
+        bytes = (0..<6).reversed().map { UInt8(truncatingIfNeeded: value >> UInt64(8 * $0)) }
     }
 
     /// Takes the first six bytes, and zeros for missing ones.

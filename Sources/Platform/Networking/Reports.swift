@@ -1,5 +1,6 @@
 import Addressing
 import JSON
+import NIOCore
 import PlatformKit
 import SQL
 
@@ -12,12 +13,13 @@ struct Reports: Sendable {
         own.accepts = { caller, call in caller.isAdmin || caller.project?.id == call["project"] }
         return [
             Route("GET", "/availability_zones", .reader("get_availability_zone"), zones),
+            Route("GET", "/floatingip-pools", .reader("get_floatingip_pool"), floatingIPPools),
+            // The path in Neutron's API reference.
             Route("GET", "/floatingip_pools", .reader("get_floatingip_pool"), floatingIPPools),
             Route("GET", "/network-ip-availabilities", .auditor("get_network_ip_availability"), availabilities),
             Route("GET", "/network-ip-availabilities/{id}", .auditor("get_network_ip_availability")) { call in
-                try context.read(call) {
-                    Reply(200, ["network_ip_availability": try availability($0.visible(Networks.self, call["id"]), $0)])
-                }
+                let view = try context.read(call) { tx in try availability(tx.visible(Networks.self, call["id"]), tx) }
+                return Self.replyWithTotals(["network_ip_availability": view])
             },
             Route("GET", "/auto-allocated-topology/{project}", own, topology),
             Route("DELETE", "/auto-allocated-topology/{project}", own) { call in
@@ -47,10 +49,8 @@ struct Reports: Sendable {
                 "state": agents.contains(true) ? "available" : "unavailable",
             ]
         }
-        let wanted = zones.filter { zone in
-            ["name", "resource", "state"].allSatisfy { call.query($0) ?? zone.text($0) == zone.text($0) }
-        }
-        return Reply(200, ["availability_zones": .array(wanted)])
+        return try ComputedList(collection: "availability_zones", filters: ["name", "resource", "state"])
+            .reply(zones, to: call)
     }
 
     private func floatingIPPools(_ call: Call) throws -> Reply {
@@ -65,41 +65,67 @@ struct Reports: Sendable {
                     "project_id": $0["project_id"], "tenant_id": $0["project_id"],
                 ]
             }
-            return Reply(200, ["floatingip_pools": .array(pools)])
+            let filters: Set = ["subnet_id", "subnet_name", "network_id", "cidr", "project_id", "tenant_id"]
+            return try ComputedList(collection: "floatingip_pools", filters: filters).reply(pools, to: call)
         }
     }
 
     private func availabilities(_ call: Call) throws -> Reply {
         try context.read(call) { tx in
             let version = call.query("ip_version").flatMap { Int($0) }
-            let wanted = try tx.all(Networks.self).map { try availability($0, version: version, tx) }.filter { view in
-                ["network_id", "network_name", "project_id", "tenant_id"].allSatisfy {
-                    call.query($0) ?? view.text($0) == view.text($0)
-                }
-                    && (version == nil || view["subnet_ip_availability"] != [])
+            let columns = [
+                "network_id": "id", "network_name": "name", "project_id": "project_id", "tenant_id": "project_id",
+            ]
+            var conditions: [Condition] = [("1 = 1", [])]
+            for (name, column) in columns {
+                let values = call.values(name).map(SQLValue.text)
+                if !values.isEmpty { conditions.append(("\(column) IN (\(marks(values.count)))", values)) }
             }
-            return Reply(200, ["network_ip_availabilities": .array(wanted)])
+            let sql = conditions.map(\.sql).joined(separator: " AND ") + " ORDER BY created_at, id"
+            let wanted = try tx.all(Networks.self, where: (sql, conditions.flatMap(\.values)))
+                .map { try availability($0, version: version, tx) }
+                .filter { version == nil || $0["subnet_ip_availability"]?.array?.isEmpty == false }
+            return Self.replyWithTotals(["network_ip_availabilities": .array(wanted)])
         }
     }
 
     private func availability(_ network: Entity, version: Int? = nil, _ tx: Transaction) throws -> JSONValue {
-        func number(_ value: Double) -> JSONValue { Int(exactly: value).map(JSONValue.integer) ?? .number(value) }
-        var (total, used) = (0.0, 0)
+        // The subnets of a network overlap neither each other nor the reserved ranges, so their sum fits.
+        var total: UInt128 = 0
+        var used = 0
         let subnets: [JSONValue] = try tx.all(Subnets.self, "network_id = ?", network.id).compactMap { subnet in
             guard version ?? subnet.cidr.version == subnet.cidr.version else { return nil }
-            let size = Subnets.pools(of: subnet).reduce(0.0) { $0 + Double($1.upperBound - $1.lowerBound) + 1 }
+            let size = Subnets.pools(of: subnet).reduce(UInt128(0)) { $0 + ($1.upperBound - $1.lowerBound) + 1 }
             let count = try tx.count("allocation", "subnet_id = ?", subnet.id)
-            (total, used) = (total + size, used + count)
+            total += size
+            used += count
             return [
                 "subnet_id": subnet["id"], "subnet_name": subnet["name"], "cidr": subnet["cidr"],
                 "ip_version": subnet["ip_version"],
-                "total_ips": number(size), "used_ips": .integer(count),
+                "total_ips": .string("\(size)"), "used_ips": .integer(count),
             ]
         }
         return [
             "network_id": network["id"], "network_name": network["name"], "project_id": network["project_id"],
-            "tenant_id": network["project_id"], "total_ips": number(total), "used_ips": .integer(used),
+            "tenant_id": network["project_id"], "total_ips": .string("\(total)"), "used_ips": .integer(used),
             "subnet_ip_availability": .array(subnets),
         ]
+    }
+
+    /// Sends each `total_ips` as an integer. They are strings in `body`, whose integers cannot hold the size of a /64.
+    private static func replyWithTotals(_ body: JSONValue) -> Reply {
+        func text(_ value: JSONValue) -> String {
+            if let elements = value.array { return "[" + elements.map(text).joined(separator: ", ") + "]" }
+            guard let members = value.members else { return value.text }
+            let pairs = members.map { member in
+                let digits = member.name == "total_ips" ? member.value.string : nil
+                return "\(JSONValue.string(member.name).text): \(digits ?? text(member.value))"
+            }
+            return "{" + pairs.joined(separator: ", ") + "}"
+        }
+        let bytes = ByteBuffer(string: text(body))
+        var reply = Reply(200, headers: [("Content-Type", "application/json")])
+        reply.stream = Reply.Stream(length: Int64(bytes.readableBytes)) { write in try write(bytes) }
+        return reply
     }
 }

@@ -16,7 +16,7 @@ struct Routes: Sendable {
         floating-ip-port-forwarding-description floatingip-pools ip-substring-filtering net-mtu net-mtu-writable \
         network-ip-availability network_availability_zone pagination port-security port-security-groups-filtering \
         project-id provider qos qos-bw-limit-direction qos-default qos-rule-type-details qos-rule-type-filter \
-        qos-rules-alias \
+        qos-rules-alias floating-ip-port-forwarding-detail port-mac-address-regenerate \
         quota-check-limit quota-check-limit-default quota_details quotas rbac-address-group rbac-address-scope \
         rbac-policies rbac-security-groups rbac-subnetpool revision-if-match router router_availability_zone \
         security-group security-groups-normalized-cidr security-groups-remote-address-group \
@@ -63,6 +63,8 @@ struct Routes: Sendable {
             ]
         }
         all.append(trunks.read("/get_subports") { trunk, _, _ in Reply(200, ["sub_ports": trunk["sub_ports"]]) })
+        // Neutron serves the tags of QoS policies outside /qos.
+        all += resource(QoSPolicies.self, "/policies", admin: true).tags
         all += qos + discovery + PortBindings.routes(context) + Reports(context: context).routes
         all += NetworkQuotas(context: context, defaults: NetworkQuotas.networking).routes("/quotas", updateStatus: 200)
         return [versions(["v2.0"], at: "v2.0/")] + all.map { $0.prefixed("/v2.0", $0.handler) }
@@ -118,13 +120,19 @@ struct Routes: Sendable {
             return nested.all + aliases.flatMap { [$0.show, $0.update, $0.delete] }
         } + [
             Route("POST", "/qos/policies/{parent}/minimum_bandwidth_rules", Rule("create_minimum_bandwidth_rule")) {
-                _ in
+                call in
+                try context.read(call) { tx in _ = try tx.visible(QoSPolicies.self, call["parent"]) }
                 throw Fault.named(409, "QosRuleNotSupported", "Minimum bandwidth rules are not supported.")
             },
-            Route("GET", "/qos/rule-types", .reader("get_rule_type")) { _ in
-                Reply(200, ["rule_types": .array(QoSPolicies.ruleTypes.map { ["type": .string($0.name)] })])
+            resource(QoSPolicies.self, "/qos/policies").read("/minimum_bandwidth_rules") { _, _, _ in
+                Reply(200, ["minimum_bandwidth_rules": []])
             },
-            Route("GET", "/qos/rule-types/{type}", .reader("get_rule_type")) {
+            Route("GET", "/qos/rule-types", .reader("get_rule_type")) { call in
+                // With one driver, both options give the same list.
+                try ComputedList(collection: "rule_types", filters: ["type"], options: ["all_rules", "all_supported"])
+                    .reply(QoSPolicies.ruleTypes.map { ["type": .string($0.name)] }, to: call)
+            },
+            Route("GET", "/qos/rule-types/{type}", .auditor("get_rule_type")) {
                 Reply(200, ["rule_type": try QoSPolicies.describe(ruleType: $0["type"])])
             },
         ]
@@ -158,10 +166,19 @@ struct Routes: Sendable {
                 }
                 return Reply(200, ["extension": describe(call["alias"])])
             },
-            Route("GET", "/service-providers", .reader("get_service_provider")) { _ in
-                Reply(200, ["service_providers": [["service_type": "L3_ROUTER_NAT", "name": "ovn", "default": true]]])
+            Route("GET", "/service-providers", .reader("get_service_provider")) { call in
+                try ComputedList(collection: "service_providers", filters: ["service_type", "name", "default"])
+                    .reply([["service_type": "L3_ROUTER_NAT", "name": "ovn", "default": true]], to: call)
             },
         ]
+            + ["project", "tenant"].map { name in
+                Route("GET", "/quotas/\(name)", .reader("get_quota")) { call in
+                    guard let project = call.caller?.project?.id else {
+                        throw Fault.named(400, "QuotaMissingProject", "The token has no project.")
+                    }
+                    return Reply(200, [name: ["\(name)_id": .string(project)]])
+                }
+            }
     }
 
     private func versions(_ ids: [String], at path: String) -> Route {

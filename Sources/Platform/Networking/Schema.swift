@@ -2,7 +2,7 @@ import PlatformKit
 
 /// The tables. A resource has one column for each stored attribute of its `Kind`; lists and objects are JSON text.
 enum Schema {
-    static let migrations = [Leases.migration, Outbox.migration, Quotas.migration, first]
+    static let migrations = [Leases.migration, Outbox.migration, Quotas.migration, first, lookups]
 
     private static let first = [
         table(
@@ -121,6 +121,17 @@ enum Schema {
         CREATE TABLE pending (owner TEXT PRIMARY KEY, serial INTEGER NOT NULL);
         """,
     ].joined(separator: "\n")
+
+    /// A rule's range without host bits, and indexes that keep one project's requests from reading all projects' rows.
+    private static let lookups = """
+        ALTER TABLE security_group_rule ADD COLUMN normalized_cidr TEXT;
+        UPDATE security_group_rule SET normalized_cidr = remote_ip_prefix;
+        CREATE INDEX rbac_policy_target ON rbac_policy (target_tenant, action, object_id);
+        CREATE INDEX subnetpool_scope ON subnetpool (address_scope_id);
+        CREATE INDEX subnetpool_default ON subnetpool (is_default);
+        CREATE INDEX floatingip_network ON floatingip (floating_network_id);
+        CREATE INDEX port_forwarding_external ON port_forwarding (floatingip_id, external_port);
+        """
 
     private static let balancing = "name TEXT, admin_state_up INTEGER, provisioning_status TEXT, operating_status TEXT"
 

@@ -41,7 +41,7 @@ struct Allocations {
         } else {
             for version in [4, 6] {
                 let candidates = eligible.filter { $0.cidr.version == version && !Subnets.isAutomatic($0) }
-                if !candidates.isEmpty { result.append(try takeAny(in: candidates, for: port)) }
+                if !candidates.isEmpty { result += try takeFree(1, in: candidates, for: port) }
             }
         }
         // A guest configures these itself, whatever was requested.
@@ -84,6 +84,7 @@ struct Allocations {
             }
             taken[index] = try take(address, in: subnet, for: port)
         }
+        var unserved: [String: [Int]] = [:]
         for (index, request) in requests.enumerated() where taken[index] == nil {
             let subnet = try subnet(for: request, among: subnets, of: port)
             if Subnets.isAutomatic(subnet) {
@@ -91,7 +92,13 @@ struct Allocations {
             } else if let kept = previous.first(where: { $0.subnet == subnet.id && !taken.values.contains($0) }) {
                 taken[index] = try take(kept.address, in: subnet, for: port)
             } else {
-                taken[index] = try takeAny(in: [subnet], for: port)
+                unserved[subnet.id, default: []].append(index)
+            }
+        }
+        for subnet in subnets {
+            guard let indices = unserved[subnet.id] else { continue }
+            for (index, fixed) in zip(indices, try takeFree(indices.count, in: [subnet], for: port)) {
+                taken[index] = fixed
             }
         }
         return requests.indices.compactMap { taken[$0] }
@@ -99,6 +106,7 @@ struct Allocations {
 
     private func subnet(for request: JSONValue, among subnets: [Entity], of port: Entity) throws -> Entity {
         let (id, address) = (request.text("subnet_id"), IPAddress(request.text("ip_address")))
+        tx.workload.add(values: subnets.count)
         func fits(_ subnet: Entity) -> Bool {
             address.map { subnet.cidr.contains($0) && ($0.version == 6 || subnet.cidr.hosts.contains($0.value)) }
                 ?? true
@@ -133,8 +141,9 @@ struct Allocations {
         return FixedIP(subnet: subnet.id, address: address)
     }
 
-    /// The address after the highest one in use. Gaps are searched only once every pool's last address is taken.
-    private func takeAny(in subnets: [Entity], for port: Entity) throws -> FixedIP {
+    /// The addresses after the highest one in use. Gaps are searched only once every pool's last address is taken.
+    private func takeFree(_ count: Int, in subnets: [Entity], for port: Entity) throws -> [FixedIP] {
+        var result: [FixedIP] = []
         for searchesGaps in [false, true] {
             for subnet in subnets {
                 for pool in Subnets.pools(of: subnet) {
@@ -143,11 +152,12 @@ struct Allocations {
                             + (searchesGaps ? "" : " DESC LIMIT 1"),
                         subnet.id, Self.key(pool.lowerBound), Self.key(pool.upperBound)
                     ).compactMap { UInt128($0, radix: 16) }
-                    let next =
-                        searchesGaps
-                        ? used.reduce(pool.lowerBound) { $1 == $0 ? $0 &+ 1 : $0 }
-                        : used.first.map { $0 &+ 1 } ?? pool.lowerBound
-                    if pool.contains(next) { return try take(subnet.cidr.address(next), in: subnet, for: port) }
+                    let start = searchesGaps ? pool.lowerBound : used.first ?? pool.lowerBound
+                    let taken = Set(used)
+                    for number in start...pool.upperBound where !taken.contains(number) {
+                        result.append(try take(subnet.cidr.address(number), in: subnet, for: port))
+                        if result.count == count { return result }
+                    }
                 }
             }
         }

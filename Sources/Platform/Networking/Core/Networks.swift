@@ -11,24 +11,31 @@ enum Networks: Resource {
             .name, .adminStateUp, .status("ACTIVE"), .shared, .qosPolicy,
             Attribute("router:external", .bool, .admin, default: false),
             Attribute("is_default", .bool, .admin, default: false),
-            Attribute("mtu", .integer(68...9216)),
+            Attribute("mtu", .unsetBy(0, .integer(68...9216))),
             Attribute("port_security_enabled", .bool, default: true),
-            Attribute("provider:network_type", .nullable(.choice(["geneve", "vlan", "flat", "gre"])), provider),
-            Attribute("provider:physical_network", .nullable(.word(maxLength: 64, also: "-_")), provider),
-            Attribute("provider:segmentation_id", .nullable(.integer(1...0xFFFF_FFFF)), provider),
+            Attribute(
+                "segments", .list(.object(segment.map { ($0.name + "?", $0.type) }), maxCount: 16),
+                [.admin, .transient]),
             Attribute("gre_tag", .integer(1...4094), .hidden),
             Attribute("is_automatic", .bool, .hidden, default: false),
             Attribute("dns_domain", .hostName, default: ""),
             Attribute("availability_zone_hints", .list(.choice([Agents.zone]), maxCount: 1), .fixed),
-        ])
+        ] + segment)
     static let quota: String? = "network"
     static let isShareable = true
-    private static let provider: Attribute.Options = [.admin, .adminView, .fixed]
+    private static let provider: Attribute.Options = [.admin, .adminView]
+    /// Go clients send an empty string or zero for what they leave out.
+    private static let segment = [
+        Attribute("provider:network_type", .unsetBy("", .choice(["geneve", "vlan", "flat", "gre"])), provider),
+        Attribute("provider:physical_network", .unsetBy("", .word(maxLength: 64, also: "-_")), provider),
+        Attribute("provider:segmentation_id", .unsetBy(0, .integer(1...0xFFFF_FFFF)), provider),
+    ]
 
     /// What fits into a 1,500-byte frame after the tunnel's headers.
     private static let defaultMTUs = ["geneve": 1442, "gre": 1458, "vlan": 1500, "flat": 1500]
 
     static func prepare(_ network: inout Entity, _ tx: Transaction) throws {
+        try unpackSegments(&network)
         try assignSegment(&network, tx)
         if network["mtu"] == .null { network["mtu"] = .integer(defaultMTU(network)) }
         if !network.given.contains("qos_policy_id") {
@@ -44,6 +51,14 @@ enum Networks: Resource {
     }
 
     static func update(_ network: inout Entity, from old: Entity, _ tx: Transaction) throws {
+        try unpackSegments(&network)
+        for name in segment.map(\.name) {
+            guard network[name] == .null || network[name] == old[name] else {
+                throw Fault.invalidInput("\(name) of a network cannot be changed")
+            }
+            network[name] = old[name]
+        }
+        if network["mtu"] == .null { network["mtu"] = .integer(defaultMTU(network)) }
         try check(network, tx)
         if network.changes("router:external", from: old) {
             guard try network.flag("router:external") || !hasExternalUsers(network.id, tx) else {
@@ -69,7 +84,7 @@ enum Networks: Resource {
     }
 
     static func complete(_ view: inout [String: JSONValue], of network: Entity, _ tx: Transaction) throws {
-        let subnets = try tx.rows.rows(
+        let subnets = try tx.select(
             """
             SELECT subnet.id, subnet.ip_version, address_scope_id FROM subnet
             LEFT JOIN subnetpool ON subnetpool.id = subnetpool_id WHERE network_id = ?
@@ -87,7 +102,7 @@ enum Networks: Resource {
         try tx.markPending(.network, [network.id])
         try tx.markPending(.subnet, tx.texts("SELECT id FROM subnet WHERE network_id = ?", network.id))
         try tx.markPending(.port, tx.texts("SELECT id FROM port WHERE network_id = ?", network.id))
-        try tx.markPending(.router, Routers.ports(on: network.id, tx).map { $0.text("device_id") })
+        try tx.markPending(.router, Routers.ids(on: network.id, tx))
     }
 
     /// The name under which hosts map the network to a bridge; `nil` for Geneve.
@@ -121,6 +136,20 @@ enum Networks: Resource {
         }
     }
 
+    /// Takes the provider attributes from `segments`, if the request has that list.
+    private static func unpackSegments(_ network: inout Entity) throws {
+        let segments = network.list("segments")
+        guard let only = segments.first else { return }
+        guard segments.count == 1 else { throw Fault.invalidInput("a network has exactly one segment") }
+        for name in segment.map(\.name) {
+            guard !network.given.contains(name) || network[name] == .null else {
+                throw Fault.named(
+                    400, "SegmentsSetInConjunctionWithProviders", "Segments and provider values cannot both be set.")
+            }
+            network[name] = only[name] ?? .null
+        }
+    }
+
     private static func assignSegment(_ network: inout Entity, _ tx: Transaction) throws {
         let (physical, id) = (network.text("provider:physical_network"), network["provider:segmentation_id"].integer)
         guard network["provider:network_type"] != .null || physical.isEmpty && id == nil else {
@@ -142,7 +171,8 @@ enum Networks: Resource {
         }
         let same = "provider_network_type = ? AND coalesce(provider_physical_network, '') = ?"
         if id == nil, isTunnel {
-            network["provider:segmentation_id"] = .integer(try firstFree("provider_segmentation_id", type, tx))
+            let free = try freeNumber("provider_segmentation_id", upTo: maximum, type, tx)
+            network["provider:segmentation_id"] = .integer(free)
         } else if try tx.count(
             "network", "\(same) AND coalesce(provider_segmentation_id, 0) = \(id ?? 0)", type, physical)
             > 0
@@ -151,16 +181,20 @@ enum Networks: Resource {
             throw Fault.named(409, name, "Unable to create the network. Its \(type) segment is in use.")
         }
         guard type == "gre" else { return }
-        let tag = try firstFree("gre_tag", type, tx)
+        let tag = try freeNumber("gre_tag", upTo: 4094, type, tx)
         guard tag <= 4094 else {
             throw Fault.named(503, "NoNetworkAvailable", "A cloud has at most 4094 GRE networks.")
         }
         network["gre_tag"] = .integer(tag)
     }
 
-    private static func firstFree(_ column: String, _ type: String, _ tx: Transaction) throws -> Int {
-        let used = try tx.rows.rows(
-            "SELECT \(column) AS n FROM network WHERE provider_network_type = ? ORDER BY \(column)", [.text(type)])
+    /// The number after the highest one in use. Gaps are searched only once that is the maximum.
+    private static func freeNumber(_ column: String, upTo maximum: Int, _ type: String, _ tx: Transaction) throws -> Int
+    {
+        let networks = "FROM network WHERE provider_network_type = ?"
+        let highest = try tx.select("SELECT max(\(column)) AS n \(networks)", [.text(type)]).first?.integer("n") ?? 0
+        guard highest >= maximum else { return Int(highest) + 1 }
+        let used = try tx.select("SELECT \(column) AS n \(networks) ORDER BY \(column)", [.text(type)])
         return used.reduce(1) { $1.integer("n") == Int64($0) ? $0 + 1 : $0 }
     }
 }

@@ -30,7 +30,7 @@ enum Ports: Resource {
         [
             .name, .adminStateUp, .status("DOWN"), .qosPolicy, Attribute("network_id", .id, [.required, .fixed]),
             Attribute("mac_address", .nullable(.mac)),
-            Attribute("fixed_ips", .list(fixedIP, maxCount: 64)),
+            Attribute("fixed_ips", .list(fixedIP, maxCount: 64), .notNull),
             Attribute("device_id", .name, default: ""), Attribute("device_owner", .name, default: ""),
             Attribute("security_groups", .list(.id, maxCount: 64), .linked),
             Attribute("port_security_enabled", .bool),
@@ -50,6 +50,8 @@ enum Ports: Resource {
         ])
     static let quota: String? = "port"
     static let fixedIP = ValueType.object([("subnet_id?", .id), ("ip_address?", .address)])
+    /// In one list request. No index finds a substring.
+    private static let maxSubstringFilters = 10
 
     static func prepare(_ port: inout Entity, _ tx: Transaction) throws {
         let network = try tx.visible(Networks.self, port.text("network_id"))
@@ -98,7 +100,12 @@ enum Ports: Resource {
         guard port.changes("fixed_ips", "mac_address", from: old) else { return }
         port.fixedIPs = try Allocations(tx).assign(port.list("fixed_ips"), to: port, previous: old.fixedIPs)
         guard !DeviceOwner.isManaged(old) || port.fixedIPs == old.fixedIPs else { throw inService(old) }
-        for gone in Set(old.fixedIPs).subtracting(port.fixedIPs) {
+        try requireUnused(Set(old.fixedIPs).subtracting(port.fixedIPs), of: port, tx)
+    }
+
+    /// Throws if something refers to addresses that a port is to give up.
+    static func requireUnused(_ addresses: some Sequence<FixedIP>, of port: Entity, _ tx: Transaction) throws {
+        for gone in addresses {
             let (id, address) = (port.id, gone.address.description)
             guard try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", id, address) == 0,
                 try tx.count("port_forwarding", "internal_port_id = ? AND internal_ip_address = ?", id, address) == 0,
@@ -120,13 +127,13 @@ enum Ports: Resource {
 
     /// Creates a port that the service manages.
     static func createManaged(
-        _ owner: String, device: String, on network: String, project: String, fixedIPs: JSONValue?, _ tx: Transaction
+        _ owner: String, device: String, on network: String, project: String, fixedIPs: [JSONValue]?, _ tx: Transaction
     ) throws -> Entity {
         let body: JSONValue = [
             "network_id": .string(network), "device_owner": .string(owner), "device_id": .string(device),
         ]
         return try tx.elevated.create(
-            Self.self, body.with(fixedIPs.map { [JSONMember("fixed_ips", $0)] } ?? []),
+            Self.self, body.with(fixedIPs.map { [JSONMember("fixed_ips", .array($0))] } ?? []),
             preset: ["id": .string(UUIDText.make()), "project_id": .string(project)])
     }
 
@@ -172,9 +179,18 @@ enum Ports: Resource {
             default: throw Fault.invalidInput("fixed_ips takes subnet_id, ip_address or ip_address_substr")
             }
         }
+        guard tests["ip_address_substr", default: []].count <= maxSubstringFilters else {
+            throw Fault.invalidInput("a request has at most \(maxSubstringFilters) ip_address_substr filters")
+        }
         let groups = Array(tests.values)
         let sql = groups.map { "(" + $0.map(\.sql).joined(separator: " OR ") + ")" }.joined(separator: " AND ")
-        return ("id IN (SELECT port_id FROM allocation WHERE \(sql))", groups.flatMap { $0.flatMap(\.values) })
+        // With substrings alone, look at the addresses of the ports that the caller sees, and not at all in the cloud.
+        let hasIndex = tests.keys.contains { $0 != "ip_address_substr" }
+        let subquery =
+            hasIndex
+            ? "id IN (SELECT port_id FROM allocation WHERE \(sql))"
+            : "EXISTS (SELECT 1 FROM allocation WHERE port_id = port.id AND \(sql))"
+        return (subquery, groups.flatMap { $0.flatMap(\.values) })
     }
 
     static func invalidate(_ port: Entity, _ tx: Transaction) throws {
@@ -188,8 +204,8 @@ enum Ports: Resource {
             try tx.markPending(
                 .loadBalancer,
                 tx.texts(
-                    "SELECT loadbalancer_id FROM member WHERE address = ? AND subnet_id = ?", fixed.address.description,
-                    fixed.subnet))
+                    "SELECT DISTINCT loadbalancer_id FROM member WHERE address = ? AND subnet_id = ?",
+                    fixed.address.description, fixed.subnet))
         }
         for pair in port.list("allowed_address_pairs") {
             guard let address = IPAddress(pair.text("ip_address")) else { continue }

@@ -48,6 +48,9 @@ enum QoSPolicies: Resource {
         let parameters: [JSONValue] = type.kind.attributes.compactMap { attribute in
             let name = JSONValue.string(attribute.name)
             switch attribute.type {
+            case .integer where attribute.name == "dscp_mark":
+                let values = JSONValue.array(DSCPMarkingRules.marks.map(JSONValue.integer))
+                return ["parameter_name": name, "parameter_type": "choices", "parameter_values": values]
             case .choice(let values):
                 return ["parameter_name": name, "parameter_type": "choices", "parameter_values": JSONValue(values)]
             case .integer(let range) where !attribute.options.contains(.readOnly):
@@ -71,11 +74,15 @@ enum QoSPolicies: Resource {
 }
 
 /// A rule of a QoS policy. A policy has one of each type for each direction.
-protocol QoSRule: Resource {}
+protocol QoSRule: Resource {
+    /// Refuses values that the attributes' types allow.
+    static func checkValues(_ rule: Entity) throws
+}
 
 extension QoSRule {
-    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws { try checkUnique(rule, tx) }
-    static func update(_ rule: inout Entity, from old: Entity, _ tx: Transaction) throws { try checkUnique(rule, tx) }
+    static func checkValues(_ rule: Entity) throws {}
+    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws { try check(rule, tx) }
+    static func update(_ rule: inout Entity, from old: Entity, _ tx: Transaction) throws { try check(rule, tx) }
 
     static func visibility(to project: String) -> Condition? {
         RBACPolicies.grants("\(kind.table).qos_policy_id", to: project)
@@ -91,7 +98,8 @@ extension QoSRule {
                 policy, policy))
     }
 
-    private static func checkUnique(_ rule: Entity, _ tx: Transaction) throws {
+    private static func check(_ rule: Entity, _ tx: Transaction) throws {
+        try checkValues(rule)
         let others = try tx.all(Self.self, "qos_policy_id = ? AND id <> ?", rule.text("qos_policy_id"), rule.id)
         guard let other = others.first(where: { !$0.changes("direction", from: rule) }) else { return }
         throw Fault.named(409, "QoSRulesConflict", "The rule conflicts with rule \(other.id) of the same policy.")
@@ -112,4 +120,11 @@ enum DSCPMarkingRules: QoSRule {
     static let kind = Kind(
         "dscp_marking_rule", "dscp_marking_rules", title: "QosRule",
         [Attribute("qos_policy_id", .id, .readOnly), Attribute("dscp_mark", .integer(0...63), .required)])
+    /// The code points that Neutron accepts.
+    static let marks = [0] + Array(stride(from: 8, through: 40, by: 2)) + [44, 46, 48, 56]
+
+    static func checkValues(_ rule: Entity) throws {
+        guard rule.given.contains("dscp_mark"), !marks.contains(rule.number("dscp_mark")) else { return }
+        throw Fault.invalidInput("dscp_mark is one of \(marks.map(String.init).joined(separator: ", "))")
+    }
 }

@@ -18,6 +18,8 @@ enum SubnetPools: Resource {
     static let quota: String? = "subnetpool"
     static let isShareable = true
     private static let prefixList = ValueType.list(.prefix, maxCount: 200)
+    /// Of all pools in one address scope. A change to one pool is compared with all of them.
+    private static let maxScopePrefixes = 2000
 
     static func prepare(_ pool: inout Entity, _ tx: Transaction) throws {
         let first = prefixes(of: pool).first?.first
@@ -25,13 +27,12 @@ enum SubnetPools: Resource {
         if pool["min_prefixlen"] == .null { pool["min_prefixlen"] = first?.version == 6 ? 64 : 8 }
         if pool["max_prefixlen"] == .null { pool["max_prefixlen"] = .integer(first?.bitCount ?? 32) }
         if pool["default_prefixlen"] == .null { pool["default_prefixlen"] = pool["min_prefixlen"] }
-        try check(&pool, tx)
+        try check(&pool, from: Entity(kind), tx)
     }
 
     static func update(_ pool: inout Entity, from old: Entity, _ tx: Transaction) throws {
-        try check(&pool, tx)
-        let new = prefixes(of: pool)
-        guard prefixes(of: old).allSatisfy({ prefix in new.contains { $0.contains(prefix) } }) else {
+        try check(&pool, from: old, tx)
+        guard prefixes(of: old).allSatisfy(PrefixSet(prefixes(of: pool)).contains) else {
             throw Fault.named(
                 400, "IllegalSubnetPoolPrefixUpdate", "Existing prefixes must be a subset of the new prefixes.")
         }
@@ -51,7 +52,12 @@ enum SubnetPools: Resource {
 
     /// Address scopes decide where routers translate addresses.
     static func invalidate(_ pool: Entity, _ tx: Transaction) throws {
-        for subnet in try tx.all(Subnets.self, "subnetpool_id = ?", pool.id) { try Subnets.invalidate(subnet, tx) }
+        let routers = try tx.texts(
+            """
+            SELECT DISTINCT device_id FROM port WHERE device_owner IN (?, ?)
+            AND network_id IN (SELECT network_id FROM subnet WHERE subnetpool_id = ?)
+            """, DeviceOwner.interface, DeviceOwner.gateway, pool.id)
+        try tx.markPending(.router, routers)
     }
 
     /// `add_prefixes` and `remove_prefixes`.
@@ -61,17 +67,13 @@ enum SubnetPools: Resource {
         if isAdding {
             changed["prefixes"] = .array(pool.list("prefixes") + named)
         } else {
-            var rest = prefixes(of: pool)
-            let subnets = try tx.all(Subnets.self, "subnetpool_id = ?", pool.id)
-            for prefix in named.compactMap({ IPPrefix($0.string ?? "") }) {
-                if let subnet = subnets.first(where: { $0.cidr.overlaps(prefix) }) {
-                    throw Fault.named(409, "IllegalSubnetPoolPrefixUpdate", "Subnet \(subnet.id) uses \(prefix).")
-                }
-                rest = rest.flatMap { subtract(prefix, from: $0) }
+            let removed = PrefixSet(named.compactMap(\.string).compactMap { IPPrefix($0) })
+            if let used = try allocations(from: pool, tx).first(where: { removed.overlaps($0.cidr) }) {
+                throw Fault.named(409, "IllegalSubnetPoolPrefixUpdate", "A subnet uses \(used.cidr).")
             }
-            changed["prefixes"] = .array(rest.map(JSONValue.init))
+            changed["prefixes"] = .array(prefixes(of: pool).flatMap(removed.gaps).map(JSONValue.init))
         }
-        try check(&changed, tx)
+        try check(&changed, from: pool, tx)
         return Reply(200, ["prefixes": try tx.save(Self.self, changed, over: pool)["prefixes"]])
     }
 
@@ -103,14 +105,15 @@ enum SubnetPools: Resource {
                 400, "\(length < shortest ? "Min" : "Max")PrefixSubnetAllocationError",
                 "Unable to allocate subnet with prefix length \(length); the pool allows \(shortest) to \(longest).")
         }
-        let others = try tx.all(Subnets.self, "subnetpool_id = ?", pool.id)
-        let (used, wanted) = (others.map(\.cidr), subnet.cidr)
+        let others = try allocations(from: pool, tx)
+        let used = PrefixSet(others.map(\.cidr))
+        let wanted = subnet.cidr
         let found: IPPrefix? =
             if hasCIDR {
-                prefixes(of: pool).contains { $0.contains(wanted) } && !used.contains(where: wanted.overlaps)
+                prefixes(of: pool).contains { $0.contains(wanted) } && !used.overlaps(wanted)
                     ? wanted : nil
             } else {
-                prefixes(of: pool).lazy.compactMap { $0.firstFree(length: length, used: used) }.first
+                prefixes(of: pool).lazy.compactMap { used.firstGap(length: length, in: $0) }.first
             }
         guard let found else {
             throw Fault.named(
@@ -133,13 +136,17 @@ enum SubnetPools: Resource {
 
     private static func prefixes(of pool: Entity) -> [IPPrefix] { pool.texts("prefixes").compactMap { IPPrefix($0) } }
 
-    private static func subtract(_ hole: IPPrefix, from prefix: IPPrefix) -> [IPPrefix] {
-        guard hole.overlaps(prefix) else { return [prefix] }
-        guard hole.length > prefix.length else { return [] }
-        return [prefix.first, prefix.last].flatMap { subtract(hole, from: IPPrefix($0, length: prefix.length + 1)) }
+    /// The ranges of the pool's subnets, and who has them.
+    private static func allocations(from pool: Entity, _ tx: Transaction) throws -> [(cidr: IPPrefix, project: String?)]
+    {
+        let rows = try tx.select("SELECT cidr, project_id FROM subnet WHERE subnetpool_id = ?", [.text(pool.id)])
+        tx.workload.add(listEntries: rows.count)
+        return rows.compactMap { row in
+            row.text("cidr").flatMap { text in IPPrefix(text) }.map { cidr in (cidr, row.text("project_id")) }
+        }
     }
 
-    private static func check(_ pool: inout Entity, _ tx: Transaction) throws {
+    private static func check(_ pool: inout Entity, from old: Entity, _ tx: Transaction) throws {
         let merged = IPPrefix.merged(prefixes(of: pool))
         guard let first = merged.first else {
             throw Fault.named(400, "EmptySubnetPoolPrefixList", "Empty subnet pool prefix list.")
@@ -158,13 +165,28 @@ enum SubnetPools: Resource {
         guard try !pool.flag("is_default") || tx.count("subnetpool", otherDefault, pool.id) == 0 else {
             throw Fault.invalidInput("A default subnetpool for this IP family has already been set")
         }
+        if pool.changes("address_scope_id", "prefixes", from: old) { try checkScope(of: pool, from: old, tx) }
+    }
+
+    private static func checkScope(of pool: Entity, from old: Entity, _ tx: Transaction) throws {
         guard let id = pool["address_scope_id"].string else { return }
         let scope = try (pool.given.contains("address_scope_id") ? tx : tx.elevated).visible(AddressScopes.self, id)
         guard !scope.changes("ip_version", from: pool) else {
             throw Fault.invalidInput("the address scope has another IP version")
         }
-        let taken = try tx.all(Self.self, "address_scope_id = ? AND id <> ?", id, pool.id).flatMap(prefixes)
-        guard !merged.contains(where: { taken.contains(where: $0.overlaps) }) else {
+        let own = PrefixSet(prefixes(of: pool))
+        let hasNewAddresses = !own.prefixes.allSatisfy(PrefixSet(prefixes(of: old)).contains)
+        guard !hasNewAddresses || pool.changes("address_scope_id", from: old) || tx.owns(scope) else {
+            throw Fault.named(
+                400, "IllegalSubnetPoolUpdate", "Only the owner of the address scope can add prefixes to this pool.")
+        }
+        let taken = try tx.all(Self.self, where: ("address_scope_id = ? AND id <> ?", [.text(id), .text(pool.id)]))
+            .flatMap(prefixes)
+        let isGrowing = pool.changes("address_scope_id", from: old) || own.prefixes.count > old.list("prefixes").count
+        guard !isGrowing || taken.count + own.prefixes.count <= maxScopePrefixes else {
+            throw Fault.invalidInput("the pools of an address scope have at most \(maxScopePrefixes) prefixes in all")
+        }
+        guard !taken.contains(where: own.overlaps) else {
             throw Fault.named(
                 409, "AddressScopePrefixConflict", "The prefixes overlap another subnet pool in the address scope.")
         }
@@ -177,9 +199,14 @@ enum AddressScopes: Resource {
         "address_scope", "address_scopes", title: "AddressScope",
         [.name, .shared, Attribute("ip_version", .integer(4...6), [.required, .fixed])])
     static let isShareable = true
+    /// Neutron has no quota for them.
+    private static let maxPerProject = 1000
 
     static func prepare(_ scope: inout Entity, _ tx: Transaction) throws {
         guard scope.number("ip_version") != 5 else { throw Fault.invalidInput("ip_version is 4 or 6") }
+        guard try tx.count(kind.table, "project_id = ?", scope.project) < maxPerProject else {
+            throw Fault.named(409, "OverQuota", "A project has at most \(maxPerProject) address scopes.")
+        }
     }
 
     static func delete(_ scope: Entity, _ tx: Transaction) throws {

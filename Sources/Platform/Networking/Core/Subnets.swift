@@ -20,7 +20,7 @@ enum Subnets: Resource {
             Attribute("subnetpool_id", .nullable(.id), .fixed),
             Attribute("prefixlen", .integer(0...128), [.fixed, .transient]),
             Attribute("use_default_subnetpool", .bool, [.fixed, .transient]),
-            Attribute("service_types", .list(.name, maxCount: 20), .admin),
+            Attribute("service_types", .list(.name, maxCount: 20)),
         ])
     static let quota: String? = "subnet"
     static let mtuConflict = Fault.named(
@@ -28,6 +28,8 @@ enum Subnets: Resource {
     private static let ipv6Mode = ValueType.nullable(.choice(["slaac", "dhcpv6-stateful", "dhcpv6-stateless"]))
     /// More do not fit into one DHCP option.
     private static let maxHostRoutes = 20
+    /// Of one network. Each gives an address to all of its ports.
+    private static let maxAutomatic = 16
     /// Unspecified, loopback, link-local and multicast addresses.
     private static let reserved = [
         "0.0.0.0/8", "127.0.0.0/8", "169.254.169.254/32", "224.0.0.0/3", "::/127", "::ffff:0:0/96", "fe80::/10",
@@ -72,6 +74,9 @@ enum Subnets: Resource {
                 "Subnets hosted on the same network must be allocated from the same subnet pool.")
         }
         guard version == 4 || network.number("mtu") >= 1280 else { throw mtuConflict }
+        guard !isAutomatic(subnet) || siblings.count(where: isAutomatic) < maxAutomatic else {
+            throw Fault.invalidInput("a network has at most \(maxAutomatic) subnets with SLAAC or stateless DHCPv6")
+        }
         if !subnet.given.contains("gateway_ip") {
             subnet["gateway_ip"] = JSONValue(cidr.address(cidr.hosts.lowerBound))
         }
@@ -93,7 +98,8 @@ enum Subnets: Resource {
     static func update(_ subnet: inout Entity, from old: Entity, _ tx: Transaction) throws {
         try check(subnet)
         guard subnet.changes("gateway_ip", from: old), let gateway = old.address("gateway_ip"),
-            let holder = try Allocations(tx).holder(of: gateway, in: subnet.id)
+            let holder = try Allocations(tx).holder(of: gateway, in: subnet.id),
+            DeviceOwner.isRouter(try tx.get(Ports.self, holder))
         else { return }
         throw Fault.named(
             409, "GatewayIpInUse", "Current gateway ip \(gateway) already in use by port \(holder). Unable to update.")
@@ -138,7 +144,7 @@ enum Subnets: Resource {
     static func invalidate(_ subnet: Entity, _ tx: Transaction) throws {
         try tx.markPending(.subnet, [subnet.id])
         try tx.markPending(.port, tx.texts("SELECT port_id FROM allocation WHERE subnet_id = ?", subnet.id))
-        try tx.markPending(.router, Routers.ports(on: subnet.text("network_id"), tx).map { $0.text("device_id") })
+        try tx.markPending(.router, Routers.ids(on: subnet.text("network_id"), tx))
     }
 
     /// All host addresses but the gateway.
@@ -196,13 +202,19 @@ enum Subnets: Resource {
                 409, "OverlappingAllocationPools", "Found overlapping allocation pools for subnet \(cidr).")
         }
         guard let gateway = subnet.address("gateway_ip") else { return }
-        guard isHost(gateway) || cidr.version == 6 && cidr.contains(gateway) else {
+        let isValid = cidr.contains(gateway) ? isHost(gateway) || cidr.version == 6 : isOutsideGateway(gateway)
+        guard isValid, gateway.version == cidr.version else {
             throw Fault.invalidInput("Gateway is not valid on subnet")
         }
         guard !pools.contains(where: { $0.contains(gateway.value) }) else {
             throw Fault.named(
                 409, "GatewayConflictWithAllocationPools", "Gateway ip \(gateway) conflicts with an allocation pool.")
         }
+    }
+
+    /// Whether an address can be the gateway of a subnet that does not contain it. Hosts reach it on the link.
+    private static func isOutsideGateway(_ address: IPAddress) -> Bool {
+        IPPrefix("fe80::/10")?.contains(address) == true || !reserved.contains { $0.contains(address) }
     }
 
     private static func checkModes(_ subnet: Entity) throws {

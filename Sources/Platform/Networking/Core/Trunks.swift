@@ -17,6 +17,7 @@ enum Trunks: Resource {
         maxCount: 4094)
 
     static func prepare(_ trunk: inout Entity, _ tx: Transaction) throws {
+        try requireDistinctTags(trunk.list("sub_ports"))
         let parent = try tx.owned(Ports.self, trunk.text("port_id"))
         guard parent["trunk_id"] == .null, !DeviceOwner.isManaged(parent) else {
             throw Fault.named(409, "TrunkPortInUse", "Port \(parent.id) is in use by another trunk or a service.")
@@ -49,8 +50,10 @@ enum Trunks: Resource {
 
     /// `trunk_details` of the parent port.
     static func details(of trunk: Entity, _ tx: Transaction) throws -> JSONValue {
-        let subports = try trunk.list("sub_ports").map {
-            $0.with([JSONMember("mac_address", try tx.get(Ports.self, $0.text("port_id"))["mac_address"])])
+        let ports = try tx.select("SELECT id, mac_address FROM port WHERE trunk_id = ?", [.text(trunk.id)])
+        let macs = Dictionary(ports.map { ($0.text("id"), JSONValue($0.text("mac_address"))) }) { $1 }
+        let subports = trunk.list("sub_ports").map {
+            $0.with([JSONMember("mac_address", macs[$0.text("port_id")] ?? .null)])
         }
         return ["trunk_id": trunk["id"], "sub_ports": .array(subports)]
     }
@@ -60,21 +63,25 @@ enum Trunks: Resource {
         try requireEnabled(old)
         let named = try subports.convert(body["sub_ports"] ?? "missing", of: "sub_ports").array ?? []
         var trunk = old
-        if isAdding { try attach(named, to: &trunk, tx) }
-        for id in named.map({ $0.text("port_id") }) where !isAdding {
-            let rest = trunk.list("sub_ports").filter { $0.text("port_id") != id }
-            guard rest.count < trunk.list("sub_ports").count else {
-                throw Fault.named(404, "SubPortNotFound", "SubPort \(id) could not be found on trunk \(trunk.id).")
-            }
-            trunk["sub_ports"] = .array(rest)
-            try detach(tx.get(Ports.self, id), tx)
+        if isAdding {
+            try requireDistinctTags(named)
+            try attach(named, to: &trunk, tx)
+        } else {
+            try detach(named.map { $0.text("port_id") }, from: &trunk, tx)
         }
         return Reply(200, try tx.view(Self.self, tx.save(Self.self, trunk, over: old)))
     }
 
+    private static func requireDistinctTags(_ requested: [JSONValue]) throws {
+        let tags = requested.compactMap { $0["segmentation_id"] }
+        guard Set(tags).count == tags.count else { throw Fault.invalidInput("a segmentation_id is listed twice") }
+    }
+
+    /// The requested subports must have distinct tags.
     private static func attach(_ requested: [JSONValue], to trunk: inout Entity, _ tx: Transaction) throws {
         let parent = try tx.get(Ports.self, trunk.text("port_id"))
         let mtu = try tx.get(Networks.self, parent.text("network_id")).number("mtu")
+        let tags = Set(trunk.list("sub_ports").compactMap { $0["segmentation_id"] })
         for entry in requested {
             guard let tag = entry["segmentation_id"], entry["segmentation_type"] != nil else {
                 throw Fault.invalidInput("a subport needs segmentation_type and segmentation_id")
@@ -83,18 +90,29 @@ enum Trunks: Resource {
             guard port["trunk_id"] == .null, port.text("device_id").isEmpty, port.text("binding:host_id").isEmpty else {
                 throw Fault.named(409, "PortInUse", "Port \(port.id) is in use by a device or a trunk.")
             }
-            guard !trunk.list("sub_ports").contains(where: { $0["segmentation_id"] == tag }) else {
+            guard !tags.contains(tag) else {
                 throw Fault.named(409, "DuplicateSubPort", "VLAN \(tag.text) is already used on trunk \(trunk.id).")
             }
             guard try tx.get(Networks.self, port.text("network_id")).number("mtu") <= mtu else {
                 throw Fault.named(
                     409, "SubPortMtuGreaterThanTrunkPortMtu", "The MTU of subport \(port.id) exceeds the parent's.")
             }
-            trunk["sub_ports"] = .array(trunk.list("sub_ports") + [entry])
             try tx.set(
                 Ports.self, port,
                 ["trunk_id": trunk["id"], "device_id": trunk["id"], "device_owner": .string(DeviceOwner.subport)])
         }
+        trunk["sub_ports"] = .array(trunk.list("sub_ports") + requested)
+    }
+
+    private static func detach(_ ids: [String], from trunk: inout Entity, _ tx: Transaction) throws {
+        var staying = Set(trunk.list("sub_ports").map { $0.text("port_id") })
+        for id in ids {
+            guard staying.remove(id) != nil else {
+                throw Fault.named(404, "SubPortNotFound", "SubPort \(id) could not be found on trunk \(trunk.id).")
+            }
+            try detach(tx.get(Ports.self, id), tx)
+        }
+        trunk["sub_ports"] = .array(trunk.list("sub_ports").filter { staying.contains($0.text("port_id")) })
     }
 
     private static func detach(_ port: Entity, _ tx: Transaction) throws {

@@ -14,6 +14,7 @@ enum PortBindings {
         (list.rule, show.rule) = (.auditor("get_port_binding"), .auditor("get_port_binding"))
         return [
             list, show, ports.change("POST", "/bindings", "create_binding", create),
+            ports.change("PUT", "/bindings/{host}", "update_binding", update),
             ports.change("PUT", "/bindings/{host}/activate", "activate_binding", activate),
             ports.change("DELETE", "/bindings/{host}", "delete_binding", delete),
         ]
@@ -53,6 +54,22 @@ enum PortBindings {
             ? try tx.update(Ports.self, port, ["binding:host_id": .string(host)])
             : try tx.set(Ports.self, port, ["inactive_host": .string(host)])
         return Reply(201, ["binding": try view(of: changed, on: host, tx)])
+    }
+
+    private static func update(_ port: Entity, _ call: Call, _ tx: Transaction) throws -> Reply {
+        let host = try host(call, of: port)
+        let shape = ValueType.object([
+            ("host?", .choice([host])), ("vnic_type?", .choice(["normal"])), ("profile?", .document),
+        ])
+        let request = try shape.convert(call.body["binding"] ?? .null, of: "binding")
+        var changed = port
+        if let profile = request["profile"], profile != port["binding:profile"] {
+            guard host == port.text("binding:host_id") else {
+                throw Fault.invalidInput("an inactive binding shares the port's profile")
+            }
+            changed = try tx.update(Ports.self, port, ["binding:profile": profile])
+        }
+        return Reply(200, ["binding": try view(of: changed, on: host, tx)])
     }
 
     private static func activate(_ port: Entity, _ call: Call, _ tx: Transaction) throws -> Reply {

@@ -64,7 +64,7 @@ enum Table: String, CaseIterable, Sendable {
         case .router: ["name", "enabled", "options"]
         case .routerPort: ["name", "mac", "networks", "options", "enabled", "ipv6_ra_configs"]
         case .gatewayChassis: ["name", "chassis_name", "priority"]
-        case .staticRoute: ["ip_prefix", "nexthop"]
+        case .staticRoute: ["ip_prefix", "nexthop", "output_port"]
         case .nat: ["type", "external_ip", "logical_ip"]
         case .loadBalancer: ["name", "vips", "protocol", "ip_port_mappings", "selection_fields", "options"]
         case .healthCheck: ["vip", "options"]

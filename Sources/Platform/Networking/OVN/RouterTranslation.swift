@@ -18,6 +18,8 @@ enum RouterTranslation {
         let gateway = ports.first { $0.id == router.text("gateway_port_id") }
         rows += try ports.map { try row(of: $0, in: key, hasGateway: gateway != nil, tx) }
         var routes = router.list("routes").map { ($0.text("destination"), $0.text("nexthop")) }
+        // OVN finds the port by the next hop, unless that is outside the port's subnets.
+        var outputPorts: [String: Datum] = [:]
         if let gateway {
             rows += try gatewayHosts(of: gateway, tx)
             for (version, everything) in [(4, "0.0.0.0/0"), (6, "::/0")]
@@ -25,7 +27,9 @@ enum RouterTranslation {
                 let subnet = try gateway.fixedIPs.first { $0.address.version == version }.map {
                     try tx.get(Subnets.self, $0.subnet)
                 }
-                if let hop = subnet?["gateway_ip"].string { routes.append((everything, hop)) }
+                guard let subnet, let hop = subnet.address("gateway_ip") else { continue }
+                routes.append((everything, hop.description))
+                if !subnet.cidr.contains(hop) { outputPorts[everything] = Datum(portKey(gateway.id).name) }
             }
             if router.flag("enable_snat") {
                 rows += try sourceNAT(for: ports.filter { $0.id != gateway.id }, at: gateway, in: key, tx)
@@ -33,10 +37,10 @@ enum RouterTranslation {
         }
         return rows
             + routes.map { prefix, hop in
-                DesiredRow(
-                    RowKey(.staticRoute, "\(router.id) \(prefix) \(hop)"),
-                    ["ip_prefix": Datum(prefix), "nexthop": Datum(hop)],
-                    in: [(key, "static_routes")])
+                var columns = ["ip_prefix": Datum(prefix), "nexthop": Datum(hop)]
+                columns["output_port"] = outputPorts[prefix]
+                return DesiredRow(
+                    RowKey(.staticRoute, "\(router.id) \(prefix) \(hop)"), columns, in: [(key, "static_routes")])
             }
     }
 

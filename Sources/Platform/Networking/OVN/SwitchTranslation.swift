@@ -60,7 +60,10 @@ enum SwitchTranslation {
         // Without any address, OVN would let the port use all.
         var allowed = [mac: own.isEmpty ? ["0.0.0.0"] : own]
         for pair in port.list("allowed_address_pairs") {
-            allowed[pair.text("mac_address"), default: []].append(pair.text("ip_address"))
+            // With host bits, OVN would allow only that one address of the range.
+            let text = pair.text("ip_address")
+            let range = text.contains("/") ? IPPrefix(text)?.description : nil
+            allowed[pair.text("mac_address"), default: []].append(range ?? text)
         }
         let isSecured = port.flag("port_security_enabled")
         let others = !isSecured || allowed.count > 1 ? ["unknown"] : []
@@ -149,6 +152,8 @@ enum SwitchTranslation {
     private static func routes(of subnet: Entity, gateway: String?) -> String {
         var routes = subnet.list("host_routes").map { "\($0.text("destination")),\($0.text("nexthop"))" }
         if let gateway, !routes.contains(where: { $0.hasPrefix("0.0.0.0/0,") }) {
+            // A gateway outside the subnet needs a route of its own first.
+            if IPAddress(gateway).map(subnet.cidr.contains) == false { routes.append("\(gateway)/32,0.0.0.0") }
             routes.append("0.0.0.0/0,\(gateway)")
         }
         return "{" + (["\(HostPlan.metadataAddress)/32,0.0.0.0"] + routes).joined(separator: ", ") + "}"

@@ -6,9 +6,11 @@ import SQL
 struct Listing {
     /// Resources in a page, also when the request sets no limit.
     static let maxLimit = 1000
-    private static let controls: Set<String> = [
+    static let controls: Set<String> = [
         "fields", "limit", "marker", "page_reverse", "sort_key", "sort_dir", "sort", "verbose",
     ]
+
+    private typealias Item = (id: String, view: JSONValue)
 
     let type: any Resource.Type
     let call: Call
@@ -25,23 +27,43 @@ struct Listing {
         if let marker { conditions.append(after(try tx.visible(type, marker), in: order)) }
         let sorting = order.map { "\(Self.key($0.attribute)) \($0.isAscending ? "ASC" : "DESC")" }
         let sql = conditions.map(\.sql).joined(separator: " AND ") + " ORDER BY " + sorting.joined(separator: ", ")
-        var page = try tx.all(type, where: ("\(sql) LIMIT \(limit + 1)", conditions.flatMap(\.values)))
-        let hasMore = page.count > limit
-        page = isReversed ? page.prefix(limit).reversed() : Array(page.prefix(limit))
+        let rows = try tx.select(
+            "SELECT * FROM \(type.kind.table) WHERE \(sql) LIMIT \(limit + 1)", conditions.flatMap(\.values))
+        var page = try views(of: rows.prefix(limit))
+        let hasMore = rows.count > page.count
+        if isReversed { page.reverse() }
 
-        func link(_ relation: String, _ entity: Entity?, reverse: String?) -> JSONValue? {
-            entity.map {
-                let url = call.url(with: [("limit", "\(limit)"), ("marker", $0.id), ("page_reverse", reverse)])
-                return ["rel": .string(relation), "href": .string(url)]
-            }
+        func link(_ relation: String, from item: Item?, reverse: String?) -> JSONValue {
+            let url = call.url(with: [("limit", "\(limit)"), ("marker", item?.id), ("page_reverse", reverse)])
+            return ["rel": .string(relation), "href": .string(url)]
         }
-        let links = [
-            (isReversed ? marker != nil : hasMore) ? link("next", page.last, reverse: nil) : nil,
-            wanted != 0 || marker != nil ? link("previous", page.first, reverse: "True") : nil,
-        ].compactMap { $0 }
-        let fields = call.values("fields")
-        let list = JSONMember(type.kind.collection, .array(try page.map { try tx.view(type, $0, fields: fields) }))
+        // As in Neutron, a full page links to the next one even if that is empty, and an empty page to the last one.
+        let isFull = wanted != 0 && page.count == limit
+        var links: [JSONValue] = []
+        if !page.isEmpty, isReversed ? marker != nil : hasMore || isFull {
+            links.append(link("next", from: page.last, reverse: nil))
+        }
+        if page.isEmpty ? marker != nil && !isReversed : wanted != 0 || marker != nil || isReversed && hasMore {
+            links.append(link("previous", from: page.first, reverse: "True"))
+        }
+        let list = JSONMember(type.kind.collection, .array(page.map(\.view)))
         return .object([list] + (links.isEmpty ? [] : [JSONMember("\(type.kind.collection)_links", .array(links))]))
+    }
+
+    static func invalidFilter(_ name: String) -> Fault {
+        .named(400, "HTTPBadRequest", "[\(name.prefix(80))] is invalid attribute for filtering")
+    }
+
+    /// At least one, and fewer than all if they are large, as security groups with many rules are.
+    private func views(of rows: ArraySlice<SQLRow>) throws -> [Item] {
+        let fields = call.values("fields")
+        var items: [Item] = []
+        for row in rows {
+            let entity = try tx.decode(type, row)
+            items.append((entity.id, try tx.view(type, entity, fields: fields)))
+            if tx.workload.total > Workload.pageLimit { break }
+        }
+        return items
     }
 
     private func filters() throws -> [Condition] {
@@ -60,9 +82,7 @@ struct Listing {
                 let isWanted = try ValueType.bool.convert(.string(values[0]), of: name) == true
                 return ((isWanted ? "" : "NOT ") + grant.sql, grant.values)
             }
-            guard let attribute = column(name) else {
-                throw Fault.named(400, "HTTPBadRequest", "[\(name.prefix(80))] is invalid attribute for filtering")
-            }
+            guard let attribute = column(name) else { throw Self.invalidFilter(name) }
             return try filter(attribute, values)
         }
     }
@@ -76,7 +96,7 @@ struct Listing {
             case .bool: return try attribute.type.convert(.string(text), of: attribute.name)
             case .integer: return try ValueType.integer(.min ... .max).convert(.string(text), of: attribute.name)
             case .list, .object, .document: throw Fault.invalidInput("\(attribute.name) is no filter")
-            default: return (try? attribute.type.convert(.string(text), of: attribute.name)) ?? .string(text)
+            default: return (try? attribute.type.base.convert(.string(text), of: attribute.name)) ?? .string(text)
             }
         }
         let column = values.contains("") ? Self.key(attribute) : attribute.column

@@ -9,7 +9,7 @@ struct NetworkQuotas: Sendable {
 
     static let networking = [
         "network": 100, "subnet": 100, "port": 500, "router": 10, "floatingip": 50, "security_group": 10,
-        "security_group_rule": 100, "subnetpool": -1, "rbac_policy": 10, "trunk": -1, "address_group": 100,
+        "security_group_rule": 100, "subnetpool": 1000, "rbac_policy": 10, "trunk": -1, "address_group": 100,
     ]
     static let balancing = ["loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100]
     /// Octavia's older names, which its clients still use.

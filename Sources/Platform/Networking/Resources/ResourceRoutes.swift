@@ -58,7 +58,13 @@ struct ResourceRoutes: Sendable {
                 guard let bulk else {
                     return try reply(201, tx.create(type, call.body[type.kind.member] ?? .null, preset: preset), tx)
                 }
-                let created = try bulk.map { try tx.create(type, $0[type.kind.member] ?? $0, preset: preset) }
+                let created = try bulk.enumerated().map { done, body in
+                    guard tx.workload.total <= Workload.bulkLimit else {
+                        throw Fault.invalidInput(
+                            "the request is too much work at once; create fewer than \(done) of these at a time")
+                    }
+                    return try tx.create(type, body[type.kind.member] ?? body, preset: preset)
+                }
                 return Reply(201, [type.kind.collection: .array(try created.map { try tx.view(type, $0) })])
             }
         }
@@ -151,7 +157,16 @@ struct ResourceRoutes: Sendable {
 
     private func rule(_ verb: String) -> Rule {
         let action = "\(verb)_\(type.kind.table)"
-        return isAdminOnly ? Rule(action) : .member(action)
+        guard isAdminOnly else { return .member(action) }
+        var rule = Rule(action)
+        // As in Neutron, bad values and a resource that the caller cannot see are reported before the missing role.
+        rule.beforeRefusal = { call in
+            for value in call.body[member ?? type.kind.member]?.members ?? [] {
+                _ = try type.kind[value.name]?.type.convert(value.value, of: value.name)
+            }
+            if verb == "update" { try context.read(call) { tx in _ = try find(call, tx) } }
+        }
+        return rule
     }
 
     private func find(_ call: Call, _ tx: Transaction) throws -> Entity {

@@ -82,8 +82,14 @@ extension Transaction {
                         ? "Attribute '\(member.name)' not allowed in POST"
                         : "Cannot update read-only attribute \(member.name)")
             }
+            guard member.value != .null || !attribute.options.contains(.notNull) else {
+                throw Fault.named(
+                    400, "HTTPBadRequest", "Invalid input for \(member.name). Reason: null is not a list.")
+            }
             let value = try attribute.type.convert(member.value, of: member.name)
-            guard isAdmin || !attribute.options.contains(.admin) || value == entity[attribute.name] else {
+            // To accept the current value of a hidden attribute would confirm a guess, such as a hypervisor's name.
+            let isKnown = !attribute.options.contains(.adminView) || value == attribute.initial
+            guard isAdmin || !attribute.options.contains(.admin) || isKnown && value == entity[attribute.name] else {
                 throw Fault.notAuthorized("\(isNew ? "create" : "update")_\(kind.table):\(member.name)")
             }
             entity[attribute.name] = value
@@ -96,6 +102,7 @@ extension Transaction {
         let name = type.kind.member
         var payload = [JSONMember(name, try elevated.view(type, entity))]
         if verb == "delete" { payload.append(JSONMember("\(name)_id", entity["id"])) }
+        workload.add(statements: 3)
         try Outbox.add(Event("\(name).\(verb).end", .object(payload)), from: publisher, in: rows)
     }
 }

@@ -14,6 +14,7 @@ struct Transaction {
     /// For events: the service and its host.
     let publisher: String
     var checksQuotas = true
+    let workload = Workload()
 
     /// The same transaction, for what the service does itself once the caller's request has been authorized.
     var elevated: Transaction {
@@ -29,10 +30,22 @@ struct Transaction {
     }
 
     func all(_ type: any Resource.Type, where condition: Condition) throws -> [Entity] {
-        let kind = type.kind
-        return try rows.rows("SELECT * FROM \(kind.table) WHERE \(condition.sql)", condition.values).map {
-            try Entity(kind, $0)
+        try select("SELECT * FROM \(type.kind.table) WHERE \(condition.sql)", condition.values).map {
+            try decode(type, $0)
         }
+    }
+
+    /// Runs a query and counts its work.
+    func select(_ sql: String, _ values: [SQLValue] = []) throws -> [SQLRow] {
+        let found = try rows.rows(sql, values)
+        workload.add(statements: 1, values: found.count * (found.first?.names.count ?? 0))
+        return found
+    }
+
+    func decode(_ type: any Resource.Type, _ row: SQLRow) throws -> Entity {
+        let entity = try Entity(type.kind, row)
+        workload.add(listEntries: entity.values.values.reduce(0) { $0 + ($1.array?.count ?? 0) })
+        return entity
     }
 
     func first(_ type: any Resource.Type, _ condition: String, _ values: String...) throws -> Entity? {
@@ -50,12 +63,15 @@ struct Transaction {
 
     /// The first column of each row.
     func texts(_ sql: String, _ values: String...) throws -> [String] {
-        try rows.rows(sql, values.map(SQLValue.text)).compactMap { row in row.names.first.flatMap(row.text) }
+        try select(sql, values.map(SQLValue.text)).compactMap { row in row.names.first.flatMap(row.text) }
     }
 
     func count(_ table: String, _ condition: String, _ values: String...) throws -> Int {
         let row = try rows.row("SELECT count(*) AS n FROM \(table) WHERE \(condition)", values.map(SQLValue.text))
-        return Int(row?.integer("n") ?? 0)
+        let count = Int(row?.integer("n") ?? 0)
+        // The database counts rows about ten times faster than it returns values.
+        workload.add(statements: 1, values: count / 10)
+        return count
     }
 
     // Reading, as the caller.
@@ -159,6 +175,7 @@ struct Transaction {
 
     /// Has the reconciler write these resources to OVN again.
     func markPending(_ unit: Unit, _ ids: [String]) throws {
+        workload.add(statements: ids.count)
         for id in ids where !id.isEmpty {
             try rows.run(
                 """
@@ -174,6 +191,7 @@ struct Transaction {
             let key: [SQLValue] = [.text(entity.id), .text(attribute.name)]
             try rows.run("DELETE FROM link WHERE source_id = ? AND relation = ?", key)
             for target in Set(entity.list(attribute.name).map { $0.string ?? $0.text("ip_address") }) {
+                workload.add(statements: 1)
                 try rows.run("INSERT INTO link VALUES (?, ?, ?)", key + [.text(target)])
             }
         }

@@ -14,10 +14,12 @@ indirect enum ValueType: Sendable {
     case bool
     case integer(ClosedRange<Int>)
     case id, address, prefix, mac
-    /// An address or a prefix, kept in the form given.
+    /// An address or a prefix, kept in the form given, with its host bits.
     case addressOrPrefix
+    /// A prefix that must not have host bits.
+    case exactPrefix
     case list(ValueType, maxCount: Int)
-    /// Members that end in `?` may be missing.
+    /// Members that end in `?` may be missing. Null counts as missing, unless the member's type is `nullable`.
     case object([(name: String, type: ValueType)])
     /// Any object, of at most 4 KiB.
     case document
@@ -26,15 +28,22 @@ indirect enum ValueType: Sendable {
     /// Nothing but this value or null.
     case only(JSONValue)
     case nullable(ValueType)
+    /// Nullable, and this value means null too.
+    case unsetBy(JSONValue, ValueType)
 
     static let name = text(maxLength: 255)
     static let port = integer(1...65_535)
     static let hostName = word(maxLength: 255, also: ".-_")
-    static let routes = list(.object([("destination", .prefix), ("nexthop", .address)]), maxCount: 30)
+    static let routes = list(.object([("destination", .exactPrefix), ("nexthop", .address)]), maxCount: 30)
     private static let maxDocumentBytes = 4096
 
     /// The same without `nullable`.
-    var base: ValueType { if case .nullable(let type) = self { type } else { self } }
+    var base: ValueType {
+        switch self {
+        case .nullable(let type), .unsetBy(_, let type): type
+        default: self
+        }
+    }
 
     /// Throws a 400 that names the attribute.
     func convert(_ value: JSONValue, of attribute: String) throws -> JSONValue {
@@ -49,6 +58,8 @@ indirect enum ValueType: Sendable {
         let text = value.string
         switch self {
         case .nullable(let type): return value == .null ? value : try type.convert(value, of: attribute)
+        case .unsetBy(let blank, let type):
+            return value == .null || value == blank ? .null : try type.convert(value, of: attribute)
         case .text(let limit):
             return try require(
                 text.flatMap { $0.unicodeScalars.count <= limit ? value : nil },
@@ -78,7 +89,19 @@ indirect enum ValueType: Sendable {
             return try require(
                 text.flatMap { $0.contains("/") ? IPPrefix($0) : nil }.map(JSONValue.init), "a valid IP subnet")
         case .addressOrPrefix:
-            return try (text?.contains("/") == true ? Self.prefix : .address).convert(value, of: attribute)
+            guard let text, let slash = text.firstIndex(of: "/") else {
+                return try Self.address.convert(value, of: attribute)
+            }
+            guard let prefix = IPPrefix(text), let address = IPAddress(text[..<slash]) else {
+                return try require(nil, "a valid IP subnet")
+            }
+            return .string("\(address)/\(prefix.length)")
+        case .exactPrefix:
+            let prefix = try Self.prefix.convert(value, of: attribute)
+            guard try prefix == Self.addressOrPrefix.convert(value, of: attribute) else {
+                throw refusal("\(value.text.prefix(80)) has host bits; its network is \(prefix.text)")
+            }
+            return prefix
         case .mac:
             return try require(
                 text.flatMap(MACAddress.init).flatMap { $0.isUnicast ? JSONValue($0) : nil }, "a unicast MAC address")
@@ -101,6 +124,7 @@ indirect enum ValueType: Sendable {
             }
             return .object(
                 try zip(names, fields).compactMap { name, field in
+                    if case .nullable = field.type, value[name] == .null { return JSONMember(name, .null) }
                     if let member = value[name], member != .null {
                         return JSONMember(name, try field.type.convert(member, of: attribute))
                     }

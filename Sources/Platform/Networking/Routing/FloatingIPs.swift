@@ -45,17 +45,16 @@ enum FloatingIPs: Resource {
     }
 
     static func update(_ floating: inout Entity, from old: Entity, _ tx: Transaction) throws {
+        // Older clients disassociate with an empty update, which Neutron still supports.
+        if floating.given.isEmpty { floating["port_id"] = .null }
         guard floating.changes("port_id", "fixed_ip_address", from: old) else { return }
-        guard try tx.count("port_forwarding", "floatingip_id = ?", floating.id) == 0 else {
-            throw Fault.named(
-                409, "FipInUseByPortForwarding", "Floating IP \(floating.id) is in use by port forwardings.")
-        }
+        try requireNoForwardings(floating, tx)
         if !floating.given.contains("fixed_ip_address") { floating["fixed_ip_address"] = .null }
         try associate(&floating, tx)
     }
 
     static func delete(_ floating: Entity, _ tx: Transaction) throws {
-        try tx.deleteAll(PortForwardings.self, "floatingip_id = ?", floating.id)
+        try requireNoForwardings(floating, tx)
         try Ports.deleteManaged(floating.text("floating_port_id"), tx)
     }
 
@@ -96,8 +95,8 @@ enum FloatingIPs: Resource {
         guard tx.isAdmin || port.project == floating.project else {
             throw Fault.badRequest("Port \(port.id) belongs to another project than the floating IP.")
         }
-        guard !DeviceOwner.isManaged(port) else {
-            throw Fault.badRequest("Port \(port.id) belongs to a router or a service.")
+        guard !DeviceOwner.isManaged(port) || port.text("device_owner") == DeviceOwner.interface else {
+            throw Fault.badRequest("Port \(port.id) is a router's gateway or belongs to a service.")
         }
         let candidates = port.fixedIPs.filter { $0.address.version == 4 && (wanted == nil || $0.address == wanted) }
         guard let fixed = candidates.first, candidates.count == 1 else {
@@ -122,6 +121,11 @@ enum FloatingIPs: Resource {
                     + "Therefore, cannot associate Port \(port.id) with a Floating IP.")
         }
         return (fixed.address, interface.text("device_id"))
+    }
+
+    private static func requireNoForwardings(_ floating: Entity, _ tx: Transaction) throws {
+        guard try tx.count("port_forwarding", "floatingip_id = ?", floating.id) > 0 else { return }
+        throw Fault.named(409, "FipInUseByPortForwarding", "Floating IP \(floating.id) is in use by port forwardings.")
     }
 
     private static func associate(_ floating: inout Entity, _ tx: Transaction) throws {
@@ -157,10 +161,14 @@ enum PortForwardings: Resource {
             Attribute("external_port", .port, .required), Attribute("internal_port", .port, .required),
             Attribute("internal_port_id", .id, .required), Attribute("internal_ip_address", .address, .required),
         ])
-    private static let maxPerAddress = 1000
+    /// From one floating IP, and to one port.
+    private static let maxCount = 1000
 
-    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws { try check(rule, tx) }
-    static func update(_ rule: inout Entity, from old: Entity, _ tx: Transaction) throws { try check(rule, tx) }
+    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws { try check(rule, from: Entity(kind), tx) }
+
+    static func update(_ rule: inout Entity, from old: Entity, _ tx: Transaction) throws {
+        try check(rule, from: old, tx)
+    }
 
     static func delete(_ rule: Entity, _ tx: Transaction) throws {
         guard try tx.count("port_forwarding", "floatingip_id = ?", rule.text("floatingip_id")) == 1 else { return }
@@ -173,7 +181,7 @@ enum PortForwardings: Resource {
         try tx.markPending(.floatingIP, [rule.text("floatingip_id")])
     }
 
-    private static func check(_ rule: Entity, _ tx: Transaction) throws {
+    private static func check(_ rule: Entity, from old: Entity, _ tx: Transaction) throws {
         let floating = try tx.get(FloatingIPs.self, rule.text("floatingip_id"))
         let (port, address) = (rule.text("internal_port_id"), rule.text("internal_ip_address"))
         guard floating["port_id"] == .null,
@@ -183,16 +191,24 @@ enum PortForwardings: Resource {
                 409, "FloatingIPPortAlreadyAssociated", "The floating IP or the port is already associated.")
         }
         let router = try FloatingIPs.path(from: floating, to: port, at: IPAddress(address), tx).router
-        let others = try tx.all(Self.self, "floatingip_id = ? AND id <> ?", floating.id, rule.id)
-        guard others.isEmpty || floating.text("router_id") == router else {
+        let others = try tx.count(kind.table, "floatingip_id = ? AND id <> ?", floating.id, rule.id)
+        guard others == 0 || floating.text("router_id") == router else {
             throw Fault.badRequest("All port forwardings of a floating IP must go through the same router.")
         }
-        guard others.count < maxPerAddress else {
-            throw Fault.badRequest("A floating IP has at most \(maxPerAddress) port forwardings.")
-        }
-        guard others.allSatisfy({ $0.changes("protocol", "external_port", from: rule) }) else {
-            throw Fault.badRequest("A duplicate port forwarding entry with same attributes already exists.")
-        }
+        guard others < maxCount,
+            try !rule.changes("internal_port_id", from: old)
+                || tx.count(kind.table, "internal_port_id = ?", port) < maxCount
+        else { throw Fault.badRequest("A floating IP or a port has at most \(maxCount) port forwardings.") }
+        let name = rule.text("protocol")
+        let sameSource =
+            "floatingip_id = ? AND external_port = \(rule.number("external_port")) AND protocol = ? AND id <> ?"
+        let sameTarget =
+            "internal_port_id = ? AND internal_ip_address = ? AND internal_port = \(rule.number("internal_port")) AND protocol = ?"
+        let hasNewTarget = rule.changes(
+            "internal_port_id", "internal_ip_address", "internal_port", "protocol", from: old)
+        guard try tx.count(kind.table, sameSource, floating.id, name, rule.id) == 0,
+            try !hasNewTarget || tx.count(kind.table, sameTarget, port, address, name) == 0
+        else { throw Fault.badRequest("A duplicate port forwarding entry with same attributes already exists.") }
         try tx.set(FloatingIPs.self, floating, ["router_id": .string(router)])
     }
 }

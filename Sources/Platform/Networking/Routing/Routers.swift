@@ -13,7 +13,7 @@ enum Routers: Resource {
                 "external_gateway_info",
                 .nullable(
                     .object([
-                        ("network_id?", .id), ("enable_snat?", .bool),
+                        ("network_id?", .nullable(.id)), ("enable_snat?", .bool),
                         ("external_fixed_ips?", .list(Ports.fixedIP, maxCount: 16)),
                     ])), .transient),
             Attribute("gateway_port_id", .id, .hidden), Attribute("enable_snat", .bool, .hidden, default: true),
@@ -31,6 +31,14 @@ enum Routers: Resource {
         try tx.all(
             Ports.self, "device_owner IN (?, ?) AND network_id = ?", DeviceOwner.interface, DeviceOwner.gateway, network
         )
+    }
+
+    /// The routers that have a port on a network.
+    static func ids(on network: String, _ tx: Transaction) throws -> [String] {
+        try tx.texts(
+            "SELECT DISTINCT device_id FROM port WHERE device_owner IN (?, ?) AND network_id = ?",
+            DeviceOwner.interface,
+            DeviceOwner.gateway, network)
     }
 
     static func prepare(_ router: inout Entity, _ tx: Transaction) throws {
@@ -87,19 +95,15 @@ enum Routers: Resource {
         } else {
             let free = try tx.owned(Ports.self, portID ?? "")
             guard free.text("device_id").isEmpty, free.text("binding:host_id").isEmpty, free["trunk_id"] == .null,
-                try tx.count("loadbalancer", "vip_port_id = ?", free.id)
-                    + tx.count("floatingip", "port_id = ?", free.id) == 0
+                try tx.count("loadbalancer", "vip_port_id = ?", free.id) == 0
             else { throw Fault.named(409, "PortInUse", "Port \(free.id) is in use by another device.") }
             guard !free.fixedIPs.isEmpty else { throw Fault.badRequest("Router port must have at least one fixed IP") }
             try checkOverlap(subnets(of: [free], tx), with: attached, of: router)
             // A router forwards packets from any source, which port security on a shared network is there to prevent.
             try tx.requireOwner(of: tx.get(Networks.self, free.text("network_id")), to: "add_router_interface")
+            // As in Neutron, the port keeps its security settings, which have no effect on a router.
             port = try tx.set(
-                Ports.self, free,
-                [
-                    "device_id": router["id"], "device_owner": .string(DeviceOwner.interface), "security_groups": [],
-                    "allowed_address_pairs": [], "port_security_enabled": false,
-                ])
+                Ports.self, free, ["device_id": router["id"], "device_owner": .string(DeviceOwner.interface)])
         }
         try tx.touch(Self.self, router.id)
         return describe(port, of: router)
@@ -136,6 +140,7 @@ enum Routers: Resource {
         if rest.fixedIPs.isEmpty {
             try Ports.deleteManaged(port.id, tx)
         } else {
+            try Ports.requireUnused(leaving, of: port, tx)
             rest.fixedIPs = try Allocations(tx).assign(rest.list("fixed_ips"), to: rest)
             try tx.save(Ports.self, rest, over: port)
         }
@@ -176,7 +181,8 @@ enum Routers: Resource {
     }
 
     private static func checkOverlap(_ new: [Entity], with attached: [Entity], of router: Entity) throws {
-        for subnet in new {
+        let taken = PrefixSet(attached.map(\.cidr))
+        for subnet in new where taken.overlaps(subnet.cidr) {
             guard let other = attached.first(where: { $0.cidr.overlaps(subnet.cidr) }) else { continue }
             throw Fault.badRequest(
                 other.id == subnet.id
@@ -209,12 +215,14 @@ enum Routers: Resource {
         let info = router["external_gateway_info"]
         let current = try tx.find(Ports.self, router.text("gateway_port_id"))
         let networkID = info["network_id"]?.string
-        guard networkID != nil || info.members?.isEmpty ?? true else {
+        // Only null or an empty object removes a gateway. A null network_id is harmless where there is none.
+        guard networkID != nil || info.members?.isEmpty ?? true || current == nil && info == ["network_id": .null] else {
             throw Fault.invalidInput("external_gateway_info needs a network_id")
         }
         let isSameNetwork = current != nil && current?.text("network_id") == networkID
-        let requested = info["external_fixed_ips"].flatMap {
-            $0 == [] || isSameNetwork && $0 == current?["fixed_ips"] ? nil : $0
+        var requested = info["external_fixed_ips"]?.array
+        if let named = requested, named.isEmpty || isSameNetwork && satisfies(current?.fixedIPs ?? [], named) {
+            requested = nil
         }
         let snat = info["enable_snat"] ?? (isSameNetwork && !tx.isAdmin ? router["enable_snat"] : true)
         guard tx.isAdmin || requested == nil && snat == (isSameNetwork ? router["enable_snat"] : true) else {
@@ -238,12 +246,26 @@ enum Routers: Resource {
         try checkOverlap(tx.all(Subnets.self, "network_id = ?", networkID), with: interfaces, of: router)
         if let current, isSameNetwork {
             var port = current
-            port.fixedIPs = try Allocations(tx).assign(requested?.array, to: port, previous: current.fixedIPs)
+            port.fixedIPs = try Allocations(tx).assign(requested, to: port, previous: current.fixedIPs)
             try tx.save(Ports.self, port, over: current)
         } else {
             router["gateway_port_id"] = try Ports.createManaged(
                 DeviceOwner.gateway, device: router.id, on: networkID, project: "", fixedIPs: requested, tx)["id"]
         }
+    }
+
+    /// Whether a port's addresses are just those that a request asks for, in any order.
+    private static func satisfies(_ addresses: [FixedIP], _ requests: [JSONValue]) -> Bool {
+        var rest = addresses
+        // Named addresses first, so that a request for any address of a subnet cannot take their place.
+        for request in requests.sorted(by: { $0.text("ip_address") > $1.text("ip_address") }) {
+            let subnet = request["subnet_id"]?.string
+            let address = IPAddress(request.text("ip_address"))
+            let match = rest.firstIndex { subnet ?? $0.subnet == $0.subnet && address ?? $0.address == $0.address }
+            guard let match, subnet != nil || address != nil else { return false }
+            rest.remove(at: match)
+        }
+        return rest.isEmpty
     }
 
     /// Throws unless the caller may use a network as an external one.

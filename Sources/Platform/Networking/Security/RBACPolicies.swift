@@ -44,9 +44,9 @@ enum RBACPolicies: Resource {
     /// The condition that the object whose id is in `column` is shared with a project.
     static func grants(_ column: String, to project: String, action: Action? = nil) -> Condition {
         let only = action.map { " AND action = '\($0.rawValue)'" } ?? ""
+        // The subquery does not depend on the row, so the database can look the objects up by their ids.
         return (
-            "EXISTS (SELECT 1 FROM rbac_policy WHERE object_id = \(column) AND target_tenant IN ('*', ?)\(only))",
-            [.text(project)]
+            "\(column) IN (SELECT object_id FROM rbac_policy WHERE target_tenant IN ('*', ?)\(only))", [.text(project)]
         )
     }
 
@@ -83,7 +83,9 @@ enum RBACPolicies: Resource {
             AddressGroups.self,
         ]
         for type in types where type.kind.table == policy.text("object_type") {
-            _ = try tx.owned(type, policy.text("object_id"))
+            guard tx.owns(try tx.visible(type, policy.text("object_id"))) else {
+                throw Fault.invalidInput("only administrators can share an object of another project")
+            }
         }
         if policy.text("action") == Action.external.rawValue {
             guard policy.text("object_type") == "network" else {
@@ -98,13 +100,23 @@ enum RBACPolicies: Resource {
     static func update(_ policy: inout Entity, from old: Entity, _ tx: Transaction) throws {
         guard policy.changes("target_tenant", from: old) else { return }
         try checkTarget(policy, tx)
+        try requireDispensable(old, tx)
         try requireUnused(old, replacement: policy.text("target_tenant"), tx)
         try mirror(policy, exists: true, tx)
     }
 
     static func delete(_ policy: Entity, _ tx: Transaction) throws {
+        try requireDispensable(policy, tx)
         try requireUnused(policy, tx)
         try mirror(policy, exists: false, tx)
+    }
+
+    /// Every project must be able to use the default external network.
+    private static func requireDispensable(_ policy: Entity, _ tx: Transaction) throws {
+        guard policy.text("action") == Action.external.rawValue, policy.text("target_tenant") == "*",
+            try tx.get(Networks.self, policy.text("object_id")).flag("is_default")
+        else { return }
+        throw Fault.named(409, "RbacPolicyInUse", "The default external network must be shared with all projects.")
     }
 
     private static func others(beside policy: Entity, _ tx: Transaction) throws -> [String] {
@@ -117,6 +129,14 @@ enum RBACPolicies: Resource {
         let target = policy.text("target_tenant")
         guard !target.isEmpty else { throw Fault.invalidInput("target_tenant is a project's id or *") }
         guard target != "*" || tx.isAdmin else { throw Fault.notAuthorized("create_rbac_policy:target_tenant") }
+        if policy.text("object_type") == SubnetPools.kind.table,
+            let scope = try tx.get(SubnetPools.self, policy.text("object_id"))["address_scope_id"].string
+        {
+            guard try tx.get(AddressScopes.self, scope).project == target || isShared(scope, with: target, tx) else {
+                throw Fault.named(
+                    400, "RbacPolicyInitError", "The target project has no access to the subnet pool's address scope.")
+            }
+        }
         guard try !others(beside: policy, tx).contains(target) else {
             throw Fault.named(409, "DuplicateRbacPolicy", "An RBAC policy already exists with those values.")
         }
@@ -125,9 +145,12 @@ enum RBACPolicies: Resource {
     private static func mirror(_ policy: Entity, exists: Bool, _ tx: Transaction) throws {
         let targets = try others(beside: policy, tx) + (exists ? [policy.text("target_tenant")] : [])
         let isExternal = policy.text("action") == Action.external.rawValue
+        let value = SQLValue(isExternal ? !targets.isEmpty : targets.contains("*"))
         try tx.rows.run(
-            "UPDATE \(policy.text("object_type")) SET \(isExternal ? "router_external" : "shared") = ? WHERE id = ?",
-            [SQLValue(isExternal ? !targets.isEmpty : targets.contains("*")), .text(policy.text("object_id"))])
+            """
+            UPDATE \(policy.text("object_type")) SET \(isExternal ? "router_external" : "shared") = ?,
+            revision_number = revision_number + 1, updated_at = ? WHERE id = ?
+            """, [value, .text(Moment.text(tx.now)), .text(policy.text("object_id"))])
     }
 
     /// Throws if a project that uses the object would lose its access with this policy.
@@ -135,10 +158,8 @@ enum RBACPolicies: Resource {
         _ policy: Entity, replacement: String = "", name: String = "RbacPolicyInUse", _ tx: Transaction
     ) throws {
         let (table, id, target) = (policy.text("object_type"), policy.text("object_id"), policy.text("target_tenant"))
-        let keeping =
-            try others(beside: policy, tx) + tx.texts("SELECT project_id FROM \(table) WHERE id = ?", id) + [
-                replacement, "",
-            ]
+        let owner = try tx.texts("SELECT project_id FROM \(table) WHERE id = ?", id)
+        let keeping = Set(try others(beside: policy, tx) + owner + [replacement, ""])
         let query = policy.text("action") == Action.external.rawValue ? externalUsers : objects[table] ?? ""
         let losing = try tx.texts(query, id).filter { (target == "*" || target == $0) && !keeping.contains($0) }
         guard losing.isEmpty || keeping.contains("*") else {

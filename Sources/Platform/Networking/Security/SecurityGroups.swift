@@ -23,9 +23,11 @@ enum SecurityGroups: Resource {
             preset: ["id": .string(UUIDText.make()), "project_id": .string(project)])
     }
 
-    /// Clients expect the default group in the first list that they ask for.
+    /// Clients expect the default group in the first list that they ask for, administrators also of another project.
     static func ensureDefault(for call: Call, _ context: Context) throws {
-        guard let project = call.caller?.project?.id,
+        let named = call.caller?.isAdmin == true ? call.query("project_id") ?? call.query("tenant_id") : nil
+        guard let project = named ?? call.caller?.project?.id, !project.isEmpty,
+            (try? ValueType.hostName.convert(.string(project), of: "project_id"))?.string == project,
             try context.read(
                 nil, { try $0.count("security_group", "project_id = ? AND name = ?", project, defaultName) }) == 0
         else { return }
@@ -104,7 +106,8 @@ enum SecurityGroupRules: Resource {
             Attribute("protocol", .nullable(.textOrNumber)),
             Attribute("port_range_min", .nullable(.integer(.min ... .max))),
             Attribute("port_range_max", .nullable(.integer(.min ... .max))),
-            Attribute("remote_ip_prefix", .nullable(.addressOrPrefix)), Attribute("remote_group_id", .nullable(.name)),
+            Attribute("remote_ip_prefix", .unsetBy("", .addressOrPrefix)),
+            Attribute("normalized_cidr", .prefix, .readOnly), Attribute("remote_group_id", .unsetBy("", .name)),
             Attribute("remote_address_group_id", .nullable(.id)),
             // Equal for rules that allow the same packets.
             Attribute("signature", .name, .hidden),
@@ -147,7 +150,8 @@ enum SecurityGroupRules: Resource {
                     400, "SecurityGroupRuleParameterConflict",
                     "Conflicting value ethertype \(rule.text("ethertype")) for CIDR \(prefix)")
             }
-            rule["remote_ip_prefix"] = JSONValue(prefix)
+            rule["normalized_cidr"] = JSONValue(prefix)
+            if !rule.text("remote_ip_prefix").contains("/") { rule["remote_ip_prefix"] = JSONValue(prefix) }
         }
         let signature = SecurityTranslation.match(of: rule)
         rule["signature"] = .string(signature)
@@ -155,10 +159,6 @@ enum SecurityGroupRules: Resource {
             throw Fault.named(
                 409, "SecurityGroupRuleExists", "Security group rule already exists. Rule id is \(same.id).")
         }
-    }
-
-    static func complete(_ view: inout [String: JSONValue], of rule: Entity, _ tx: Transaction) {
-        view["normalized_cidr"] = rule["remote_ip_prefix"]
     }
 
     static func visibility(to project: String) -> Condition? {
