@@ -250,7 +250,7 @@ class RuleTests(NetworkTestCase):
             self.api("PUT", members, {"members": wanted})
         found = self.api("GET", members + "?sort=address:asc")["members"]
         self.assertEqual(
-            [(item["address"], item["subnet_id"]) for item in found], [(f"10.0.0.{n}", subnet["id"]) for n in (6, 7)]
+            [(item["address"], item["subnet_id"]) for item in found], [(f"10.0.0.{n}", None) for n in (6, 7)]
         )
         path = f"{path_of('loadbalancer')}/{balancer['id']}"
         self.assertEqual([self.api.status("DELETE", path + query) for query in ("", "?cascade=true")], [400, 204])

@@ -70,44 +70,6 @@ struct Routes: Sendable {
         return [versions(["v2.0"], at: "v2.0/")] + all.map { $0.prefixed("/v2.0", $0.handler) }
     }
 
-    var balancing: [Route] {
-        let (balancers, pools) = (resource(LoadBalancers.self, "/loadbalancers"), resource(Pools.self, "/pools"))
-        var all = [balancers.list, balancers.create, balancers.show, balancers.update] + pools.all
-        all += resource(Listeners.self, "/listeners").all + resource(HealthMonitors.self, "/healthmonitors").all
-        all += resource(Members.self, "/pools/{parent}/members", in: (Pools.self, "pool_id")).all
-        all += [
-            balancers.change("DELETE", "", "delete") { balancer, call, tx in
-                let parts = try ["listener", "pool"].map { try tx.count($0, "loadbalancer_id = ?", balancer.id) }
-                guard parts == [0, 0] || call.isWanted("cascade") else {
-                    throw Fault.invalid("Cannot delete Load Balancer \(balancer.id) with children")
-                }
-                try tx.delete(LoadBalancers.self, balancer)
-                return .done
-            },
-            pools.change("PUT", "/members", "update_members") { pool, call, tx in
-                try Members.replace(in: pool, call, tx)
-                return Reply(202)
-            },
-            Route("GET", "/providers", .anybody("get_provider")) { _ in
-                Reply(200, ["providers": [["name": "ovn", "description": "Layer-4 load balancing in OVN"]]])
-            },
-        ]
-        all += ["/status", "/statuses"].map {
-            balancers.read($0) { Reply(200, try LoadBalancers.statusTree(of: $0, $2)) }
-        }
-        let missing = [
-            ("GET", "/loadbalancers/{id}/stats"), ("GET", "/listeners/{id}/stats"),
-            ("PUT", "/loadbalancers/{id}/failover"),
-        ]
-        all += missing.map { method, path in
-            Route(method, path, .reader("get_loadbalancer")) { _ in
-                throw Fault(501, "The ovn provider has no statistics and no failover.")
-            }
-        }
-        all += NetworkQuotas(context: context, defaults: NetworkQuotas.balancing).routes("/quotas", updateStatus: 202)
-        return [versions((0...5).map { "v2.\($0)" }, at: "v2")] + all.map { $0.prefixed("/v2/lbaas", $0.handler) }
-    }
-
     private var qos: [Route] {
         QoSPolicies.ruleTypes.flatMap { name, type in
             let nested = resource(
@@ -181,7 +143,7 @@ struct Routes: Sendable {
             }
     }
 
-    private func versions(_ ids: [String], at path: String) -> Route {
+    func versions(_ ids: [String], at path: String) -> Route {
         Route("GET", "/", .open) { call in
             let links: JSONValue = [["rel": "self", "href": .string("\(call.base)/\(path)")]]
             return Reply(
@@ -195,7 +157,7 @@ struct Routes: Sendable {
         }
     }
 
-    private func resource(
+    func resource(
         _ type: any Resource.Type, _ path: String, in parent: (type: any Resource.Type, attribute: String)? = nil,
         admin: Bool = false
     ) -> ResourceRoutes {

@@ -2,7 +2,9 @@ import PlatformKit
 
 /// The tables. A resource has one column for each stored attribute of its `Kind`; lists and objects are JSON text.
 enum Schema {
-    static let migrations = [Leases.migration, Outbox.migration, Quotas.migration, first, lookups]
+    static let migrations = [Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets]
+
+    private static let inferredSubnets = "ALTER TABLE member ADD COLUMN is_subnet_inferred INTEGER;"
 
     private static let first = [
         table(

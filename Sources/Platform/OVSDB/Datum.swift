@@ -19,6 +19,9 @@ package enum Atom: Hashable, Sendable {
         }
     }
 
+    /// About the length of its JSON text.
+    var byteCount: Int { if case .string(let text) = self { text.utf8.count + 4 } else { 8 } }
+
     package var json: JSONValue {
         switch self {
         case .string(let text): .string(text)
@@ -64,6 +67,11 @@ package struct Datum: Hashable, Sendable {
         isMap
             ? .array([.string("map"), .array(pairs.map { .array([$0.json, $1.json]) })])
             : .array([.string("set"), .array(atoms.map(\.json))])
+    }
+
+    /// About the length of its JSON text.
+    package var byteCount: Int {
+        atoms.reduce(0) { $0 + $1.byteCount } + pairs.reduce(0) { $0 + $1.key.byteCount + $1.value.byteCount }
     }
 
     package var string: String? { if case .string(let text)? = atoms.first { text } else { nil } }

@@ -9,9 +9,12 @@ package final class OVSDBClient {
     private var framing = MessageFraming()
     private var lastID = 0
 
+    /// The server builds its whole first response before it sends any, and would start over for a new connection.
+    private static let firstRowsTimeoutSeconds: Int32 = 120
+
     /// Connects to the first of the comma-separated addresses that accepts, and reads the given columns of each table.
     package init(
-        _ addresses: String, certificates: String?, database: String, monitoring columns: [String: [String]]
+        _ addresses: String, certificates: String?, database: String, monitoring columns: [String: Replica.Columns]
     ) throws(OVSDBError) {
         var result = Result<OVSDBSocket, OVSDBError>.failure(OVSDBError("no address"))
         for address in addresses.split(separator: ",").shuffled() {
@@ -21,10 +24,12 @@ package final class OVSDBClient {
         socket = try result.get()
         self.database = database
         replica = try Replica(schema: call("get_schema", [.string(database)]), columns: columns)
-        let requests = columns.map {
-            JSONMember($0, .array([.object([JSONMember("columns", .array($1.map(JSONValue.string)))])]))
+        framing.splitsTables = true
+        let requests = columns.map { table, wanted in
+            JSONMember(table, .array([.object([JSONMember("columns", .array(wanted.all.map(JSONValue.string)))])]))
         }
-        replica.apply(try call("monitor_cond", [.string(database), .null, .object(requests)]))
+        _ = try call(
+            "monitor_cond", [.string(database), .null, .object(requests)], timeoutSeconds: Self.firstRowsTimeoutSeconds)
     }
 
     /// For `poll`: readable when `receive` has something to do.
@@ -43,11 +48,11 @@ package final class OVSDBClient {
     /// Checks that the server still responds.
     package func ping() throws(OVSDBError) { _ = try call("echo", []) }
 
-    /// Handles what the server has sent, without waiting for more.
+    /// Handles what the server has sent. It waits only for the rest of a message, so the replica has whole transactions.
     package func receive() throws(OVSDBError) {
         while true {
-            while let message = try framing.next() { try handle(message) }
-            guard socket.isReadable else { return }
+            while let message = try nextMessage() { try handle(message) }
+            guard framing.isInMessage || socket.isReadable(withinSeconds: 0) else { return }
             try socket.read(into: &framing.bytes)
         }
     }
@@ -55,11 +60,13 @@ package final class OVSDBClient {
     /// The rows that have changed since the last call.
     package func takeChanges() -> [Replica.Change] { replica.takeChanges() }
 
-    private func call(_ method: String, _ parameters: [JSONValue]) throws(OVSDBError) -> JSONValue {
+    private func call(
+        _ method: String, _ parameters: [JSONValue], timeoutSeconds: Int32 = OVSDBSocket.timeoutSeconds
+    ) throws(OVSDBError) -> JSONValue {
         lastID += 1
         try send([("method", .string(method)), ("params", .array(parameters)), ("id", .integer(lastID))])
         while true {
-            while let message = try framing.next() {
+            while let message = try nextMessage() {
                 guard message["method"] == nil, message["id"]?.integer == lastID else {
                     try handle(message)
                     continue
@@ -67,15 +74,28 @@ package final class OVSDBClient {
                 if let error = message["error"], error != .null { throw OVSDBError("\(method): \(error.text)") }
                 return message["result"] ?? .null
             }
+            guard socket.isReadable(withinSeconds: timeoutSeconds) else {
+                throw OVSDBError("\(method): no response within \(timeoutSeconds) seconds")
+            }
             try socket.read(into: &framing.bytes)
         }
+    }
+
+    /// The next whole message among the bytes received. Rows go into the replica as they arrive.
+    private func nextMessage() throws(OVSDBError) -> JSONValue? {
+        while let piece = try framing.next() {
+            switch piece {
+            case .row(let table, let uuid, let update): replica.apply(update, to: uuid, in: table)
+            case .message(let message): return message
+            }
+        }
+        return nil
     }
 
     private func handle(_ message: JSONValue) throws(OVSDBError) {
         switch message["method"]?.string {
         case "echo":
             try send([("result", message["params"] ?? .null), ("error", .null), ("id", message["id"] ?? .null)])
-        case "update2": replica.apply(message["params"]?.array?.last ?? .null)
         case "monitor_canceled": throw OVSDBError("the database was replaced")
         default: break
         }
@@ -83,39 +103,5 @@ package final class OVSDBClient {
 
     private func send(_ members: [(String, JSONValue)]) throws(OVSDBError) {
         try socket.write(JSONValue.object(members.map { JSONMember($0, $1) }).encoded)
-    }
-}
-
-/// Splits a stream into JSON objects, which follow each other without a separator.
-struct MessageFraming {
-    var bytes: [UInt8] = []
-    private var (scanned, depth, isInString, isEscaped) = (0, 0, false, false)
-
-    private static let maxMessageBytes = 256 << 20
-
-    mutating func next() throws(OVSDBError) -> JSONValue? {
-        guard bytes.count <= Self.maxMessageBytes else { throw OVSDBError("a message is larger than 256 MiB") }
-        while scanned < bytes.count {
-            let byte = bytes[scanned]
-            scanned += 1
-            if isInString {
-                (isInString, isEscaped) = (isEscaped || byte != 0x22, !isEscaped && byte == 0x5C)
-            } else if byte == 0x22 {
-                isInString = true
-            } else if byte == 0x7B {
-                depth += 1
-            } else if byte == 0x7D {
-                depth -= 1
-                guard depth <= 0 else { continue }
-                defer {
-                    bytes = Array(bytes[scanned...])
-                    (scanned, depth) = (0, 0)
-                }
-                do { return try JSONValue(parsing: bytes[..<scanned]) } catch {
-                    throw OVSDBError("a message is not valid JSON: \(error)")
-                }
-            }
-        }
-        return nil
     }
 }

@@ -17,7 +17,7 @@ final class OVSDBSocket {
     private var tls: OpaquePointer?
 
     /// For connecting and for each read and write.
-    private static let timeoutSeconds = 20
+    static let timeoutSeconds: Int32 = 20
 
     /// `certificates` is a directory with `ca.pem`, `cert.pem` and `key.pem`.
     init(_ address: String, certificates: String?) throws(OVSDBError) {
@@ -31,10 +31,14 @@ final class OVSDBSocket {
         close(descriptor)
     }
 
-    /// Whether `read` would return at once.
-    var isReadable: Bool {
+    /// Waits until `read` would return at once.
+    func isReadable(withinSeconds seconds: Int32) -> Bool {
+        if let tls, SSL_pending(tls) > 0 { return true }
         var event = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-        return tls.map { SSL_pending($0) > 0 } ?? false || poll(&event, 1, 0) > 0
+        while true {
+            let count = poll(&event, 1, seconds * 1000)
+            if count >= 0 || errno != EINTR { return count > 0 }
+        }
     }
 
     func read(into bytes: inout [UInt8]) throws(OVSDBError) {
@@ -113,7 +117,7 @@ final class OVSDBSocket {
     private static func connect(_ family: Int32, _ address: UnsafePointer<sockaddr>?, _ length: socklen_t) -> Int32? {
         let descriptor = socket(family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return nil }
-        var timeout = timeval(tv_sec: timeoutSeconds, tv_usec: 0)
+        var timeout = timeval(tv_sec: Int(timeoutSeconds), tv_usec: 0)
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
             setsockopt(descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
         }

@@ -13,11 +13,13 @@ enum Listeners: LoadBalancerPart {
         .unsupported("l7policies", []), .unsupported("sni_container_refs", []),
         .unsupported("client_authentication", "NONE"), .unsupported("hsts_include_subdomains", false),
         .unsupported("hsts_preload", false),
+        // Octavia reports these defaults with its ovn provider too, and clients send them back.
+        .unsupported("timeout_client_data", 50_000), .unsupported("timeout_member_connect", 5000),
+        .unsupported("timeout_member_data", 50_000), .unsupported("timeout_tcp_inspect", 0),
     ]
     private static let lacking: [Attribute] = [
         "default_tls_container_ref", "allowed_cidrs", "alpn_protocols", "client_ca_tls_container_ref",
-        "client_crl_container_ref", "hsts_max_age", "timeout_client_data", "timeout_member_connect",
-        "timeout_member_data", "timeout_tcp_inspect", "tls_ciphers", "tls_versions",
+        "client_crl_container_ref", "hsts_max_age", "tls_ciphers", "tls_versions",
     ].map { .unsupported($0) }
 
     /// Throws unless the protocol of a listener or pool is one that OVN balances.
@@ -52,22 +54,26 @@ enum Listeners: LoadBalancerPart {
             let pool = try named ?? tx.create(Pools.self, nested.with([JSONMember("loadbalancer_id", balancer["id"])]))
             listener["default_pool_id"] = pool["id"]
         }
-        try checkPool(of: listener, tx)
+        try checkPool(of: listener, replacing: nil, tx)
     }
 
     static func update(_ listener: inout Entity, from old: Entity, _ tx: Transaction) throws {
-        try checkPool(of: listener, tx)
+        if listener.changes("default_pool_id", from: old) { try checkPool(of: listener, replacing: old, tx) }
     }
 
     static func complete(_ view: inout [String: JSONValue], of listener: Entity, _ tx: Transaction) {
+        OctaviaValues.removeZones(from: &view)
         view["loadbalancers"] = [["id": listener["loadbalancer_id"]]]
     }
 
-    private static func checkPool(of listener: Entity, _ tx: Transaction) throws {
+    private static func checkPool(of listener: Entity, replacing old: Entity?, _ tx: Transaction) throws {
         guard let id = listener["default_pool_id"].string else { return }
         let pool = try tx.visible(Pools.self, id)
         guard !pool.changes("loadbalancer_id", "protocol", from: listener) else {
             throw Fault.invalid("The pool must belong to the listener's load balancer and have its protocol.")
         }
+        let before = try old?["default_pool_id"].string.map { try tx.count("member", "pool_id = ?", $0) } ?? 0
+        let added = try tx.count("member", "pool_id = ?", pool.id) - before
+        try SizeLimits.requireRoom(forBackends: added, in: pool.text("loadbalancer_id"), tx)
     }
 }

@@ -27,8 +27,16 @@ extension LoadBalancerPart {
     }
 
     static func filter(_ name: String, _ values: [String], _ tx: Transaction) throws -> Condition? {
-        guard ["loadbalancer_id", "load_balancer_id"].contains(name) else { return nil }
-        return ("loadbalancer_id IN (\(marks(values.count)))", values.map { .text($0) })
+        let list = marks(values.count)
+        let sql: String? =
+            switch (kind.table, name) {
+            case (_, "loadbalancer_id"), (_, "load_balancer_id"): "loadbalancer_id IN (\(list))"
+            case ("pool", "listener_id"): "id IN (SELECT default_pool_id FROM listener WHERE id IN (\(list)))"
+            case ("pool", "healthmonitor_id"): "id IN (SELECT pool_id FROM healthmonitor WHERE id IN (\(list)))"
+            default: nil
+            }
+        guard let sql else { return OctaviaValues.filter(name, values, of: kind) }
+        return (sql, values.map { .text($0) })
     }
 }
 
@@ -91,8 +99,14 @@ enum LoadBalancers: Resource {
     }
 
     static func complete(_ view: inout [String: JSONValue], of balancer: Entity, _ tx: Transaction) throws {
+        OctaviaValues.removeZones(from: &view)
+        view["vip_vnic_type"] = "normal"
         view["listeners"] = try references("listener", "loadbalancer_id", balancer.id, tx)
         view["pools"] = try references("pool", "loadbalancer_id", balancer.id, tx)
+    }
+
+    static func filter(_ name: String, _ values: [String], _ tx: Transaction) -> Condition? {
+        OctaviaValues.filter(name, values, of: kind)
     }
 
     static func invalidate(_ balancer: Entity, _ tx: Transaction) throws {
@@ -116,9 +130,18 @@ enum LoadBalancers: Resource {
     static func markChanged(_ id: String, _ tx: Transaction) throws {
         try tx.markPending(.loadBalancer, [id])
         try tx.rows.run(
-            "UPDATE loadbalancer SET provisioning_status = 'PENDING_UPDATE' WHERE id = ? AND provisioning_status = 'ACTIVE'",
-            [.text(id)])
+            """
+            UPDATE loadbalancer SET provisioning_status = 'PENDING_UPDATE'
+            WHERE id = ? AND provisioning_status IN ('ACTIVE', 'ERROR')
+            """, [.text(id)])
     }
+
+    /// They take the id of a load balancer that OVN refuses, and end the wait for it and for its new parts.
+    static let failureStatements =
+        ["UPDATE loadbalancer SET provisioning_status = 'ERROR' WHERE id = ? AND provisioning_status <> 'ERROR'"]
+        + ["listener", "pool", "member", "healthmonitor"].map {
+            "UPDATE \($0) SET provisioning_status = 'ERROR' WHERE loadbalancer_id = ? AND provisioning_status = 'PENDING_CREATE'"
+        }
 
     /// Makes a new part belong to a load balancer of the caller's.
     @discardableResult
@@ -134,6 +157,22 @@ enum LoadBalancers: Resource {
             try tx.texts("SELECT id FROM \(table) WHERE \(column) = ? ORDER BY created_at, id", value).map {
                 ["id": .string($0)]
             })
+    }
+
+    /// The view in the response to a creation, in which parts are whole instead of references.
+    static func fullView(of balancer: Entity, _ tx: Transaction) throws -> JSONValue {
+        func views(_ type: any Resource.Type, _ column: String, _ parent: Entity) throws -> [JSONValue] {
+            try tx.all(type, "\(column) = ?", parent.id).map { try tx.view(type, $0) }
+        }
+        let pools = try tx.all(Pools.self, "loadbalancer_id = ?", balancer.id).map { pool in
+            let members = JSONMember("members", .array(try views(Members.self, "pool_id", pool)))
+            let monitors = try views(HealthMonitors.self, "pool_id", pool).map { JSONMember("healthmonitor", $0) }
+            return try tx.view(Pools.self, pool).with([members] + monitors)
+        }
+        return try tx.view(Self.self, balancer).with([
+            JSONMember("listeners", .array(try views(Listeners.self, "loadbalancer_id", balancer))),
+            JSONMember("pools", .array(pools)),
+        ])
     }
 
     /// `GET /lbaas/loadbalancers/{id}/status`

@@ -36,8 +36,10 @@ struct BalancerTranslation {
         let routers = try routers()
         var rows = routers.isEmpty ? try ownRouter(at: vip) : []
         var fronts = [(address: vip, parents: try parents(routers))]
-        for floating in try tx.all(FloatingIPs.self, "port_id = ?", balancer.text("vip_port_id")) {
-            guard let address = floating.address("floating_ip_address"), vip.version == 4 else { continue }
+        // An address has at most one floating IP on each external network.
+        let ofVIP = "port_id = ? AND fixed_ip_address = ?"
+        for floating in try tx.all(FloatingIPs.self, ofVIP, balancer.text("vip_port_id"), vip.description) {
+            guard let address = floating.address("floating_ip_address") else { continue }
             fronts.append((address, try parents([floating.text("router_id")])))
         }
         for listener in listeners where listener.flag("admin_state_up") {

@@ -110,4 +110,7 @@ struct DesiredRow: Sendable {
         self.columns = columns
         self.parents = parents
     }
+
+    /// About the length of the operations that create it.
+    var byteCount: Int { columns.values.reduce(256) { $0 + $1.byteCount } + 64 * parents.count }
 }

@@ -11,6 +11,14 @@ struct NorthboundIndex {
         let column: String
     }
 
+    /// A change to one list of members. All of an owner's rows that it concerns share one operation.
+    private struct Link: Hashable {
+        let table: Table
+        let parent: Atom
+        let column: String
+        let verb: String
+    }
+
     private var rows: [String: (key: RowKey, owner: Owner)] = [:]
     private var uuids: [RowKey: Set<String>] = [:]
     private var owned: [Owner: Set<String>] = [:]
@@ -19,11 +27,13 @@ struct NorthboundIndex {
 
     private static let (ownerMark, nameMark) = ("ringfort:owner", "ringfort:name")
 
-    /// The columns that the index needs in the replica, by table.
-    static var monitoredColumns: [String: [String]] {
-        var columns: [String: [String]] = [Table.switchPort.rawValue: ["up"]]
+    /// The columns that the index needs in the replica, by table. What users size is only compared.
+    static var monitoredColumns: [String: Replica.Columns] {
+        var columns: [String: Replica.Columns] = [:]
         for table in Table.allCases {
-            columns[table.rawValue, default: []] += table.columns + table.memberColumns + ["external_ids"]
+            let status = table == .switchPort ? ["up", "enabled"] : []
+            columns[table.rawValue] = Replica.Columns(
+                kept: status + table.memberColumns + ["external_ids"], compared: table.columns)
         }
         return columns
     }
@@ -68,7 +78,10 @@ struct NorthboundIndex {
     /// The operations that leave an owner with exactly these rows; `nil` if a row that they refer to does not exist yet.
     ///
     /// Nothing is written then, so a port never appears without its security groups.
-    func operations(for owner: Owner, desired: [DesiredRow], in replica: Replica) -> [JSONValue]? {
+    func operations(for owner: Owner, desired listed: [DesiredRow], in replica: Replica) -> [JSONValue]? {
+        // OVN would refuse a row that is inserted twice.
+        var seen: Set<RowKey> = []
+        let desired = listed.filter { seen.insert($0.key).inserted }
         var ids: [RowKey: Atom] = [:]
         var stale = owned[owner] ?? []
         let prefix = "\(owner.unit.rawValue)_" + owner.id.filter(\.isHexDigit)
@@ -78,7 +91,13 @@ struct NorthboundIndex {
             if let uuid { stale.remove(uuid) }
         }
         func resolve(_ key: RowKey) -> Atom? { ids[key] ?? uuids[key]?.min().map(Atom.uuid) }
-        var (writes, links): ([JSONValue], [JSONValue]) = ([], [])
+        var writes: [JSONValue] = []
+        var links: [Link: [Atom]] = [:]
+        func unlink(_ member: Atom, from membership: Membership) {
+            let link = Link(
+                table: membership.table, parent: .uuid(membership.parent), column: membership.column, verb: "delete")
+            links[link, default: []].append(member)
+        }
         for row in desired {
             var columns = row.columns
             for (column, key) in row.references {
@@ -96,20 +115,17 @@ struct NorthboundIndex {
                 {
                     continue
                 }
-                links.append(Self.mutate(key.table, parent, column, "insert", id))
+                links[Link(table: key.table, parent: parent, column: column, verb: "insert"), default: []].append(id)
             }
-            links += obsolete.filter { rows[$0.parent] != nil }.map {
-                Self.mutate($0.table, .uuid($0.parent), $0.column, "delete", id)
-            }
+            for membership in obsolete where rows[membership.parent] != nil { unlink(id, from: membership) }
         }
+        var deletions: [JSONValue] = []
         for uuid in stale {
             guard let table = rows[uuid]?.key.table else { continue }
-            links += (memberships[uuid] ?? []).map {
-                Self.mutate($0.table, .uuid($0.parent), $0.column, "delete", .uuid(uuid))
-            }
-            links.append(Self.operation("delete", table, .uuid(uuid)))
+            for membership in memberships[uuid] ?? [] { unlink(.uuid(uuid), from: membership) }
+            deletions.append(Self.operation("delete", table, .uuid(uuid)))
         }
-        return writes + links
+        return writes + links.map { Self.mutate($0.key, $0.value) } + deletions
     }
 
     private func write(_ given: [String: Datum], to key: RowKey, _ id: Atom, of owner: Owner, in replica: Replica)
@@ -127,19 +143,18 @@ struct NorthboundIndex {
                 ]
             ]
         }
-        let present = replica.tables[key.table.rawValue]?[uuid] ?? [:]
         let changes: [JSONMember] = key.table.columns.compactMap { column in
             let wanted = columns[column] ?? replica.defaultValue(key.table.rawValue, column)
-            return present[column] == wanted ? nil : JSONMember(column, wanted.json)
+            return replica.holds(wanted, in: column, of: uuid, in: key.table.rawValue)
+                ? nil : JSONMember(column, wanted.json)
         }
         return changes.isEmpty
             ? [] : [Self.operation("update", key.table, id).with([JSONMember("row", .object(changes))])]
     }
 
-    private static func mutate(_ table: Table, _ row: Atom, _ column: String, _ verb: String, _ member: Atom)
-        -> JSONValue
-    {
-        operation("mutate", table, row).with([JSONMember("mutations", [[.string(column), .string(verb), member.json]])])
+    private static func mutate(_ link: Link, _ members: [Atom]) -> JSONValue {
+        let mutation: JSONValue = [.string(link.column), .string(link.verb), Datum(atoms: members).json]
+        return operation("mutate", link.table, link.parent).with([JSONMember("mutations", .array([mutation]))])
     }
 
     private static func operation(_ verb: String, _ table: Table, _ row: Atom) -> JSONValue {

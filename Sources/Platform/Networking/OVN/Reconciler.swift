@@ -11,7 +11,16 @@ import SQL
 ///
 /// It starts by comparing everything. After that it handles only the owners that a request has marked in the table
 /// `pending`, and those whose rows have changed in OVN, so its work does not grow with the size of the cloud.
+/// Projects take turns of a bounded size, and an owner that cannot be written holds back only what refers to it.
 final class Reconciler {
+    /// An owner's rows as they should be, or why SQL does not yield them.
+    private struct Translation: Sendable {
+        let owner: Owner
+        let rows: Result<[DesiredRow], any Error>
+
+        var cost: Int { ((try? rows.get()) ?? []).reduce(Reconciler.ownerCost) { $0 + $1.byteCount } }
+    }
+
     private struct Status: Sendable {
         let owner: Owner
         let sql: String
@@ -23,14 +32,23 @@ final class Reconciler {
     private let logger: Logger
     private let northbound, southbound: OVSDBClient
     private var index = NorthboundIndex()
-    private var dirty: Set<Owner> = [.defaults]
-    /// Owners that could not be written and wait for a retry.
+    private var backlog = Backlog()
+    /// Owners that go into the backlog before the next turn.
+    private var dirty: Set<Owner> = []
+    /// Owners that refer to a row which OVN lacks. They are retried after the next write, and with `postponed`.
+    private var blocked: Set<Owner> = []
+    /// Owners that have failed and wait for a retry.
     private var postponed: Set<Owner> = []
-    /// Owners whose failure is in the log.
-    private var reported: Set<Owner> = []
+    /// Owners whose last attempt has failed. Each gets a transaction of its own.
+    private var failing: Set<Owner> = []
+    /// What the current turn has to store.
+    private var statuses: [Status] = []
     private var health: [BalancerTranslation.Probe: String] = [:]
 
-    private static let batchSize = 200
+    /// Work is counted in bytes of rows. A turn ends with the owner that reaches this much, which also bounds a transaction.
+    private static let maxTurnCost = 512 << 10
+    private static let ownerCost = 2 << 10
+    private static let transactionCost = 16 << 10
     /// Changes on other nodes are noticed within this time.
     private static let pollMilliseconds: Int32 = 200
     private static let (retryNanoseconds, pingNanoseconds): (UInt64, UInt64) = (1_000_000_000, 15_000_000_000)
@@ -48,10 +66,15 @@ final class Reconciler {
             monitoring: NorthboundIndex.monitoredColumns)
         southbound = try OVSDBClient(
             databases.southbound, certificates: databases.certificates, database: "OVN_Southbound",
-            monitoring: ["Service_Monitor": ["logical_port", "ip", "port", "protocol", "status"]])
+            monitoring: [
+                "Service_Monitor": Replica.Columns(kept: ["logical_port", "ip", "port", "protocol", "status"])
+            ])
+        backlog.add(.defaults, of: Backlog.noProject)
         for unit in Self.types.keys {
-            dirty.formUnion(
-                try context.read { try $0.texts("SELECT id FROM \(unit.rawValue)") }.map { Owner(unit, $0) })
+            for row in try context.read(nil, { try $0.rows.rows("SELECT id, project_id FROM \(unit.rawValue)") }) {
+                guard let id = row.text("id") else { continue }
+                backlog.add(Owner(unit, id), of: row.text("project_id") ?? Backlog.noProject)
+            }
         }
     }
 
@@ -65,21 +88,27 @@ final class Reconciler {
                 try southbound.ping()
                 lastPing = now
             }
-            var pending: [Owner: Int64] = [:]
             context.clearSignal()
             // `ringfort host plug` writes from another process, which SQLite's revision does not show.
             let isDue = now - lastRetry > Self.retryNanoseconds
             if isDue {
-                dirty.formUnion(postponed)
-                (postponed, lastRetry) = ([], now)
+                dirty.formUnion(postponed.union(blocked))
+                postponed = []
+                blocked = []
+                lastRetry = now
             }
             if isDue || revision != context.database.revision {
                 revision = context.database.revision
-                pending = try readPending()
-                dirty.formUnion(pending.keys)
+                dirty.formUnion(try takePending())
             }
             try receive()
-            if dirty.isEmpty { wait() } else { try pass(pending, goesOn: goesOn) }
+            try scheduleDirty()
+            if let owners = backlog.beginTurn() {
+                let count = try takeTurn(owners)
+                backlog.endTurn(handled: count)
+            } else {
+                wait()
+            }
         }
     }
 
@@ -90,11 +119,30 @@ final class Reconciler {
         poll(&events, nfds_t(events.count), Self.pollMilliseconds)
     }
 
-    private func readPending() throws -> [Owner: Int64] {
-        let rows = try context.read { try $0.rows.rows("SELECT owner, serial FROM pending") }
-        return Dictionary(
-            rows.compactMap { row in Owner(row.text("owner") ?? "").map { ($0, row.integer("serial") ?? 0) } }
-        ) { $1 }
+    /// Empties the table `pending`. Nothing is lost if this reconciler ends, because the next one compares everything.
+    private func takePending() throws -> [Owner] {
+        guard try context.read(nil, { try $0.rows.row("SELECT 1 FROM pending LIMIT 1") != nil }) else { return [] }
+        return try context.database.write { [lease] rows in
+            try lease.check(in: rows)
+            let marks = try rows.rows("SELECT owner FROM pending").compactMap { $0.text("owner") }
+            try rows.run("DELETE FROM pending")
+            return marks.compactMap { Owner($0) }
+        }
+    }
+
+    private func scheduleDirty() throws {
+        let owners = dirty.filter { !backlog.contains($0) }
+        dirty = []
+        guard !owners.isEmpty else { return }
+        let found: [(owner: Owner, project: String?)] = try context.read { tx in
+            try owners.map { owner in
+                guard owner.unit != .defaults else { return (owner, nil) }
+                return (
+                    owner, try tx.texts("SELECT project_id FROM \(owner.unit.rawValue) WHERE id = ?", owner.id).first
+                )
+            }
+        }
+        for (owner, project) in found { backlog.add(owner, of: project ?? Backlog.noProject) }
     }
 
     private func receive() throws {
@@ -119,66 +167,107 @@ final class Reconciler {
         dirty.formUnion(ids.map { Owner(.loadBalancer, $0) })
     }
 
-    private func pass(_ pending: [Owner: Int64], goesOn: () -> Bool) throws {
-        var (done, statuses): ([Owner], [Status]) = ([], [])
-        for unit in Unit.allCases {
-            var owners = Array(dirty.filter { $0.unit == unit })[...]
-            dirty.subtract(owners)
-            while !owners.isEmpty {
-                guard goesOn() else { return }
-                let applied = try apply(Array(owners.prefix(Self.batchSize)))
-                owners = owners.dropFirst(Self.batchSize)
-                done += applied.filter { pending[$0] != nil }
-                if [.port, .floatingIP, .loadBalancer].contains(unit) {
-                    statuses += try context.read { tx in try applied.flatMap { try self.statuses(of: $0, tx) } }
+    /// Writes the first of these owners, a transaction for each unit, and stores their statuses. Returns how many.
+    private func takeTurn(_ owners: ArraySlice<Owner>) throws -> Int {
+        var rest = owners
+        var budget = Self.maxTurnCost
+        while budget > 0, let first = rest.first {
+            let together = rest.prefix(Self.maxTurnCost / Self.ownerCost).prefix {
+                $0.unit == first.unit && !failing.contains($0)
+            }
+            let batch = try translate(together.isEmpty ? [first] : together, within: budget)
+            rest = rest.dropFirst(batch.count)
+            budget -= batch.reduce(Self.transactionCost) { $0 + $1.cost }
+            let written = try write(batch)
+            guard [.port, .floatingIP, .loadBalancer].contains(first.unit) else { continue }
+            statuses += try context.read { tx in
+                // An owner that has broken since its translation is pending, and fails in its next turn.
+                try written.flatMap { owner -> [Status] in
+                    let result = try Self.isolate { try changedStatuses(of: owner, tx) }
+                    return (try? result.get()) ?? []
                 }
             }
         }
-        guard !done.isEmpty || !statuses.isEmpty else { return }
-        try context.database.write { [lease] rows in
-            try lease.check(in: rows)
-            for owner in done {
-                try rows.run(
-                    "DELETE FROM pending WHERE owner = ? AND serial = ?",
-                    [.text("\(owner)"), .integer(pending[owner] ?? 0)])
+        try storeStatuses()
+        return owners.count - rest.count
+    }
+
+    /// Translates the first of these owners: at least one, and no more once the budget is spent.
+    private func translate(_ owners: ArraySlice<Owner>, within budget: Int) throws -> [Translation] {
+        try context.read { tx in
+            var batch: [Translation] = []
+            var left = budget
+            for owner in owners where left > 0 {
+                let translation = Translation(owner: owner, rows: try Self.isolate { try Self.rows(of: owner, tx) })
+                batch.append(translation)
+                left -= translation.cost
             }
-            // An owner that has changed again gets its status in the next pass.
+            return batch
+        }
+    }
+
+    /// Throws a failure of the database, which concerns all owners, and returns any other.
+    private static func isolate<Value>(_ body: () throws -> Value) throws -> Result<Value, any Error> {
+        do { return .success(try body()) } catch let error where !(error is SQLFailure) { return .failure(error) }
+    }
+
+    /// Writes owners in one transaction, and returns those that are now as they should be.
+    private func write(_ batch: [Translation]) throws -> [Owner] {
+        var ready: [Translation] = []
+        var operations: [JSONValue] = []
+        for translation in batch {
+            switch translation.rows {
+            case .failure(let error): fail(translation.owner, error)
+            case .success(let rows):
+                guard let own = index.operations(for: translation.owner, desired: rows, in: northbound.replica) else {
+                    blocked.insert(translation.owner)
+                    continue
+                }
+                ready.append(translation)
+                operations += own
+            }
+        }
+        if !operations.isEmpty {
+            do {
+                try northbound.transact(operations)
+            } catch {
+                guard error.isRefusal else { throw error }
+                try receive()
+                guard ready.count == 1 else { return try ready.flatMap { try write([$0]) } }
+                fail(ready[0].owner, error)
+                return []
+            }
+            try receive()
+            dirty.formUnion(blocked)
+            blocked = []
+        }
+        failing.subtract(ready.map(\.owner))
+        return ready.map(\.owner)
+    }
+
+    private func fail(_ owner: Owner, _ error: any Error) {
+        postponed.insert(owner)
+        if failing.insert(owner).inserted {
+            logger.error(
+                "A change could not be written to OVN; it will be retried",
+                metadata: ["resource": "\(owner)", "reason": "\(error)"])
+        } else if owner.unit == .loadBalancer {
+            // Only the second failure shows, because the first can be a race with another client of OVN.
+            statuses += LoadBalancers.failureStatements.map { Status(owner: owner, sql: $0, values: [.text(owner.id)]) }
+        }
+    }
+
+    private func storeStatuses() throws {
+        guard !statuses.isEmpty else { return }
+        defer { statuses = [] }
+        try context.database.write { [lease, statuses] rows in
+            try lease.check(in: rows)
+            // `pending` is emptied only between turns: an owner in it has changed again, and gets its status later.
             for status in statuses
             where try rows.row("SELECT 1 FROM pending WHERE owner = ?", [.text("\(status.owner)")]) == nil {
                 try rows.run(status.sql, status.values)
             }
         }
-    }
-
-    /// Writes owners in one transaction, and returns those that are now as they should be.
-    private func apply(_ owners: [Owner]) throws -> [Owner] {
-        let desired = try context.read { tx in try owners.map { try Self.rows(of: $0, tx) } }
-        var (ready, operations): ([Owner], [JSONValue]) = ([], [])
-        for (owner, rows) in zip(owners, desired) {
-            guard let own = index.operations(for: owner, desired: rows, in: northbound.replica) else {
-                postponed.insert(owner)
-                continue
-            }
-            ready.append(owner)
-            operations += own
-        }
-        do {
-            if !operations.isEmpty { try northbound.transact(operations) }
-        } catch {
-            guard error.isRefusal else { throw error }
-            try receive()
-            guard ready.count == 1 else { return try ready.flatMap { try apply([$0]) } }
-            postponed.formUnion(ready)
-            if reported.insert(ready[0]).inserted {
-                logger.error(
-                    "OVN refused a change; it will be retried",
-                    metadata: ["resource": "\(ready[0])", "reason": "\(error)"])
-            }
-            return []
-        }
-        try receive()
-        reported.subtract(ready)
-        return ready
     }
 
     /// None if the resource is gone.
@@ -200,7 +289,7 @@ final class Reconciler {
     }
 
     /// The statuses that differ from the stored ones.
-    private func statuses(of owner: Owner, _ tx: Transaction) throws -> [Status] {
+    private func changedStatuses(of owner: Owner, _ tx: Transaction) throws -> [Status] {
         guard let type = Self.types[owner.unit], let entity = try tx.find(type, owner.id) else { return [] }
         func set(_ column: String, of entity: Entity, to value: String) -> [Status] {
             guard entity.text(column) != value else { return [] }

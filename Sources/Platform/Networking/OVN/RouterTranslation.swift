@@ -50,8 +50,11 @@ enum RouterTranslation {
         }
         if let port = floating["port_id"].string {
             // A load balancer takes the floating IP of its VIP as a second VIP.
-            guard try tx.count("loadbalancer", "vip_port_id = ?", port) == 0 else { return [] }
-            return [nat(floating.id, "dnat_and_snat", external, floating.text("fixed_ip_address"), in: .router(router))]
+            let fixed = floating.text("fixed_ip_address")
+            guard try tx.count("loadbalancer", "vip_port_id = ? AND vip_address = ?", port, fixed) == 0 else {
+                return []
+            }
+            return [nat(floating.id, "dnat_and_snat", external, fixed, in: .router(router))]
         }
         let rules = Dictionary(grouping: try tx.all(PortForwardings.self, "floatingip_id = ?", floating.id)) {
             $0.text("protocol")

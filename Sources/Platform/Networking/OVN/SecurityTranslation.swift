@@ -30,7 +30,7 @@ enum SecurityTranslation {
 
     static func rows(ofAddressGroup group: Entity) -> [DesiredRow] {
         [4, 6].map { version in
-            let addresses = group.texts("addresses").filter { IPPrefix($0)?.version == version }
+            let addresses = group.texts("addresses").filter { $0.utf8.contains(UInt8(ascii: ":")) == (version == 6) }
             return DesiredRow(
                 RowKey(.addressSet, "\(addressSet(group.id))_ip\(version)"), ["addresses": Datum(addresses)])
         }

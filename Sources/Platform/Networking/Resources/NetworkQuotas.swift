@@ -11,14 +11,19 @@ struct NetworkQuotas: Sendable {
         "network": 100, "subnet": 100, "port": 500, "router": 10, "floatingip": 50, "security_group": 10,
         "security_group_rule": 100, "subnetpool": 1000, "rbac_policy": 10, "trunk": -1, "address_group": 100,
     ]
-    static let balancing = ["loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100]
+    static let balancing = [
+        "loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100, "l7policy": -1,
+        "l7rule": -1,
+    ]
+    /// Clients set and read these quotas, but there are no such resources.
+    private static let withoutTables = ["l7policy", "l7rule"]
     /// Octavia's older names, which its clients still use.
     private static let aliases = ["load_balancer": "loadbalancer", "health_monitor": "healthmonitor"]
 
     /// Throws unless the project may have one more. The service's own ports have no project.
     static func requireRoom(for type: any Resource.Type, in project: String, _ tx: Transaction) throws {
         guard let name = type.quota, tx.checksQuotas, !project.isEmpty else { return }
-        let limit = try Quotas(of: project, builtIn: networking, in: tx.rows)[name]
+        let limit = try Quotas(of: project, builtIn: balancing[name] == nil ? networking : balancing, in: tx.rows)[name]
         guard limit != Quotas.unlimited, try tx.count(name, "project_id = ?", project) >= limit else { return }
         throw Fault.named(balancing[name] == nil ? 409 : 403, "OverQuota", "Quota exceeded for resources: ['\(name)'].")
     }
@@ -70,7 +75,7 @@ struct NetworkQuotas: Sendable {
     private func details(_ call: Call) throws -> Reply {
         try context.read(call) { tx in
             let members = try limits(of: call["project"], tx).sorted { $0.key < $1.key }.map { name, limit in
-                let used = try tx.count(name, "project_id = ?", call["project"])
+                let used = try Self.withoutTables.contains(name) ? 0 : tx.count(name, "project_id = ?", call["project"])
                 return JSONMember(name, ["limit": .integer(limit), "used": .integer(used), "reserved": 0])
             }
             return Reply(200, ["quota": .object(members)])
@@ -91,7 +96,8 @@ struct NetworkQuotas: Sendable {
                     try reset(name, of: project, tx)
                     continue
                 }
-                let used = try tx.count(name, "project_id = ?", project)
+                // Octavia accepts a limit below what is in use.
+                let used = try Self.balancing[name] == nil ? tx.count(name, "project_id = ?", project) : 0
                 guard limit < 0 || limit >= used || body["force"] == true || body["check_limit"] == false else {
                     throw Fault.badRequest(
                         "Quota limit \(limit) for \(name) is below the \(used) in use. Use force to set it.")

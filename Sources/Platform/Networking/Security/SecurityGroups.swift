@@ -159,6 +159,7 @@ enum SecurityGroupRules: Resource {
             throw Fault.named(
                 409, "SecurityGroupRuleExists", "Security group rule already exists. Rule id is \(same.id).")
         }
+        try SizeLimits.requireRoom(forRule: rule, tx)
     }
 
     static func visibility(to project: String) -> Condition? {
@@ -222,8 +223,9 @@ enum AddressGroups: Resource {
     static let quota: String? = "address_group"
     private static let addresses = ValueType.list(.addressOrPrefix, maxCount: 10_000)
 
-    static func prepare(_ group: inout Entity, _ tx: Transaction) {
+    static func prepare(_ group: inout Entity, _ tx: Transaction) throws {
         group["addresses"] = .array(prefixes(group["addresses"]).sorted().map(JSONValue.init))
+        try SizeLimits.requireRoom(forAddresses: group.list("addresses").count, in: group, tx)
     }
 
     static func delete(_ group: Entity, _ tx: Transaction) throws {
@@ -242,6 +244,7 @@ enum AddressGroups: Resource {
                 ? Fault.named(400, "AddressesAlreadyExist", "Address \(wrong) is already in the address group.")
                 : Fault.named(404, "AddressesNotFound", "Address \(wrong) is not in the address group.")
         }
+        if isAdding { try SizeLimits.requireRoom(forAddresses: named.count, in: group, tx) }
         let result = JSONValue.array(present.symmetricDifference(named).sorted().map(JSONValue.init))
         try tx.set(Self.self, group, ["addresses": addresses.convert(result, of: "addresses")])
     }

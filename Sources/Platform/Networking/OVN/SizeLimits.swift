@@ -1,0 +1,70 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// Limits on what takes room in OVN and is no resource with a quota. All projects share OVN's processes, so one
+/// project's share of their memory and time has a bound.
+///
+/// Each is checked only when something grows: what is already beyond a limit keeps working, and can shrink.
+enum SizeLimits {
+    /// In all address groups of a project.
+    static let maxGroupAddresses = 100_000
+    /// In the address groups that a project's rules name, once for each rule: a host has a flow for each.
+    static let maxRuleAddresses = 100_000
+    /// The members behind a load balancer's listeners, once for each listener.
+    static let maxBackends = 10_000
+
+    /// Throws unless an address group, stored or new, may get so many more addresses.
+    static func requireRoom(forAddresses added: Int, in group: Entity, _ tx: Transaction) throws {
+        guard added > 0 else { return }
+        let stored = try countAddresses(in: "address_group WHERE project_id = ?", group.project, tx)
+        guard stored + added <= maxGroupAddresses else {
+            throw exceeded("A project's address groups have at most \(maxGroupAddresses) addresses in all.")
+        }
+        let rules = try tx.count(
+            "security_group_rule", "remote_address_group_id = ? AND project_id = ?", group.id, group.project)
+        try requireRoom(forRuleAddresses: rules * added, in: group.project, tx)
+    }
+
+    /// Throws unless a new security group rule fits.
+    static func requireRoom(forRule rule: Entity, _ tx: Transaction) throws {
+        guard let group = rule["remote_address_group_id"].string else { return }
+        let added = try countAddresses(in: "address_group WHERE id = ?", group, tx)
+        try requireRoom(forRuleAddresses: added, in: rule.project, tx)
+    }
+
+    /// Throws unless a load balancer may get so many more backends.
+    static func requireRoom(forBackends added: Int, in balancer: String, _ tx: Transaction) throws {
+        guard added > 0 else { return }
+        let stored = try tx.count(
+            "listener JOIN member ON member.pool_id = listener.default_pool_id", "listener.loadbalancer_id = ?",
+            balancer)
+        guard stored + added > maxBackends else { return }
+        throw Fault.conflict(
+            "A load balancer has at most \(maxBackends) members, counted once for each listener that uses their pool.")
+    }
+
+    private static func requireRoom(forRuleAddresses added: Int, in project: String, _ tx: Transaction) throws {
+        guard added > 0 else { return }
+        let named = """
+            security_group_rule JOIN address_group ON address_group.id = remote_address_group_id
+            WHERE security_group_rule.project_id = ?
+            """
+        guard try countAddresses(in: named, project, tx) + added > maxRuleAddresses else { return }
+        throw exceeded(
+            "A project's security group rules refer to at most \(maxRuleAddresses) addresses of address groups, "
+                + "counted once for each rule.")
+    }
+
+    /// Counts the commas of the stored lists, which is much cheaper than parsing them.
+    private static func countAddresses(in source: String, _ value: String, _ tx: Transaction) throws -> Int {
+        let row = try tx.rows.row(
+            """
+            SELECT sum(length(addresses) - length(replace(addresses, ',', '')) + 1) AS n
+            FROM \(source) AND addresses <> '[]'
+            """, [.text(value)])
+        return Int(row?.integer("n") ?? 0)
+    }
+
+    private static func exceeded(_ message: String) -> Fault { .named(409, "OverQuota", message) }
+}
