@@ -37,6 +37,24 @@ import Testing
         }
     }
 
+    /// Each of the few steps scans the rest of the subject.
+    @Test func timeIsLimitedWhereStepsAreNot() throws {
+        let expression = try RegularExpression("a*+[bc]")
+        var budget = RegularExpression.Budget(steps: .max, time: .milliseconds(20))
+        #expect(throws: RegularExpression.LimitExceeded.self) {
+            try expression.isFound(in: Array(repeating: UInt8(ascii: "a"), count: 300_000), budget: &budget)
+        }
+        #expect(throws: RegularExpression.LimitExceeded.self) { try expression.matchesWhole("ab", budget: &budget) }
+        #expect(throws: RegularExpression.LimitExceeded.self) { try RegularExpression("a", budget: &budget) }
+    }
+
+    @Test func limitsRangesThatAreSlowToCompile() throws {
+        let ranges = String(repeating: #"[ -\x{10ffff}]"#, count: 17)
+        #expect(throws: RegularExpression.InvalidPattern.self) { try RegularExpression("(?xi)" + ranges) }
+        #expect(try RegularExpression(ranges).matchesWhole(String(repeating: "é", count: 17)))
+        #expect(try RegularExpression("(?i)[а-я]").matchesWhole("Ж"))
+    }
+
     @Test(arguments: [
         (#"[\]"#, #"a\b"#, true), (#"[\d]"#, "1", false), (#"\d"#, "d", true), (#"\<b\>"#, "a b c", true),
         (#"\<b"#, "ab", false), ("a.b", "a\nb", true), ("^[^]a]$", "]", false), (#"^[[:digit:]\]+$"#, #"1\"#, true),

@@ -1,4 +1,5 @@
 import CPCRE2
+import Glibc
 
 /// A user's regular expression, compiled and matched by PCRE2 with limits on size, nesting, memory and work.
 ///
@@ -15,11 +16,19 @@ package final class RegularExpression: @unchecked Sendable {
     /// Matching was abandoned at a limit, so the result is unknown. Callers must fail closed.
     package struct LimitExceeded: Error {}
 
-    /// The work that one or more matches may still do. A step is one attempt to match one item of a pattern.
+    /// The work that the patterns of one request may still do. Use one budget for all of them.
+    ///
+    /// A step is one attempt to match one item of a pattern. It can scan the whole subject, so CPU time is limited too.
     package struct Budget: Sendable {
         fileprivate var steps: Int
+        fileprivate let maxTime: Duration
+        /// The CPU time that compiling and matching have taken.
+        package fileprivate(set) var time = Duration.zero
 
-        package init(steps: Int = 1_000_000) { self.steps = steps }
+        package init(steps: Int = 1_000_000, time: Duration = .seconds(1)) {
+            self.steps = steps
+            maxTime = time
+        }
     }
 
     /// The maximum length of a pattern in bytes.
@@ -28,8 +37,13 @@ package final class RegularExpression: @unchecked Sendable {
     private static let maxHeapKiB: UInt32 = 4096
     /// Charged for every match, so that a budget also limits the number of matches that fail at once.
     private static let setupSteps = 10
+    /// To ignore case in a range, the compiler visits each of its characters: 8 ms for all of Unicode.
+    private static let maxCaselessWideRanges = 16
+    /// The CPU clock is read whenever the steps since the last reading may have made this many comparisons.
+    private static let comparisonsPerReading = 1 << 27
 
     private let code: OpaquePointer
+    private let length: Int
 
     /// - Parameters:
     ///   - pattern: in Perl's syntax, except that `$` matches only at the very end.
@@ -38,6 +52,10 @@ package final class RegularExpression: @unchecked Sendable {
         let bytes = Array(pattern.utf8)
         guard bytes.count <= Self.maxLength else {
             throw InvalidPattern(description: "the pattern is longer than \(Self.maxLength) bytes")
+        }
+        guard !isUnicode || Self.caselessWideRanges(in: bytes) <= Self.maxCaselessWideRanges else {
+            throw InvalidPattern(
+                description: "a pattern that ignores case has at most \(Self.maxCaselessWideRanges) non-ASCII ranges")
         }
         guard let context = pcre2_compile_context_create_8(nil) else {
             throw InvalidPattern(description: "out of memory")
@@ -53,6 +71,15 @@ package final class RegularExpression: @unchecked Sendable {
             throw InvalidPattern(description: "\(Self.message(for: status)) at byte \(offset)")
         }
         self.code = code
+        length = bytes.count
+    }
+
+    /// Compiles one of many patterns, and deducts the time from `budget`. Throws `InvalidPattern` or `LimitExceeded`.
+    package convenience init(_ pattern: String, budget: inout Budget) throws {
+        guard budget.time < budget.maxTime else { throw LimitExceeded() }
+        let start = threadTime()
+        defer { budget.time += threadTime() - start }
+        try self.init(pattern)
     }
 
     deinit { pcre2_code_free_8(code) }
@@ -78,23 +105,47 @@ package final class RegularExpression: @unchecked Sendable {
     /// Whether all of `subject` matches, within the default budget.
     package func matchesWhole(_ subject: String) throws(LimitExceeded) -> Bool {
         var budget = Budget()
-        return try match(Array(subject.utf8), options: PCRE2_ANCHORED | PCRE2_ENDANCHORED, &budget)
+        return try matchesWhole(subject, budget: &budget)
+    }
+
+    /// Whether all of `subject` matches. The work is deducted from `budget`.
+    package func matchesWhole(_ subject: String, budget: inout Budget) throws(LimitExceeded) -> Bool {
+        try match(Array(subject.utf8), options: PCRE2_ANCHORED | PCRE2_ENDANCHORED, &budget)
     }
 
     private func match(_ subject: [UInt8], options: UInt32, _ budget: inout Budget) throws(LimitExceeded) -> Bool {
-        guard budget.steps >= Self.setupSteps else { throw LimitExceeded() }
+        guard budget.steps >= Self.setupSteps, budget.time < budget.maxTime else { throw LimitExceeded() }
         budget.steps -= Self.setupSteps
         guard let context = pcre2_match_context_create_8(nil) else { throw LimitExceeded() }
         defer { pcre2_match_context_free_8(context) }
         guard let data = pcre2_match_data_create_8(1, nil) else { throw LimitExceeded() }
         defer { pcre2_match_data_free_8(data) }
         pcre2_set_heap_limit_8(context, Self.maxHeapKiB)
-        let status = withUnsafeMutablePointer(to: &budget.steps) { steps in
-            pcre2_set_callout_8(context, countStep, steps)
+        let start = threadTime()
+        var allowance = Allowance(
+            steps: budget.steps, deadline: start + budget.maxTime - budget.time,
+            stepsPerReading: max(1, Self.comparisonsPerReading / (subject.count + 1) / (length + 1)))
+        let status = withUnsafeMutablePointer(to: &allowance) { allowance in
+            pcre2_set_callout_8(context, countStep, allowance)
             return pcre2_match_8(code, subject, subject.count, 0, options, data, context)
         }
+        budget.steps = allowance.steps
+        budget.time += threadTime() - start
         guard status >= 0 || status == PCRE2_ERROR_NOMATCH else { throw LimitExceeded() }
         return status >= 0
+    }
+
+    /// At least the number of ranges that end beyond ASCII, if any part of the pattern may ignore case.
+    private static func caselessWideRanges(in pattern: [UInt8]) -> Int {
+        let ignoresCase = pattern.indices.contains { index in
+            guard pattern[index...].starts(with: "(?".utf8) else { return false }
+            return pattern[(index + 2)...].prefix { "^imnrsxJU".utf8.contains($0) }.contains(UInt8(ascii: "i"))
+        }
+        guard ignoresCase else { return 0 }
+        return zip(pattern, pattern.dropFirst()).count { byte, next in
+            // An escape can stand for any character, and blanks may be ignored.
+            byte == UInt8(ascii: "-") && (next == UInt8(ascii: "\\") || next <= 0x20 || next >= 0x80)
+        }
     }
 
     private static func message(for status: Int32) -> String {
@@ -105,9 +156,27 @@ package final class RegularExpression: @unchecked Sendable {
     }
 }
 
+/// What one match may still do.
+private struct Allowance {
+    var steps: Int
+    /// On the thread's CPU clock.
+    let deadline: Duration
+    let stepsPerReading: Int
+}
+
 /// PCRE2 calls this before every item of a pattern. A negative result abandons the match.
-private func countStep(_: UnsafeMutablePointer<pcre2_callout_block_8>?, _ budget: UnsafeMutableRawPointer?) -> Int32 {
-    guard let steps = budget?.assumingMemoryBound(to: Int.self), steps.pointee > 0 else { return PCRE2_ERROR_CALLOUT }
-    steps.pointee -= 1
-    return 0
+private func countStep(_: UnsafeMutablePointer<pcre2_callout_block_8>?, _ data: UnsafeMutableRawPointer?) -> Int32 {
+    guard let allowance = data?.assumingMemoryBound(to: Allowance.self), allowance.pointee.steps > 0 else {
+        return PCRE2_ERROR_CALLOUT
+    }
+    allowance.pointee.steps -= 1
+    guard allowance.pointee.steps % allowance.pointee.stepsPerReading == 0 else { return 0 }
+    return threadTime() < allowance.pointee.deadline ? 0 : PCRE2_ERROR_CALLOUT
+}
+
+/// The CPU time of the calling thread, which other load on the machine does not advance.
+private func threadTime() -> Duration {
+    var time = timespec()
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
 }
