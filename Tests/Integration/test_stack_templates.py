@@ -5,11 +5,14 @@ import hashlib
 import json
 
 import yaml
+from mode import full_only
 from stack_api import Stack, ref, resource, template
 from test_identity import CloudTestCase
 from volume_api import VolumeAPI
 
 HEAD = "heat_template_version: 2021-04-16\n"
+TOO_LARGE = "expands to more than 2 MiB"
+TOO_MUCH = "compute more than 128 MiB"
 
 
 class StackTestCase(CloudTestCase):
@@ -68,6 +71,52 @@ class LanguageTests(StackTestCase):
         base = {"day": "2024-01-31", "version": "1.10", "on": True, "n": 1.5}
         outputs = self.create(text.replace("\n", "\r\n")).outputs()
         self.assertEqual(outputs, {"a": base, "b": {**base, "n": 16, "text": "Grüße\n"}})
+
+    def test_numbers_as_people_type_them(self):
+        scalars = {
+            "0.50": 0.5, ".5": 0.5, "1_000": 1000, "-1_0.2_5": -10.25, "2.00": 2.0, "1.": 1.0, "1.5e+3": 1500.0,
+            "+5": 5, "010": 8, "-010": -8, "0b11": 3, "-0x1_f": -31, "08": "08", "1e3": "1e3", "_1": "_1",
+            "0x-1": "0x-1", "1.2.0": "1.2.0", "22:22": "22:22", "22.10": "22.10", "!!float 2.50": 2.5, "'0.50'": "0.50",
+        }  # fmt: skip
+        typed = {" 7": 7, "7\u00a0": 7, "1_000\r\n": 1000, ".5 ": 0.5, "2.50": 2.5, "010": 10}
+        text = HEAD + "parameters:\n  flag: {type: boolean, default: 'True '}\n"
+        text += "".join(f"  p{n}: {{type: number}}\n" for n in range(len(typed)))
+        text += """conditions:
+  same: {equals: [[{get_param: p3}, {get_param: p4}, {get_param: p0}], [0.50, 2.50, 7.0]]}
+  versions: {equals: [3.10, 3.100]}
+outputs:
+  compared:
+    value: [{if: [same, 1, 0]}, {if: [versions, 1, 0]}, {filter: [[2.5, 1.0], [2.50, 1, '1']]}, {get_param: flag}]
+  typed:
+    value:
+"""
+        text += "".join(f"    - get_param: p{n}\n" for n in range(len(typed)))
+        text += "  scalars:\n    value:\n" + "".join(f"    - {scalar}\n" for scalar in scalars)
+        outputs = self.create(text, parameters={f"p{n}": given for n, given in enumerate(typed)}).outputs()
+        self.assertEqual(json.dumps(outputs["scalars"]), json.dumps(list(scalars.values())))
+        self.assertEqual(outputs["typed"], list(typed.values()))
+        self.assertEqual(outputs["compared"], [1, 0, ["1"], True])
+
+    def test_masking_finds_secrets_that_overlap_or_are_cut_short(self):
+        long = "0123456789abcdefghij"
+        hidden = ["abc", "wxyz", "yz-and-more", "pass", "password", "pat1", long, "grüß"]
+        cases = {
+            "abc": "******", "abcd": "abcd", "<wxyz-and-more>": "<******>", "passwor password": "******wor ******",
+            "pasz pat1": "pasz ******", f"a {long} b": "a ****** b", f"a {long[:17]}... b": "a ******",
+            "é grüß é": "é ****** é", r"gr\u00fc\u00df": "******",
+        }  # fmt: skip
+        parameters = {
+            "keys": {"type": "json", "hidden": True, "default": hidden},
+            "texts": {"type": "json", "default": list(cases)},
+        }
+        body = {"stack_name": "masked", "template": template(parameters=parameters)}
+        shown = self.api("POST", f"{Stack(self.api).root}/stacks/preview", body)["stack"]["parameters"]
+        self.assertEqual(json.loads(shown["texts"]), list(cases.values()))
+
+    def test_files_that_are_no_templates_do_not_use_up_the_limit(self):
+        inner = template(parameters={"p": {"type": "string", "hidden": True, "default": "tell-nobody"}})
+        files = {f"{n}.sh": "#!/bin/sh\ntrue" for n in range(200)} | {"inner.yaml": json.dumps(inner)}
+        self.assertNotIn("tell-nobody", json.dumps(self.create(template(), files=files).get("/files")))
 
     def test_environments_and_provider_templates(self):
         inner = template(
@@ -156,6 +205,8 @@ class RefusalTests(StackTestCase):
             (HEAD + "resources: {}\nresources: {}\n", 'line 3: The key "resources" occurs twice'),
             (HEAD + "description: !!python/object x", "tag"),
             (HEAD + 'description: "\\0"', "NUL"),
+            (HEAD + "\r\n\r\ndescription: é\x1b[0m\r\n", "line 4, column 15: Invalid YAML: control characters"),
+            ("%TAG ! !\n" * 101 + "---\n" + HEAD, "at most 100 %TAG"),
             (HEAD + "---\n" + HEAD, "one document"),
             (bomb, "expands to more than"),
             (HEAD + "description: " + "[" * 100, "nested more than"),
@@ -198,6 +249,10 @@ class RefusalTests(StackTestCase):
                 "Just a",
             ),
             (parameter(type="string", default="1.2.3/8", constraints=[{"custom_constraint": "net_cidr"}]), "net_cidr"),
+            (parameter(type="number", default="1__0"), "must be a number"),
+            (parameter(type="number", default=2000, constraints=[{"range": {"max": "1_000 "}}]), "out of range"),
+            (parameter(type="string", constraints=[{"allowed_pattern": "a)(b"}]), "The pattern is invalid"),
+            (parameter(type="string", default="a" * 40, constraints=[{"allowed_pattern": "(a+)+[bc]"}]), "too long"),
             (parameter(type="boolean", default="maybe"), "parameters.p: Invalid default"),
         ]
         stack = Stack(self.api)
@@ -208,3 +263,71 @@ class RefusalTests(StackTestCase):
         self.assertIn("http or https", stack.refusal(None, template_url="file:///template.yaml"))
         self.assertIn("Invalid stack name", Stack(self.api, "a/b").refusal(template()))
         self.assertEqual([self.store.count("stacks", "stack"), self.store.count("identity", "trust")], [0, 0])
+
+    def refuse(self, cases):
+        """Each case is the message, the template and other fields of a preview."""
+        for name, (expected, document, fields) in cases.items():
+            with self.subTest(name):
+                body = {"stack_name": "costly", "template": document, **fields}
+                response = self.api.send("POST", f"{Stack(self.api).root}/stacks/preview", body)
+                self.assertEqual(response.status, 400, response.body[:300])
+                self.assertIn(expected, json.loads(response.body)["error"]["message"])
+
+    def test_copies_are_counted_with_all_that_they_hold(self):
+        nested = {"repeat": {"for_each": {"x": list(range(500))}, "template": [[[0]] * 20_000]}}
+        inner = template({"v": resource("Value", value="x" * 50_000)})
+        group = resource("ResourceGroup", count=2000, resource_def={"type": "inner.yaml"})
+        split = {"str_split": [",", "," * 300_000, 0]}
+        names = {f"p{n}": {"type": "json"} for n in range(17_000)}
+        self.refuse(
+            {
+                "repeat": (TOO_LARGE, template(outputs={"o": nested}), {}),
+                "group": ("holds at most 128 MiB", template({"g": group}), {"files": {"inner.yaml": inner}}),
+                "split": (TOO_LARGE, template(outputs={"o": split}), {}),
+                "parameters": (TOO_MUCH, template(parameters=names), {}),
+            }
+        )
+
+    def test_a_key_that_occurs_many_times_is_merged_once(self):
+        first = {"parameter_merge_strategies": {"default": "merge"}, "parameter_defaults": {"p": "x" * 100_000}}
+        second = '{"parameter_defaults": {' + '"p": "a", ' * 30 + '"p": "b"}}'
+        body = {"stack_name": "merged", "template": template(parameters={"p": {"type": "string"}})}
+        body |= {"environment": first, "environment_files": ["e"], "files": {"e": second}}
+        shown = self.api("POST", f"{Stack(self.api).root}/stacks/preview", body)["stack"]["parameters"]
+        self.assertEqual(shown["p"], "x" * 100_000 + "b")
+
+    @full_only
+    def test_products_of_two_sizes_use_up_the_budget(self):
+        def outputs(count, expression, value):
+            parameters = {"p": {"type": "json", "default": [value]}}
+            return template(outputs={f"{n}": expression for n in range(count)}, parameters=parameters)
+
+        def many(count, entry):
+            return {f"r{n}": entry for n in range(count)}
+
+        def nested(count, inner, **fields):
+            return template(many(count, {"type": "i.yaml"})), {"files": {"i.yaml": inner}, **fields}
+
+        value = {"get_param": ["p", 0]}
+        keys = {f"{n}": 0 for n in range(30_000)}
+        listed = template(parameters={"p": {"type": "comma_delimited_list"}})
+        addresses = {"type": "comma_delimited_list", "constraints": [{"custom_constraint": "dns_name"}] * 20}
+        wide = {"type": "string", "default": "", "constraints": [{"allowed_pattern": "(?i)" + "[ -\U0010ffff]?" * 16}]}
+        wildcards = {"resource_registry": {"resources": {f"*{'a' * 200}{n}": {} for n in range(900)}}}
+        long_names = {f"{'a' * 250}{n}": resource("None") for n in range(100)}
+        environment = {"files": {"e": {"parameter_defaults": {"p": [[]] * 100_000}}}, "environment_files": ["e"] * 100}
+        self.refuse(
+            {
+                "small values": (TOO_MUCH, outputs(20, value, [[]] * 100_000), {}),
+                "escapes": (TOO_MUCH, outputs(150, value, "\x01" * 100_000), {}),
+                "lookups": (TOO_MUCH, outputs(3000, {"get_param": ["p", 0, "29999"]}, keys), {}),
+                "pieces": (TOO_MUCH, outputs(30, {"str_split": [",", value, 0]}, "," * 200_000), {}),
+                "make_url": (TOO_MUCH, outputs(30, {"make_url": {"path": value}}, "x" * 400_000), {}),
+                "defaults": (TOO_MUCH, *nested(50, listed, environment={"parameter_defaults": {"p": "," * 200_000}})),
+                "formats": (TOO_MUCH, template(parameters={"p": {**addresses, "default": "a," * 20_000}}), {}),
+                "patterns": ("too long", template(parameters=many(200, wide)), {}),
+                "nested patterns": (TOO_MUCH, *nested(200, template(parameters={"p": wide}))),
+                "registry": (TOO_MUCH, template(long_names), {"environment": wildcards}),
+                "environments": (TOO_MUCH, template(), environment),
+            }
+        )

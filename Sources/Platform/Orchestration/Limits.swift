@@ -5,11 +5,15 @@ enum Limits {
     /// Size of a document after its aliases are expanded, and of any computed value; see `JSONValue.size`.
     static let valueSize = 2 << 20
     static let valueDepth = 64
-    /// Size of all provider templates of a stack after their aliases are expanded.
+    /// Footprint of all provider templates of a stack after their aliases are expanded.
     static let templatesSize = 32 << 20
     static let registryEntries = 1000
-    /// Size of all values that one request or operation computes.
+    /// The budget of one request or operation: the footprint of all values that it reads or computes, and other work
+    /// at the rates in `Cost`. It is also the most that a stack may hold together with its nested stacks.
     static let totalValueSize = 128 << 20
+    static let hiddenValues = 1000
+    /// `%TAG` lines of a YAML document, each of which the parser compares with all earlier ones.
+    static let tagDirectives = 100
     /// Bytes of a delimiter or of a `str_replace` key.
     static let patternBytes = 1024
     /// Of a stack together with its nested stacks.

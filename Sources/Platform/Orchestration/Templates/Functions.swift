@@ -71,8 +71,9 @@ struct Function: Sendable {
             let pair = try arguments.list(count: 2...2)
             return try replace(["params": pair[0], "template": pair[1]], scope, strictness: 0)
         },
-        "Fn::Select": Function("Selects from a list or map.", until: "2015-10-15") { arguments, _ in
+        "Fn::Select": Function("Selects from a list or map.", until: "2015-10-15") { arguments, scope in
             let pair = try arguments.list(count: 2...2)
+            try scope.session.spend(Cost.character * (pair[1].string?.utf8.count ?? 0))
             return try ValueKind.map.convertParameter(pair[1]).following([pair[0]]) ?? ""
         },
     ]
@@ -81,20 +82,34 @@ struct Function: Sendable {
     static func substitute(
         _ pairs: [(key: String, value: String)], in text: String, _ session: Session, used: inout Set<String>
     ) throws -> String {
-        var pieces = [(text: text, isFinal: false)]
-        var size = text.utf8.count
-        for (key, value) in pairs.sorted(by: { ($1.key.utf8.count, $0.key) < ($0.key.utf8.count, $1.key) }) {
-            try session.spend(text.utf8.count + pieces.count + 8)
-            pieces = try pieces.flatMap { piece -> [(text: String, isFinal: Bool)] in
-                let parts = try piece.isFinal ? [] : piece.text.pieces(separatedBy: pattern(.string(key)))
-                guard parts.count > 1 else { return [piece] }
-                used.insert(key)
-                size += (parts.count - 1) * value.utf8.count
-                guard size <= Limits.valueSize else { throw Fault.tooLarge }
-                return Array(parts.flatMap { [(text: $0, isFinal: false), (text: value, isFinal: true)] }.dropLast())
+        // What a key has matched is overwritten with a byte that UTF-8 never has, so that no later key matches it.
+        var bytes = Array(text.utf8)
+        var matches: [(start: Int, pair: Int)] = []
+        var size = bytes.count
+        let sorted = pairs.sorted { ($1.key.utf8.count, $0.key) < ($0.key.utf8.count, $1.key) }
+        for (index, (key, value)) in sorted.enumerated() {
+            let pattern = Array(try Self.pattern(.string(key)).utf8)
+            try session.spend(bytes.count + pattern.count + Cost.step)
+            let starts = bytes.offsets(of: pattern)
+            guard !starts.isEmpty else { continue }
+            used.insert(key)
+            size += starts.count * value.utf8.count
+            guard size <= Limits.valueSize else { throw Fault.tooLarge }
+            try session.spend(starts.count * (Cost.step + value.utf8.count))
+            for start in starts {
+                bytes.replaceSubrange(start..<start + pattern.count, with: repeatElement(0xFF, count: pattern.count))
+                matches.append((start, index))
             }
         }
-        return pieces.map(\.text).joined()
+        guard !matches.isEmpty else { return text }
+        var result: [UInt8] = []
+        var end = 0
+        for (start, pair) in matches.sorted(by: { $0.start < $1.start }) {
+            result += bytes[end..<start]
+            result += sorted[pair].value.utf8
+            end = start + sorted[pair].key.utf8.count
+        }
+        return String(decoding: result + bytes[end...], as: UTF8.self)
     }
 
     private static func pattern(_ value: JSONValue) throws -> String {
@@ -105,7 +120,8 @@ struct Function: Sendable {
     }
 
     /// With `Name` and `Value`, the list `.member.0.Name=a`, `.member.0.Value=b` becomes `{a: b}`.
-    private static func memberMap(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
+    private static func memberMap(_ arguments: JSONValue, _ scope: Scope) throws -> JSONValue {
+        try scope.session.spend(Cost.character * arguments.size())
         let list = try arguments.list(count: 3...3)
         let (key, value) = (try list[0].requiredString("The key name"), try list[1].requiredString("The value name"))
         var members: [Int: [String: String]] = [:]
@@ -118,6 +134,7 @@ struct Function: Sendable {
             }
             members[index, default: [:]][String(path[2])] = String(sides[1])
         }
+        try scope.session.spend(members.count * (key.utf8.count + value.utf8.count))
         let pairs = members.sorted { $0.key < $1.key }.compactMap { _, fields in
             fields[key].flatMap { name in fields[value].map { (name, $0) } }
         }
@@ -187,33 +204,32 @@ struct Function: Sendable {
                     defer { if permutes { rest /= list.count } }
                     return (key: loop.name, value: list[rest % list.count])
                 }
+                var textSize = 0
                 let item = try template.mapStrings { text in
                     let result = try substitute(pairs, in: text, scope.session, used: &used)
-                    size += result.utf8.count
-                    guard size <= Limits.valueSize else { throw Fault.tooLarge }
+                    textSize += result.utf8.count
+                    guard size + textSize <= Limits.valueSize else { throw Fault.tooLarge }
                     return result
                 }
-                try scope.session.spend(pairs.count + item.size())
-                size += item.elements.count + item.entries.count + 8
+                let extent = try Extent(of: item)
+                try scope.session.spend(pairs.count * Cost.step + extent.footprint)
+                size += extent.size
                 guard size <= Limits.valueSize else { throw Fault.tooLarge }
                 return item
             })
     }
 
-    private static func split(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
+    private static func split(_ arguments: JSONValue, _ scope: Scope) throws -> JSONValue {
         let list = try arguments.list(count: 2...3)
         if list[1] == .null { return .null }
-        let parts = JSONValue(
-            strings: try list[1].requiredString("The value to split").pieces(separatedBy: pattern(list[0])))
+        let parts = try list[1].requiredString("The value to split").list(separatedBy: pattern(list[0]))
+        try scope.session.spend(parts.elements.count * Cost.step)
         guard let result = parts.following(list.dropFirst(2)) else { throw Fault.invalid("The index is out of range.") }
         return result
     }
 
     private static func mergeMaps(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
-        var seen: Set<String> = []
-        return .object(
-            try arguments.list().flatMap { try $0.map() }.reversed().filter { seen.insert($0.name).inserted }.reversed()
-        )
+        .object(JSONValue.object(try arguments.list().flatMap { try $0.map() }).distinctEntries)
     }
 
     private static func replaceInMap(_ arguments: JSONValue, _ scope: Scope) throws -> JSONValue {
@@ -222,8 +238,9 @@ struct Function: Sendable {
         let (keys, values) = (pair[1]["keys"]?.dictionary ?? [:], pair[1]["values"]?.dictionary ?? [:])
         let members = try pair[0].map().map { member in
             let value = member.value.isCollection ? member.value : values[member.value.plainText] ?? member.value
-            try scope.session.spend(value.size())
-            return JSONMember(try keys[member.name]?.requiredString("A new key") ?? member.name, value)
+            let name = try keys[member.name]?.requiredString("A new key") ?? member.name
+            try scope.session.spend(name.utf8.count + value.footprint())
+            return JSONMember(name, value)
         }
         guard Set(members.map(\.name)).count == members.count else {
             throw Fault.invalid("A new key collides with another key.")
@@ -233,25 +250,30 @@ struct Function: Sendable {
 
     private static func filter(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
         let pair = try arguments.list(count: 2...2)
-        let unwanted = Set(try pair[0].list().map(\.sortedByKey))
-        return .array(try pair[1].list().filter { !unwanted.contains($0.sortedByKey) })
+        let comparison = Comparison(of: arguments)
+        let unwanted = Set(try pair[0].list().map(comparison.form))
+        return .array(try pair[1].list().filter { !unwanted.contains(comparison.form($0)) })
     }
 
     private static func contains(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
         let pair = try arguments.list(count: 2...2)
-        return .bool(try pair[1].list().map(\.sortedByKey).contains(pair[0].sortedByKey))
+        let comparison = Comparison(of: arguments)
+        return .bool(try pair[1].list().map(comparison.form).contains(comparison.form(pair[0])))
     }
 
     private static func concatenateUnique(_ arguments: JSONValue, _: Scope) throws -> JSONValue {
         var seen: Set<JSONValue> = []
-        return .array(try arguments.list().flatMap { try $0.list() }.filter { seen.insert($0.sortedByKey).inserted })
+        let comparison = Comparison(of: arguments)
+        let items = try arguments.list().flatMap { try $0.list() }
+        return .array(items.filter { seen.insert(comparison.form($0)).inserted })
     }
 
-    private static func url(_ parts: JSONValue, _: Scope) throws -> JSONValue {
+    private static func url(_ parts: JSONValue, _ scope: Scope) throws -> JSONValue {
+        try scope.session.spend(Cost.character * parts.footprint())
         try parts.map(allowing: ["scheme", "username", "password", "host", "port", "path", "query", "fragment"])
         func part(_ name: String) -> String { parts[name]?.plainText ?? "" }
-        func encoded(_ text: String, keeping kept: String) -> String {
-            text.pieces(separatedBy: kept).map(RequestTarget.encoded).joined(separator: kept)
+        func encoded(_ text: String, keeping kept: String, as replacement: String? = nil) -> String {
+            text.pieces(separatedBy: kept).map(RequestTarget.encoded).joined(separator: replacement ?? kept)
         }
         guard !part("scheme").contains(":"), part("port").isEmpty || UInt16(part("port")) ?? 0 > 0 else {
             throw Fault.invalid("The scheme must have no \":\", and the port must be between 1 and 65535.")
@@ -261,8 +283,7 @@ struct Function: Sendable {
             + (part("password").isEmpty ? "" : ":" + encoded(part("password"), keeping: ""))
         let host = encoded(part("host").filter { $0 != "[" && $0 != "]" }, keeping: ":")
         let query = try (parts["query"] ?? .null).map().map { field in
-            [field.name, field.value.plainText].map { encoded($0, keeping: " ").replacing(" ", with: "+") }.joined(
-                separator: "=")
+            [field.name, field.value.plainText].map { encoded($0, keeping: " ", as: "+") }.joined(separator: "=")
         }
         var url = (part("scheme").isEmpty ? "" : part("scheme") + ":") + "//"
         url += (user.isEmpty ? "" : user + "@") + (host.contains(":") ? "[\(host)]" : host)

@@ -18,11 +18,10 @@ enum ValueKind: String, Sendable {
         switch self {
         case .string where !value.isCollection: return .string(value.plainText)
         case .integer, .number:
-            if let number = value.string.flatMap({ Int($0) }) ?? value.integer { return .integer(number) }
-            if self == .number, let number = value.double ?? value.string.flatMap({ Double($0) }), number.isFinite {
-                return .number(number)
-            }
-        case .boolean: if let flag = ValueDecoder.boolean(value.plainText) { return .bool(flag) }
+            let number = value.string.flatMap(NumberText.typed) ?? value
+            if let integer = number.integer { return .integer(integer) }
+            if self == .number, number.double != nil { return number }
+        case .boolean: if let flag = ValueDecoder.boolean(NumberText.trimmed(value.plainText)) { return .bool(flag) }
         case .list where value.array != nil, .map where value.members != nil: return value
         default: break
         }
@@ -33,7 +32,7 @@ enum ValueKind: String, Sendable {
     func convertParameter(_ value: JSONValue) throws -> JSONValue {
         if value == .unknown { return value }
         if self == .list, !value.isCollection {
-            return JSONValue(strings: value == "" ? [] : value.plainText.pieces(separatedBy: ","))
+            return value == "" ? [] : try value.plainText.list(separatedBy: ",")
         }
         if self == .list, let list = value.array {
             return .array(list.map { $0.isCollection ? $0 : .string($0.plainText) })
@@ -50,6 +49,9 @@ enum ValueKind: String, Sendable {
 
 /// An entry in a template's `parameters`.
 struct Parameter: Sendable {
+    /// The `allowed_pattern` constraints, by their arguments.
+    typealias Compiled = [JSONValue: RegularExpression]
+
     let name: String
     let json: JSONValue
     let kind: ValueKind
@@ -85,21 +87,62 @@ struct Parameter: Sendable {
                 return (rule.name, rule.value, constraint["description"]?.string)
             }
         }
-        if let value = json[given: "default"] { try at("Invalid default") { try kind.convertParameter(value) } }
     }
 
     static func missing(_ name: String) -> Fault {
         Fault(400, "The Parameter (\(name.prefix(100))) was not provided.", type: "UserParameterMissing")
     }
 
-    /// Converts a value and checks the constraints.
-    func value(_ raw: JSONValue, session: Session?, budget: inout RegularExpression.Budget) throws -> JSONValue {
-        let value = try kind.convertParameter(raw)
-        for constraint in constraints where !value.hasUnknown {
-            if let problem = try problem(with: value, constraint.name, constraint.argument, session, &budget) {
-                throw Fault.invalid(constraint.description ?? problem)
+    /// Does the costly checks of the declaration, which a stored template need not repeat. Returns its patterns.
+    func prepare(_ budget: some Budget, _ patterns: inout RegularExpression.Budget) throws -> Compiled {
+        if let value = json[given: "default"] { try at("Invalid default") { try convert(value, budget) } }
+        var compiled: Compiled = [:]
+        for (rule, argument, _) in constraints where rule == "allowed_pattern" {
+            do {
+                compiled[argument] = try RegularExpression(argument.plainText, budget: &patterns)
+            } catch let error as RegularExpression.InvalidPattern {
+                throw Fault.invalid("constraints: allowed_pattern: The pattern is invalid: \(error)")
+            } catch {
+                throw Self.slowPatterns
             }
         }
+        return compiled
+    }
+
+    /// Converts a value and checks the constraints.
+    func value(
+        _ raw: JSONValue, _ compiled: Compiled, session: Session?, _ budget: some Budget,
+        _ patterns: inout RegularExpression.Budget
+    ) throws -> JSONValue {
+        let value = try convert(raw, budget)
+        guard !constraints.isEmpty, !value.hasUnknown else { return value }
+        let footprint = try value.footprint()
+        for (rule, argument, description) in constraints {
+            try budget.spend(footprint)
+            if let pattern = compiled[argument], rule == "allowed_pattern" {
+                // One step of a match, which cannot be interrupted, may compare each character with a whole class.
+                try budget.spend(value.plainText.utf8.count * argument.plainText.utf8.count / 32)
+                guard let isMatch = try? pattern.matchesWhole(value.plainText, budget: &patterns) else {
+                    throw Self.slowPatterns
+                }
+                guard isMatch else {
+                    throw Fault.invalid(
+                        description ?? "The value does not match the pattern \(argument.text.prefix(500)).")
+                }
+            } else if let problem = try problem(with: value, rule, argument, session, budget) {
+                throw Fault.invalid(description ?? problem)
+            }
+        }
+        return value
+    }
+
+    private static let slowPatterns = Fault(
+        400, "The allowed_pattern constraints take too long to check.", type: "RequestLimitExceeded")
+
+    private func convert(_ raw: JSONValue, _ budget: some Budget) throws -> JSONValue {
+        let value = try kind.convertParameter(raw)
+        // A string is not copied. The scope pays for holding it.
+        if kind != .string { try budget.spend((raw.string?.utf8.count ?? 0) + value.footprint()) }
         return value
     }
 
@@ -114,9 +157,7 @@ struct Parameter: Sendable {
                 offset < step
             else { throw Fault.invalid("step and offset must be integers, with 0 <= offset < step.") }
         case "allowed_values": _ = try rule.value.list(count: 1...Int.max)
-        case "allowed_pattern":
-            let pattern = try rule.value.requiredString("The pattern")
-            do { _ = try RegularExpression(pattern) } catch { throw Fault.invalid("The pattern is invalid: \(error)") }
+        case "allowed_pattern": _ = try rule.value.requiredString("The pattern")
         default:
             let name = rule.value.plainText
             guard formats[name] != nil || APICollection.byConstraint[name] != nil else {
@@ -126,17 +167,16 @@ struct Parameter: Sendable {
     }
 
     private func problem(
-        with value: JSONValue, _ rule: String, _ argument: JSONValue, _ session: Session?,
-        _ budget: inout RegularExpression.Budget
-    ) throws
-        -> String?
-    {
+        with value: JSONValue, _ rule: String, _ argument: JSONValue, _ session: Session?, _ budget: some Budget
+    ) throws -> String? {
         let items = value.array ?? [value]
         switch rule {
         case "length", "range":
             let length = value.string?.unicodeScalars.count ?? value.elements.count + value.entries.count
             let number = value.double ?? Double(length)
-            let bounds = ["min", "max"].map { argument[$0].flatMap { Double($0.plainText) } }
+            let bounds = try ["min", "max"].map { name in
+                try argument[name].flatMap { try ValueKind.number.convert($0).double }
+            }
             let isWithin = bounds[0] ?? number <= number && number <= bounds[1] ?? number
             return isWithin ? nil : "The \(rule == "length" ? rule : "value") is out of range \(argument.text)."
         case "modulo":
@@ -146,12 +186,9 @@ struct Parameter: Sendable {
         case "allowed_values":
             let allowed = Set(argument.elements.compactMap { try? (kind == .list ? .string : kind).convert($0) })
             return items.allSatisfy(allowed.contains) ? nil : "The value is not one of \(argument.text.prefix(500))."
-        case "allowed_pattern":
-            let whole = try? RegularExpression("\\A(?:\(argument.plainText))\\z")
-            let isMatch = try? whole?.isFound(in: Array(value.plainText.utf8), budget: &budget)
-            return isMatch == true ? nil : "The value does not match the pattern \(argument.text.prefix(500))."
         default:
             for item in items where item != "" {
+                try budget.spend(Self.formatCost + Cost.character * item.plainText.utf8.count)
                 if Self.formats[argument.plainText]?(item.plainText) == false {
                     return "The value is not a valid \(argument.plainText)."
                 }
@@ -166,22 +203,27 @@ struct Parameter: Sendable {
         }
     }
 
+    /// Of checking one item against a custom constraint.
+    private static let formatCost = 512
+    private static let macAddress = try? RegularExpression("([0-9a-fA-F]{2}[:-]){5}[0-9a-fA-F]{2}")
+    private static let domain = try? RegularExpression("((?!-)[a-zA-Z0-9-]{1,63}(?<!-)(\\.|$))+")
+
     /// Custom constraints that need no other service.
     private static let formats: [String: @Sendable (String) -> Bool] = [
         "ip_addr": { addressBits($0) != nil }, "net_cidr": isCIDR,
         "ip_or_cidr": { addressBits($0) != nil || isCIDR($0) },
-        "mac_addr": { matches($0, "([0-9a-fA-F]{2}[:-]){5}[0-9a-fA-F]{2}") },
+        "mac_addr": { matches($0, macAddress) },
         "dns_name": { isDomain($0) }, "rel_dns_name": { isDomain($0) && !$0.hasSuffix(".") },
         "dns_domain": { isDomain($0) && $0.hasSuffix(".") }, "iso_8601": { Moment.seconds($0) != nil },
         "json_string": { (try? JSONValue(parsing: Array($0.utf8), depthLimit: Limits.valueDepth)) != .none },
     ]
 
-    private static func matches(_ text: String, _ pattern: String) -> Bool {
-        (try? RegularExpression(pattern).matchesWhole(text)) == true
+    private static func matches(_ text: String, _ pattern: RegularExpression?) -> Bool {
+        (try? pattern?.matchesWhole(text)) == true
     }
 
     private static func isDomain(_ text: String) -> Bool {
-        text.utf8.count <= 255 && matches(text, "((?!-)[a-zA-Z0-9-]{1,63}(?<!-)(\\.|$))+")
+        text.utf8.count <= 255 && matches(text, domain)
     }
 
     private static func addressBits(_ text: String) -> Int? {

@@ -10,6 +10,8 @@ struct Desired: Sendable {
     let properties, metadata, updatePolicy: JSONValue
     let deletionPolicy: DeletionPolicy
     let externalID: String?
+    /// Of what was computed for it.
+    private(set) var footprint = 0
 
     /// What a resource is being turned into.
     init(_ resource: Resource) {
@@ -33,6 +35,9 @@ struct Desired: Sendable {
             throw Fault.invalid("deletion_policy must be one of: \(allowed.map(\.rawValue).joined(separator: ", ")).")
         }
         deletionPolicy = external != .null ? .retain : chosen ?? .delete
+        // Defaults and conversions can make the properties much larger than what was given.
+        footprint = try properties.footprint() + metadata.footprint() + updatePolicy.footprint()
+        try scope.session.spend(footprint + Cost.step * type.properties.count)
         guard external == .null || type.service != nil || type.name == "OS::Heat::TestResource" else {
             throw Fault.unsupported("external_id for this type")
         }
@@ -63,6 +68,7 @@ struct Plan {
                 guard try scope.includes(member.value) else { return false }
                 let type = try scope.context.library.type(
                     named: member.value["type"]?.plainText ?? "", at: scope.context.path + [member.name])
+                try scope.session.spend(scope.context.library.takeUnpaidCost())
                 if let service = type.service, !scope.session.has(service) {
                     throw Fault(
                         400, "\(type.name) needs the \(service) service, which is not running.",
@@ -92,13 +98,18 @@ struct Plan {
         let positions = Dictionary(entries.enumerated().map { ($1.name, $0) }) { $1 }
         let followed = Set(entries.flatMap(\.desired.type.follows))
         for target in entries where followed.contains(target.desired.type.name) {
-            try session.spend(entries.count * 64)
+            try session.spend(entries.count * Cost.step)
             var (before, open): (Set<String>, [String]) = ([], [target.name])
             while let name = open.popLast() {
-                if before.insert(name).inserted, let position = positions[name] { open += entries[position].requires }
+                guard before.insert(name).inserted, let position = positions[name] else { continue }
+                try session.spend(entries[position].requires.count * Cost.step)
+                open += entries[position].requires
             }
             for index in entries.indices where entries[index].desired.type.follows.contains(target.desired.type.name) {
-                if !before.contains(entries[index].name) { entries[index].requires.insert(target.name) }
+                guard !before.contains(entries[index].name) else { continue }
+                // A dependency is stored under one name, and shown under the other.
+                try session.spend(Cost.step + target.name.utf8.count + entries[index].name.utf8.count)
+                entries[index].requires.insert(target.name)
             }
         }
     }
@@ -135,6 +146,8 @@ struct Validation {
     private(set) var nested: [String: Validation] = [:]
     /// Of the whole tree.
     private(set) var resourceCount: Int
+    /// What the whole tree will hold, as far as that is known, with every member of a group.
+    private var footprint: Int
 
     /// - Parameter looksUp: whether images, networks and others that the root template names must exist.
     init(_ scope: Scope, looksUp: Bool, allowingMissing: Bool = false, room: Int = Limits.resources) throws {
@@ -142,6 +155,7 @@ struct Validation {
         self.scope = scope
         plan = try context.secrets.guarding { try Plan(scope) }
         resourceCount = plan.entries.count
+        footprint = plan.entries.reduce(scope.footprint) { $0 + $1.desired.footprint }
         scope.isPlanning = true
         defer { scope.isPlanning = false }
         try context.secrets.guarding {
@@ -161,6 +175,12 @@ struct Validation {
                     nested[entry.name] = validation
                     resourceCount += validation.resourceCount * max(1, copies)
                     guard resourceCount <= room else { throw Fault.tooManyResources }
+                    footprint += validation.footprint * max(1, copies)
+                    guard footprint <= Limits.totalValueSize else {
+                        throw Fault(
+                            400, "A stack holds at most \(Limits.totalValueSize >> 20) MiB, including nested ones.",
+                            type: "RequestLimitExceeded")
+                    }
                 }
             }
             // In a nested stack, an error in an output shows when that output is read.

@@ -14,6 +14,8 @@ final class Scope {
     var references: Set<String> = []
     /// Checks attribute names while planning.
     var types: [String: ResourceType] = [:]
+    /// Of the template, the parameters and the hidden values.
+    let footprint: Int
 
     private let parameters: [String: JSONValue]
     private let declared: Set<String>
@@ -22,10 +24,14 @@ final class Scope {
     /// Of the evaluation, which goes on through named conditions.
     private var depth = 0
     private var attributes: [JSONValue: JSONValue] = [:]
+    /// By resource, the most keys that a path into its attributes can be compared with.
+    private var keyCounts: [String: Int] = [:]
 
     var session: Session { context.session }
 
     init(_ stack: Stack, _ definition: Definition, library: Library, session: Session) throws {
+        footprint = try definition.template.footprint() + definition.values.footprint() + definition.hidden.footprint()
+        try session.spend(footprint + library.takeUnpaidCost())
         context = StackContext(
             stack: stack, path: definition.path, secrets: definition.secrets, library: library, session: session)
         self.definition = definition
@@ -38,16 +44,18 @@ final class Scope {
 
     func evaluate(_ expression: JSONValue) throws -> JSONValue {
         let value = try definition.isLiteral ? expression : resolve(expression)
-        try session.spend(value.size())
+        try session.charge(value)
         return value == .omitted ? .null : value
     }
 
     private func resolve(_ expression: JSONValue) throws -> JSONValue {
+        guard expression.isCollection else { return expression }
         depth += 1
         defer { depth -= 1 }
         guard depth <= 2 * Limits.valueDepth else { throw Fault.tooDeep }
+        try session.spend(Cost.comparison * (expression.elements.count + expression.entries.count))
         if let list = expression.array { return .array(try list.map(resolve).filter { $0 != .omitted }) }
-        guard let members = expression.members else { return expression }
+        let members = expression.entries
         if members.count == 1, let call = members.first {
             if call.name == "yaql" { throw Fault.unsupported("The function yaql") }
             if let function = Function.all[call.name], function.since <= template.version {
@@ -66,10 +74,10 @@ final class Scope {
         }
         if call.name == "if" { return try function.apply(call.value, self) }
         let arguments = try resolve(call.value)
-        try session.spend(arguments.size())
+        try session.charge(arguments)
         if arguments.hasUnknown, call.name != "get_attr" { return .unknown }
         let result = try function.apply(arguments, self)
-        try session.spend(result.size())
+        try session.charge(result)
         return result
     }
 
@@ -78,8 +86,13 @@ final class Scope {
     func parameter(_ arguments: JSONValue) throws -> JSONValue {
         let path = arguments.array ?? [arguments]
         let name = try (path.first ?? .null).requiredString("The parameter name")
-        guard let value = parameters[name] else { throw Parameter.missing(name) }
-        return value.following(path.dropFirst()) ?? ""
+        guard var value = parameters[name] else { throw Parameter.missing(name) }
+        for step in path.dropFirst() {
+            try session.spend(Cost.comparison * value.entries.count)
+            guard let next = value.following([step]) else { return "" }
+            value = next
+        }
+        return value
     }
 
     func file(_ name: JSONValue) throws -> JSONValue {
@@ -91,6 +104,8 @@ final class Scope {
 
     func reference(_ name: JSONValue) throws -> JSONValue {
         guard let resource = try resource(name) else { return isPlanning ? .unknown : .null }
+        // A provider template may override the id with one of its outputs.
+        try session.spend(Cost.step + Cost.comparison * resource.type.attributes.count)
         return try resource.type.reference(resource)
     }
 
@@ -98,18 +113,31 @@ final class Scope {
         let path = try arguments.list(count: (template.version < "2015-10-15" ? 2 : 1)...Int.max)
         let resource = try resource(path[0])
         if arguments.hasUnknown { return .unknown }
-        if let type = types[path[0].plainText] ?? resource?.type, path.count > 1, !type.hasAttribute(path[1].plainText)
-        {
+        let type = types[path[0].plainText] ?? resource?.type
+        // A group asks this for each of its members.
+        try session.spend(arguments.footprint() + Cost.comparison * (type?.attributes.count ?? 0))
+        if let type, path.count > 1, !type.hasAttribute(path[1].plainText) {
             throw Fault(
                 400, "The Referenced Attribute (\(path[0].plainText) \(path[1].plainText.prefix(100))) is incorrect.",
                 type: "InvalidTemplateAttribute")
         }
         guard let resource else { return isPlanning ? .unknown : .null }
         if let known = attributes[arguments] { return known }
+        if path.count > 2 { try session.spend(Cost.comparison * keyCount(of: resource)) }
         let all = { try JSONValue(pairs: resource.type.attributes.map { ($0, try resource.attribute([.string($0)])) }) }
         let value = try path.count == 1 ? all() : resource.attribute(Array(path.dropFirst()))
         attributes[arguments] = value
         return value
+    }
+
+    private func keyCount(of resource: Resource) -> Int {
+        func count(_ value: JSONValue) -> Int {
+            let below = value.elements + value.entries.map(\.value)
+            return value.entries.count + (below.map(count).max() ?? 0)
+        }
+        let known = keyCounts[resource.row.name] ?? count([resource.properties, resource.data])
+        keyCounts[resource.row.name] = known
+        return known
     }
 
     private func resource(_ name: JSONValue) throws -> Resource? {
@@ -144,6 +172,7 @@ final class Scope {
         depth += 1
         defer { depth -= 1 }
         guard depth <= 2 * Limits.valueDepth else { throw Fault.tooDeep }
+        try session.spend(Cost.step + (expression.string?.utf8.count ?? 0))
         if let name = expression.string {
             if let known = conditions[name] { return known }
             guard let definition = template.conditions[name] else {
@@ -174,7 +203,8 @@ final class Scope {
         guard references.isEmpty else { throw Fault.invalid("A condition cannot refer to resources.") }
         if value.hasUnknown { return .unknown }
         if call.name == "equals" {
-            value = .bool(value.elements.first?.sortedByKey == value.elements.last?.sortedByKey)
+            let sides = Comparison(of: value).form(value).elements
+            value = .bool(sides.first == sides.last)
         }
         guard value.bool != nil else { throw Fault.invalid("A condition must be true or false.") }
         return value
@@ -183,6 +213,8 @@ final class Scope {
     // MARK: Outputs
 
     func output(_ output: JSONMember) throws -> JSONValue {
-        try includes(output.value) ? evaluate(output.value["value"] ?? .null) : .null
+        // Callers find an output, and this finds its parts, by linear search.
+        try session.spend(template.outputs.count + Cost.comparison * output.value.entries.count)
+        return try includes(output.value) ? evaluate(output.value["value"] ?? .null) : .null
     }
 }

@@ -121,22 +121,31 @@ struct Definition: StoredValue {
             throw Fault(
                 400, "The Parameter (\(extra.prefix(100))) was not defined in template.", type: "UnknownUserParameter")
         }
-        var secrets = secrets
-        var budget = RegularExpression.Budget()
-        values = .object(
-            try parameters.map { parameter in
-                let choices = [given[parameter.name], defaults[parameter.name], parameter.json["default"]]
-                guard let raw = choices.compactMap({ $0 }).first(where: { $0 != .null }) else {
-                    guard allowingMissing else { throw Parameter.missing(parameter.name) }
-                    return JSONMember(parameter.name, .unknown)
-                }
-                let value = try at("Parameter '\(parameter.name)' is invalid") {
-                    try parameter.value(raw, session: session, budget: &budget)
-                }
-                if parameter.isHidden { try secrets.add(value) }
-                return JSONMember(parameter.name, value)
-            })
+        let meter = Meter()
+        var patterns = RegularExpression.Budget()
+        defer { library.owe(meter.spent + Cost.of(patterns.time)) }
+        // Requests look each parameter up in the lists of values.
+        try meter.spend(parameters.count * parameters.count / 2)
+        var bound: [JSONMember] = []
+        var concealed: [JSONValue] = []
+        for parameter in parameters {
+            let compiled = try at("parameters.\(parameter.name)") { try parameter.prepare(meter, &patterns) }
+            let choices = [given[parameter.name], defaults[parameter.name], parameter.json["default"]]
+            guard let raw = choices.compactMap({ $0 }).first(where: { $0 != .null }) else {
+                guard allowingMissing else { throw Parameter.missing(parameter.name) }
+                bound.append(JSONMember(parameter.name, .unknown))
+                continue
+            }
+            let value = try at("Parameter '\(parameter.name)' is invalid") {
+                try parameter.value(raw, compiled, session: session, meter, &patterns)
+            }
+            if parameter.isHidden { concealed.append(value) }
+            bound.append(JSONMember(parameter.name, value))
+        }
+        values = .object(bound)
         try values.size()
+        var secrets = secrets
+        try secrets.add(.array(concealed))
         hidden = JSONValue(strings: secrets.values)
     }
 }

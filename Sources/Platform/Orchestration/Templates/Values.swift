@@ -43,17 +43,23 @@ extension JSONValue {
         return .object(members.sorted { $0.name < $1.name }.map { JSONMember($0.name, $0.value.sortedByKey) })
     }
 
-    /// The bytes of all strings, and 8 for each value. Throws beyond the limits on size and depth.
+    /// The members of a map without those that a later one of the same name overrides, as JSON allows.
+    var distinctEntries: [JSONMember] {
+        var seen: Set<String> = []
+        return entries.reversed().filter { seen.insert($0.name).inserted }.reversed()
+    }
+
+    /// The size that `Limits.valueSize` applies to; see `Extent`. Throws beyond the limits on size and depth.
     @discardableResult
-    func size(depth: Int = 0) throws -> Int {
-        guard depth <= Limits.valueDepth else { throw Fault.tooDeep }
-        var size = 8 + (string?.utf8.count ?? 0)
-        for element in elements where size <= Limits.valueSize { size += try element.size(depth: depth + 1) }
-        for member in entries where size <= Limits.valueSize {
-            size += try member.name.utf8.count + member.value.size(depth: depth + 1)
-        }
+    func size() throws -> Int {
+        let size = try Extent(of: self).size
         guard size <= Limits.valueSize else { throw Fault.tooLarge }
         return size
+    }
+
+    /// See `Extent`. The value may be larger and deeper than a computed one, as checked properties and stored values are.
+    func footprint() throws -> Int {
+        try Extent(of: self, maxSize: Limits.totalValueSize, maxDepth: 2 * Limits.valueDepth).footprint
     }
 
     /// Changes all strings, including keys.
@@ -120,24 +126,54 @@ extension ClosedRange<Int> {
 extension String {
     /// Splits at a separator byte by byte, so that line ends and combining marks do not hide it.
     func pieces(separatedBy separator: String) -> [String] {
-        let (text, pattern) = (Array(utf8), Array(separator.utf8))
-        guard !pattern.isEmpty, pattern.count <= text.count else { return [self] }
-        var (pieces, start, index): ([String], Int, Int) = ([], 0, 0)
-        while index + pattern.count <= text.count {
-            let isMatch =
-                text[index] == pattern[0]
-                && text.withUnsafeBytes { bytes in
-                    bytes.baseAddress.map { memcmp($0 + index, pattern, pattern.count) == 0 } ?? false
-                }
-            if isMatch { pieces.append(String(decoding: text[start..<index], as: UTF8.self)) }
-            index += isMatch ? pattern.count : 1
-            if isMatch { start = index }
+        let bytes = Array(utf8)
+        var pieces: [String] = []
+        var start = 0
+        for offset in bytes.offsets(of: Array(separator.utf8)) {
+            pieces.append(String(decoding: bytes[start..<offset], as: UTF8.self))
+            start = offset + separator.utf8.count
         }
-        return pieces + [String(decoding: text[start...], as: UTF8.self)]
+        pieces.append(String(decoding: bytes[start...], as: UTF8.self))
+        return pieces
+    }
+
+    /// The same as a list. Throws before it makes one that has too many elements for a value.
+    func list(separatedBy separator: String) throws -> JSONValue {
+        guard 8 * Array(utf8).offsets(of: Array(separator.utf8)).count <= Limits.valueSize else { throw Fault.tooLarge }
+        return JSONValue(strings: pieces(separatedBy: separator))
     }
 
     /// Whether the string matches a pattern with shell wildcards.
     func matches(wildcard pattern: String) -> Bool { pattern.utf8.count <= 255 && fnmatch(pattern, self, 0) == 0 }
+}
+
+extension [UInt8] {
+    /// Where a pattern occurs, without overlaps. The time is linear whatever the pattern (Knuth, Morris and Pratt).
+    func offsets(of pattern: [UInt8]) -> [Int] {
+        guard !pattern.isEmpty, pattern.count <= count else { return [] }
+        // For each length of a partial match, the longest shorter one that ends with it.
+        var fallback = [Int](repeating: 0, count: pattern.count + 1)
+        var matched = 0
+        for index in 1..<pattern.count {
+            while matched > 0, pattern[index] != pattern[matched] { matched = fallback[matched] }
+            if pattern[index] == pattern[matched] { matched += 1 }
+            fallback[index + 1] = matched
+        }
+        var offsets: [Int] = []
+        var index = 0
+        matched = 0
+        while index < count {
+            let byte = self[index]
+            index += 1
+            while matched > 0, byte != pattern[matched] { matched = fallback[matched] }
+            if byte == pattern[matched] { matched += 1 }
+            if matched == pattern.count {
+                offsets.append(index - matched)
+                matched = 0
+            }
+        }
+        return offsets
+    }
 }
 
 extension Fault {
@@ -170,57 +206,5 @@ extension Fault {
 func at<Value>(_ place: @autoclosure () -> String, _ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let fault as Fault where fault.status < 500 {
         throw Fault(400, "\(place().prefix(300)): \(fault.message)", type: fault.name)
-    }
-}
-
-/// The values of hidden parameters, which are masked in all that a stack reports except its declared outputs.
-struct Secrets: Sendable {
-    static let mask = "******"
-    /// Error messages may quote only the start of a value.
-    private static let prefixLength = 16
-    private static let maxCount = 1000
-
-    private(set) var values: [String] = []
-
-    mutating func add(_ value: JSONValue) throws {
-        for child in value.elements + value.entries.map(\.value) { try add(child) }
-        guard value.string != nil || value.double != nil, value != .unknown else { return }
-        // Messages also quote values as JSON.
-        for text in [value.plainText, String(JSONValue.string(value.plainText).text.dropFirst().dropLast())] {
-            if !text.isEmpty, !values.contains(text) {
-                values.insert(text, at: values.firstIndex { $0.utf8.count < text.utf8.count } ?? values.count)
-            }
-        }
-        guard values.count <= Self.maxCount else {
-            throw Fault.invalid("Hidden parameters hold at most \(Self.maxCount) values.")
-        }
-    }
-
-    func masking(_ text: String) -> String {
-        values.reduce(text) { text, secret in
-            // A short value would match by chance inside other words, so it is masked only where it stands alone.
-            guard secret.utf8.count >= 4 else { return text == secret ? Self.mask : text }
-            let masked = text.pieces(separatedBy: secret).joined(separator: Self.mask)
-            let parts = masked.pieces(separatedBy: String(secret.prefix(Self.prefixLength)))
-            return parts.count > 1 ? parts[0] + Self.mask : masked
-        }
-    }
-
-    func masking(_ value: JSONValue) -> JSONValue {
-        guard !values.isEmpty else { return value }
-        switch value {
-        case .string(let text): return .string(masking(text))
-        case .integer, .number: return values.contains(value.plainText) ? .string(Self.mask) : value
-        case .array(let values): return .array(values.map { masking($0) })
-        case .object(let members): return .object(members.map { JSONMember(masking($0.name), masking($0.value)) })
-        case .null, .bool: return value
-        }
-    }
-
-    /// Masks the message of a fault that `body` throws.
-    func guarding<Value>(_ body: () throws -> Value) throws -> Value {
-        do { return try body() } catch let fault as Fault where fault.status < 500 {
-            throw Fault(fault.status, masking(fault.message), type: fault.name)
-        }
     }
 }

@@ -10,14 +10,24 @@ import Yams
 /// on depth or alias expansion could apply.
 final class YAML {
     private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
+    private let bytes: [UInt8]
+    private let budget: any Budget
     private var anchors: [String: (value: JSONValue, size: Int)] = [:]
     private var size = 0
     private var line = 1
+    /// Of a character that the parser refuses before it counts lines.
+    private var position: String?
+
+    private init(_ bytes: [UInt8], _ budget: any Budget) {
+        self.bytes = bytes
+        self.budget = budget
+    }
 
     /// A document that a client has sent as a map, or as YAML or JSON text.
-    static func document(_ given: JSONValue, named name: String) throws -> JSONValue {
+    /// - Parameter budget: pays for the expansion of aliases, also in a document that turns out to be invalid.
+    static func document(_ given: JSONValue, named name: String, budget: any Budget = Meter()) throws -> JSONValue {
         try at(name) {
-            let value = try given.string.map(read) ?? given
+            let value = try given.string.map { try read($0, budget) } ?? given
             try value.size()
             return .object(try value.map())
         }
@@ -34,7 +44,7 @@ final class YAML {
         }
     }
 
-    private static func read(_ text: String) throws -> JSONValue {
+    private static func read(_ text: String, _ budget: any Budget) throws -> JSONValue {
         let bytes = SavedText.utf8(Array(text.utf8))
         guard bytes.count <= Limits.documentBytes else {
             throw Fault(400, "The size exceeds \(Limits.documentBytes) bytes.", type: "RequestLimitExceeded")
@@ -43,13 +53,20 @@ final class YAML {
         if let json = try? JSONValue(parsing: bytes, depthLimit: Limits.valueDepth) {
             return try json.mapStrings(checked)
         }
+        // Lines end with CR, LF, or a Unicode line break, whose last byte is not ASCII.
+        let directives = bytes.offsets(of: Array("%TAG".utf8)).count {
+            $0 == 0 || !(0x20...0x7F).contains(bytes[$0 - 1])
+        }
+        guard directives <= Limits.tagDirectives else {
+            throw Fault.invalid("A document has at most \(Limits.tagDirectives) %TAG directives.")
+        }
         return try (bytes + [10]).withUnsafeBufferPointer { buffer in
-            let reader = YAML()
+            let reader = YAML(bytes, budget)
             defer { reader.parser.deallocate() }
             guard yaml_parser_initialize(reader.parser) == 1 else { throw Fault(503, "The service is out of memory.") }
             defer { yaml_parser_delete(reader.parser) }
             yaml_parser_set_input_string(reader.parser, buffer.baseAddress, bytes.count)
-            return try at("line \(reader.line)") {
+            return try at(reader.position ?? "line \(reader.line)") {
                 let value = try reader.next(depth: 0)
                 guard try value == .none || reader.next(depth: 0) == .none else {
                     throw Fault.invalid("Only one document is allowed.")
@@ -68,13 +85,11 @@ final class YAML {
     private func next(depth: Int, isKey: Bool = false) throws -> JSONValue? {
         guard depth <= Limits.valueDepth else { throw Fault.tooDeep }
         var event = yaml_event_t()
-        guard yaml_parser_parse(parser, &event) == 1 else {
-            line = max(line, parser.pointee.problem_mark.line + 1)
-            throw Fault.invalid("Invalid YAML: \(parser.pointee.problem.map { String(cString: $0) } ?? "error").")
-        }
+        guard yaml_parser_parse(parser, &event) == 1 else { throw syntaxError() }
         defer { yaml_event_delete(&event) }
         line = event.start_mark.line + 1
         func text(_ pointer: UnsafeMutablePointer<yaml_char_t>?) -> String? { pointer.map { String(cString: $0) } }
+        let sizeBefore = size
         let value: JSONValue
         let anchor: String?
         switch event.type {
@@ -83,6 +98,7 @@ final class YAML {
             guard let known = anchors[text(event.data.alias.anchor) ?? ""] else {
                 throw Fault.invalid("The alias is not defined.")
             }
+            try budget.spend(known.size)
             try count(known.size)
             return known.value
         case YAML_SCALAR_EVENT:
@@ -91,7 +107,8 @@ final class YAML {
                 String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self))
             let tag = try standardTag(text(scalar.tag), among: ["str", "int", "float", "bool", "null"])
             let isString = tag == "str" || tag == nil && scalar.style != YAML_PLAIN_SCALAR_STYLE
-            (value, anchor) = (isKey || isString ? .string(string) : Self.scalar(string), text(scalar.anchor))
+            value = isKey || isString ? .string(string) : Self.scalar(string, isFloat: tag == "float")
+            anchor = text(scalar.anchor)
         case YAML_SEQUENCE_START_EVENT:
             _ = try standardTag(text(event.data.sequence_start.tag), among: ["seq"])
             var values: [JSONValue] = []
@@ -103,8 +120,19 @@ final class YAML {
         default: return .none
         }
         try count(8 + (value.string?.utf8.count ?? 0))
-        if let anchor { anchors[anchor] = (value, try value.size()) }
+        if let anchor { anchors[anchor] = (value, size - sizeBefore) }
         return value
+    }
+
+    private func syntaxError() -> Fault {
+        let state = parser.pointee
+        var problem = state.problem.map { String(cString: $0) } ?? "error"
+        line = max(line, state.problem_mark.line + 1)
+        if state.error == YAML_READER_ERROR {
+            position = SavedText.position(of: state.problem_offset, in: bytes)
+            if state.problem_value >= 0 { problem += " (0x\(String(state.problem_value, radix: 16, uppercase: true)))" }
+        }
+        return Fault.invalid("Invalid YAML: \(problem).")
     }
 
     private func mapping(depth: Int) throws -> JSONValue {
@@ -138,16 +166,15 @@ final class YAML {
     }
 
     /// Dates stay strings, and so do versions such as 1.10, which a number would shorten.
-    private static func scalar(_ text: String) -> JSONValue {
+    private static func scalar(_ text: String, isFloat: Bool) -> JSONValue {
         switch text {
         case "", "~", "null", "Null", "NULL": return .null
         case "true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON": return true
         case "false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF": return false
         default: break
         }
-        if text.hasPrefix("0x"), let number = UInt32(text.dropFirst(2), radix: 16) { return .integer(Int(number)) }
-        if let number = Int(text, radix: text.hasPrefix("0") ? 8 : 10) { return .integer(number) }
-        if let number = Double(text), number.isFinite, "\(number)" == text { return .number(number) }
-        return .string(text)
+        if isFloat, let number = NumberText.typed(text) { return number }
+        guard NumberText.version(text) == nil else { return .string(text) }
+        return NumberText.yaml(text) ?? .string(text)
     }
 }
