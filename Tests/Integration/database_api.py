@@ -19,7 +19,12 @@ TABLES = {
         {"name": "connections", "type": "integer", "min": 10, "max": 1000, "restart_required": True},
         {"name": "ratio", "type": "float", "min": 0, "max": 1, "restart_required": False},
         {"name": "strict", "type": "boolean", "restart_required": False},
-        {"name": "level", "type": "string", "choices": ["low", "high"], "restart_required": False},
+        {"name": "level", "type": "string", "choices": ["low", "high"], "aliases": {"top": "high"},
+         "restart_required": False},
+        {"name": "buffer_pages", "type": "integer", "unit": "8kB", "min": 16, "max": 1 << 30, "restart_required": True},
+        {"name": "memory", "type": "integer", "unit": "B", "decimal_suffixes": True, "min": 1000, "max": 1 << 40,
+         "also": [0], "restart_required": False},
+        {"name": "timeout", "type": "integer", "unit": "ms", "min": -1, "max": 1 << 30, "restart_required": False},
         {"name": "zone", "type": "string", "restart_required": False},
     ],
 }  # fmt: skip

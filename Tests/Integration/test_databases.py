@@ -1,10 +1,12 @@
 """The database API on one node, with simulated guests and agents."""
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
 import shlex
+import sqlite3
 import unittest
 
 import isolation
@@ -89,6 +91,14 @@ class DatabaseTestCase(unittest.TestCase):
         rules = [rule for rule in group["security_group_rules"] if rule["direction"] == "ingress"]
         self.assertEqual({(rule["port_range_min"], rule["port_range_max"]) for rule in rules}, {(4000, 4000)})
         return {rule["remote_ip_prefix"] for rule in rules}
+
+    def sql(self, statement):
+        """Changes the service's tables as another node would."""
+        if self.store.server:
+            self.store.server.sql(f"SET search_path = databases; {statement}", self.store.database)
+            return
+        with contextlib.closing(sqlite3.connect(self.store.data / "cloud/databases.db", timeout=60)) as database:
+            database.executescript(statement)
 
     def assert_nothing_left(self):
         for kind in ("servers", "ports", "security-groups", "floatingips", "snapshots", "backups", "volumes"):
@@ -248,12 +258,12 @@ class DatabaseTests(DatabaseTestCase):
         def group(**values):
             return {"configuration": {"name": "x", "datastore": {"type": "tables"}, "values": values}}
 
-        for values in ({"none": 1}, {"connections": 9}, {"connections": 10.5}, {"ratio": 1.5}, {"strict": 1},
+        for values in ({"none": 1}, {"connections": 9}, {"connections": 10.5}, {"ratio": 1.5}, {"strict": 2},
                        {"level": "mid"}, {"zone": "a\nb"}, {"zone": 1}):  # fmt: skip
             self.refused(422, "POST", "configurations", group(**values))
         self.client("""database configuration create tuned '{"ratio": 0.5}' --datastore tables""")
         (tuned,) = (one["ID"] for one in self.client("database configuration list"))
-        self.assertEqual(len(self.client("database configuration parameter list 7 --datastore tables")), 5)
+        self.assertEqual(len(self.client("database configuration parameter list 7 --datastore tables")), 8)
         instance = self.user.create(configuration=tuned)
         agent = self.agent(instance)
         self.client(f"""database configuration parameter set {tuned} '{{"connections": "50"}}'""")
@@ -273,17 +283,43 @@ class DatabaseTests(DatabaseTestCase):
         self.user.wait(instance, lambda shown: agent.settings == {} and "configuration" not in shown)
         agent.overrides = {"configure": refuse("invalid", "Not that.")}
         self.refused(400, "PUT", f"instances/{instance}", {"instance": {"configuration": tuned}}, says="Not that.")
+        agent.overrides = {}
+        self.user("PUT", f"instances/{instance}", {"instance": {"configuration": tuned}})
+        self.user("PUT", f"instances/{instance}", {"instance": {}})
+        self.assertEqual(agent.settings, {})
         self.client("database configuration delete tuned")
 
         agent.logs["general"] = "".join(f"line {number}\n" for number in range(9000))
         self.assertEqual([one["Status"] for one in self.client("database log list db")], ["Ready", "Disabled"])
-        self.client("database log set db general --enable --publish")
+        self.client("database log set db general --publish")
         agent.logs["general"] += "last\n"
         self.assertEqual(self.client("database log show db general")["status"], "Partial")
         self.client("database log set db general --publish")
         self.assertEqual(self.client("database log tail db general --lines 2"), "line 8999\nlast\n")
         self.client("database log set db general --discard")
         self.assertEqual(self.client("object list database_logs"), [])
+
+    def test_settings_as_manuals_spell_them(self):
+        def group(name, value):
+            return {"configuration": {"name": "x", "datastore": {"type": "tables"}, "values": {name: value}}}
+
+        cases = [
+            ("buffer_pages", "128MB", 16384), ("Buffer-Pages", " '1.5 gb' ", 196608), ("buffer_pages", "1M", 128),
+            ("buffer_pages", 16.0, 16), ("memory", "2m", 2_000_000), ("memory", "2mb", 2 << 20), ("memory", "0", 0),
+            ("timeout", "5min", 300_000), ("timeout", "0.007s", 7), ("timeout", "-1", -1), ("ratio", ".5", 0.5),
+            ("STRICT", "On", True), ("strict", 1, True), ("strict", "no", False), ("level", "LOW", "low"),
+            ("level", "Top", "high"), ("zone", " 'As Is' ", " 'As Is' "),
+        ]  # fmt: skip
+        for name, given, expected in cases:
+            values = self.user("POST", "configurations", group(name, given))["configuration"]["values"]
+            self.assertEqual(json.dumps(values), json.dumps({name.lower().replace("-", "_"): expected}))
+        refused = [
+            ("buffer_pages", "130kB", "pages of 8 kB"), ("buffer_pages", 1, "pages of 8 kB"), ("memory", 1, "bytes"),
+            ("timeout", "5m", "milliseconds"), ("timeout", "1MB", "milliseconds"), ("ratio", "nan", "float"),
+            ("memory", "9" * 200 + "GB", "bytes"), ("connections", "1k", "integer"), ("strict", None, "boolean"),
+        ]  # fmt: skip
+        for name, given, says in refused:
+            self.refused(422, "POST", "configurations", group(name, given), says=says)
 
     def test_backups_and_usage(self):
         instance = self.user.create(volume={"size": 2}, flavorRef=self.small)
@@ -351,7 +387,27 @@ class DatabaseTests(DatabaseTestCase):
         # The replica that has the most misses a request.
         agents[2].overrides = {"status": hang_up}
         self.client(f"database instance eject {members[1]}")
-        agents[2].overrides = {"status": lambda agent, _: agent.overrides.clear()}
+
+        # Another node takes the job over while this one compares the replicas, so this one's choice must not count.
+        def lose_lease(agent, arguments):
+            agent.overrides = {}
+            self.sql(
+                "UPDATE lease SET node = 'other', process = 'other', fence = -1, expires_at = expires_at + 3600 "
+                "WHERE name LIKE 'workflow %'"
+            )
+            return agent.has_reached(**arguments)
+
+        def interruptions():
+            return self.store.log.read_text().count("A workflow was interrupted")
+
+        before = interruptions()
+        agents[2].overrides = {
+            "status": lambda agent, _: agent.overrides.pop("status") and None,
+            "has_reached": lose_lease,
+        }
+        eventually(lambda: interruptions() > before, "it notices", DEADLINE_SECONDS)
+        self.assertEqual(len(self.user.show(members[1])["replicas"]), 2)
+        self.sql("DELETE FROM lease WHERE node = 'other'")
         self.assertEqual([one["id"] for one in self.user.settle(members[2])["replicas"]], [primary])
         self.assertEqual((agents[0].primary, agents[2].is_writable), (addresses[2], True))
         self.assertEqual(self.admitted(members[1]), {"127.0.0.1/32"})

@@ -44,15 +44,6 @@ final class Context: Sendable {
     @discardableResult
     func write<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.write(body) }
 
-    /// Changes an instance, unless it is gone.
-    func update(_ id: String, _ change: (inout Instance) throws -> Void) throws {
-        try write { rows in
-            guard var instance = try Instance.find(id, in: rows) else { return }
-            try change(&instance)
-            try instance.save(in: rows)
-        }
-    }
-
     /// Records the jobs that `prepare` returns, together with what it changes, and has them run.
     func start(_ prepare: (SQLConnection) throws -> [Job]) throws {
         try workflows.beginAll { try prepare($0).map { JobRunner(context: self, job: $0).workflow } }
@@ -60,18 +51,6 @@ final class Context: Sendable {
 
     func notify(_ event: String, _ payload: JSONValue, in rows: SQLConnection) throws {
         try Outbox.add(Event("trove.\(event)", payload), from: "trove.\(configuration.hostName)", in: rows)
-    }
-
-    /// Runs `body` while no other thread or node runs one under the same name.
-    func exclusively<Result>(_ name: String, _ body: () throws -> Result) throws -> Result {
-        var lease: Lease?
-        _ = try Time.poll(milliseconds: 10_000) {
-            lease = try leases.acquire(name)
-            return lease != nil
-        }
-        guard let lease else { throw Fault(503, "Another change of the instance is in progress.") }
-        defer { lease.release() }
-        return try body()
     }
 
     /// The seconds since this node was first asked about `key`. Downtime therefore counts against no timeout.

@@ -10,7 +10,10 @@ struct BackupHandlers: Sendable {
             Route("GET", "/backups", .reader("backup:index"), list),
             Route("GET", "/instances/{id}/backups", .reader("instance:backups")) { call in
                 try context.read { rows in
-                    try page(Page.Filter("instance_id", is: call.find(Instance.self, in: rows).id), call, rows)
+                    let instance = try call.find(Instance.self, in: rows)
+                    var filter = Page.Filter("project_id", is: instance.projectID)
+                    filter.add("instance_id = ?", [.text(instance.id)])
+                    return try page(filter, call, rows)
                 }
             },
             Route("POST", "/backups", .member("backup:create"), create),
@@ -39,8 +42,11 @@ struct BackupHandlers: Sendable {
     }
 
     private func page(_ filter: Page.Filter, _ call: Call, _ rows: SQLConnection) throws -> Reply {
-        try call.page("backups", where: filter, in: rows) { (backup: Backup) in
-            backup.view(of: try .require(backup.versionID, in: rows))
+        var versions: [String: DatastoreVersion] = [:]
+        return try call.page("backups", where: filter, in: rows) { (backup: Backup) in
+            let version = try versions[backup.versionID] ?? .require(backup.versionID, in: rows)
+            versions[version.id] = version
+            return backup.view(of: version)
         }
     }
 
@@ -60,17 +66,11 @@ struct BackupHandlers: Sendable {
             try version.engine.require(.backup, for: "create_backup")
             try instance.requireIdle(healthy: true)
             try Usage.require(["backups": 1], in: instance.projectID, rows)
-            let earlier = try Backup.all(
-                where: "project_id = ? AND instance_id = ? AND status = 'completed' ORDER BY created_at DESC",
-                [.text(instance.projectID), .text(instance.id)], in: rows)
-            if let id = request.parentID, !earlier.contains(where: { $0.id == id }) {
-                throw Fault.invalid("The parent must be a completed backup of the same instance.")
-            }
             let backup = Backup(
                 id: UUIDText.make(), projectID: instance.projectID, userID: call.userID,
                 name: try Validation.name(request.name), description: try Validation.description(request.description),
                 instanceID: instance.id, versionID: version.id,
-                parentID: request.parentID ?? (request.incremental == true ? earlier.first?.id : nil),
+                parentID: try parent(request.parentID, isIncremental: request.incremental == true, of: instance, rows),
                 volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0)
             var job = Job(.backup, for: instance, call.id)
             job.backupID = backup.id
@@ -80,6 +80,23 @@ struct BackupHandlers: Sendable {
             return [job]
         }
         return Reply(202, ["backup": view])
+    }
+
+    /// The backup that a request names, or else the newest one for an incremental backup.
+    private func parent(_ named: String?, isIncremental: Bool, of instance: Instance, _ rows: SQLConnection) throws
+        -> String?
+    {
+        if let named {
+            guard let parent = try Backup.find(named, in: rows), parent.instanceID == instance.id,
+                parent.status == .completed
+            else { throw Fault.invalid("The parent must be a completed backup of the same instance.") }
+            return parent.id
+        }
+        guard isIncremental else { return nil }
+        return try Backup.all(
+            where: "project_id = ? AND instance_id = ? AND status = 'completed' ORDER BY created_at DESC LIMIT 1",
+            [.text(instance.projectID), .text(instance.id)], in: rows
+        ).first?.id
     }
 
     private func delete(_ call: Call) throws -> Reply {

@@ -32,10 +32,12 @@ struct ConfigurationGroup: Owned {
 
     func view(in rows: SQLConnection) throws -> JSONValue {
         let version = try DatastoreVersion.require(versionID, in: rows)
+        let count = try Instance.count(
+            where: "project_id = ? AND configuration_id = ?", [.text(projectID), .text(id)], in: rows)
         var view: JSONValue = [
             "id": id.stored, "name": name.stored, "description": description.stored, "values": settings,
             "created": Time.view(createdAt), "updated": Time.view(updatedAt),
-            "instance_count": try instances(in: rows).count.stored,
+            "instance_count": count.stored,
         ]
         view += [
             "datastore_name": version.datastoreName.stored, "datastore_version_id": version.id.stored,
@@ -45,32 +47,32 @@ struct ConfigurationGroup: Owned {
     }
 }
 
-extension Context {
+extension Fence {
     /// Gives a guest the settings that its row calls for, unless it has them.
     ///
     /// Returns the engine's refusal, which the instance shows until its settings change. After any other failure the
     /// monitor tries again.
     @discardableResult
     func applySettings(to id: String, _ requestID: String) throws -> String? {
-        try exclusively("settings \(id)") { () -> String? in
-            let (instance, settings) = try read { rows in
+        try exclusively("settings \(id)") { fence -> String? in
+            let (instance, settings) = try context.read { rows in
                 let instance = try Instance.require(id, in: rows)
                 return (instance, try instance.settings(in: rows))
             }
             guard instance.appliedSettings != settings.text else { return instance.settingsRefusal }
             if instance.appliedSettings != nil {
-                try update(id) { ($0.appliedSettings, $0.settingsRefusal) = (nil, nil) }
+                try fence.update(id) { ($0.appliedSettings, $0.settingsRefusal) = (nil, nil) }
             }
             do {
-                let result = try Guest(instance, self, requestID).send("configure", ["settings": settings])
-                try update(id) {
+                let result = try Guest(instance, context, requestID).send("configure", ["settings": settings])
+                try fence.update(id) {
                     ($0.appliedSettings, $0.health.needsRestart) = (settings.text, result["restart_required"] == true)
                 }
                 return nil
             } catch {
                 guard let fault = error as? Fault, fault.status == 400 else { throw error }
                 let refusal = "Instance \(id) has refused the settings and keeps its earlier ones: \(fault.message)"
-                try update(id) { ($0.appliedSettings, $0.settingsRefusal) = (settings.text, refusal) }
+                try fence.update(id) { ($0.appliedSettings, $0.settingsRefusal) = (settings.text, refusal) }
                 return refusal
             }
         }

@@ -27,7 +27,9 @@ struct ConfigurationHandlers: Sendable {
             },
             Route("GET", path + "/instances", read) { call in
                 try context.read { rows in
-                    let filter = Page.Filter("configuration_id", is: try group(call, rows).id)
+                    let group = try group(call, rows)
+                    var filter = Page.Filter("project_id", is: group.projectID)
+                    filter.add("configuration_id = ?", [.text(group.id)])
                     return try call.page("instances", where: filter, in: rows) { (instance: Instance) in
                         ["id": instance.id.stored, "name": instance.name.stored]
                     }
@@ -108,7 +110,7 @@ struct ConfigurationHandlers: Sendable {
             try instance.save(in: rows)
         }
         guard let refusal = apply(to: call["id"], call), !id.isEmpty else { return }
-        try context.update(call["id"]) {
+        try Fence(context).update(call["id"]) {
             if $0.configurationID == id {
                 ($0.configurationID, $0.appliedSettings, $0.settingsRefusal) = (nil, nil, nil)
             }
@@ -118,6 +120,6 @@ struct ConfigurationHandlers: Sendable {
 
     /// Returns the engine's refusal. A guest that does not respond is left to the monitor.
     private func apply(to instance: String, _ call: Call) -> String? {
-        try? context.waitingForGuest(call) { try context.applySettings(to: instance, call.id) }
+        try? context.waitingForGuest(call) { try Fence(context).applySettings(to: instance, call.id) }
     }
 }

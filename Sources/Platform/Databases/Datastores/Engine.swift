@@ -15,16 +15,6 @@ struct Engine: StoredValue {
         let forbidden: String?
     }
 
-    struct Parameter: Decodable, Sendable {
-        enum Kind: String, Decodable { case integer, float, boolean, string }
-
-        let name: String
-        let type: Kind
-        let min, max: JSONValue?
-        let choices: [String]?
-        let restartRequired: Bool
-    }
-
     private struct Declaration: Decodable, Sendable {
         let `protocol`, port, minRAM: Int
         let name, version: String
@@ -100,54 +90,5 @@ struct Engine: StoredValue {
             !(rules?.reservedPrefixes ?? []).contains(where: { lowercased.utf8.starts(with: $0.lowercased().utf8) })
         else { throw Fault.invalid("The \(kind) name '\(name)' is reserved.") }
         return .string(name)
-    }
-
-    /// Throws 422 unless each member is a parameter with an allowed value. Returns them sorted by name.
-    func settings(_ values: JSONValue) throws -> JSONValue {
-        guard let members = values.members else { throw Fault.invalid("values", "It must be an object.") }
-        let parameters = try parameters
-        var settings: [String: JSONValue] = [:]
-        for member in members {
-            guard let parameter = parameters.first(where: { $0.name == member.name }) else {
-                throw Fault(
-                    422, "The configuration parameter \(member.name.prefix(100)) is not supported for this datastore.")
-            }
-            // Forms and templates send numbers and booleans as strings.
-            let text = parameter.type == .string ? nil : member.value.string
-            let value = text.flatMap { try? JSONValue(parsing: Array($0.utf8)) } ?? member.value
-            if let problem = parameter.problem(with: value) {
-                throw Fault(422, "The value for the configuration parameter \(member.name) \(problem).")
-            }
-            settings.updateValue(value, forKey: member.name)
-        }
-        return .object(settings.sorted { $0.key < $1.key }.map { JSONMember($0, $1) })
-    }
-}
-
-extension Engine.Parameter {
-    fileprivate func problem(with value: JSONValue) -> String? {
-        let wrongType = "is not of type \(type.rawValue)"
-        switch type {
-        case .boolean: return value.bool == nil ? wrongType : nil
-        case .string:
-            guard let text = value.string else { return wrongType }
-            if let choices, !choices.contains(text) { return "is not one of \(choices.joined(separator: ", "))" }
-            return text.utf8.count <= 256 && Validation.isPlain(text)
-                ? nil : "has more than 256 bytes or a control character"
-        case .integer, .float:
-            guard let number = value.double, type == .float || value.integer != nil else { return wrongType }
-            if let min, number < min.double ?? number { return "is less than the minimum allowed: \(min.text)" }
-            if let max, number > max.double ?? number { return "is greater than the maximum allowed: \(max.text)" }
-            return nil
-        }
-    }
-
-    func view(of version: DatastoreVersion) -> JSONValue {
-        let view: JSONValue = [
-            "name": name.stored, "type": type.rawValue.stored, "restart_required": restartRequired.stored,
-            "datastore_version_id": version.id.stored, "min": min.stored, "max": max.stored,
-            "choices": choices.map { JSONValue(strings: $0) } ?? .null,
-        ]
-        return view.withoutNulls
     }
 }

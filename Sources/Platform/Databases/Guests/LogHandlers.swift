@@ -26,14 +26,16 @@ struct LogHandlers: Sendable {
         }
         let (enables, disables) = (fields.enable == true, fields.disable == true)
         guard !enables || !disables else { throw Fault.invalid("A log cannot be both enabled and disabled.") }
-        if enables || disables {
-            guard declared.field("type") != "SYS" else { throw Fault.invalid("A SYS log is always enabled.") }
-            try request.guest.send("set_log", ["name": fields.name.stored, "enabled": enables.stored])
+        let isSystem = declared.field("type") == "SYS"
+        guard !isSystem || !enables && !disables else { throw Fault.invalid("A SYS log is always enabled.") }
+        // As in Trove, publishing a log also enables it.
+        if enables || disables || fields.publish == true && !isSystem {
+            try request.guest.send("set_log", ["name": fields.name.stored, "enabled": .bool(!disables)])
         }
         let log = GuestLog(context: context, request: request, declared: declared)
-        try context.exclusively("logs \(request.instance.id)") {
-            if fields.discard == true { try log.discard() }
-            if fields.publish == true { try log.publish() }
+        try Fence(context).exclusively("logs \(request.instance.id)") { fence in
+            if fields.discard == true { try log.discard(fence) }
+            if fields.publish == true { try log.publish(fence) }
         }
         return Reply(200, ["log": try log.view()])
     }
@@ -75,7 +77,7 @@ private struct GuestLog {
         ]
     }
 
-    func publish() throws {
+    func publish(_ fence: Fence) throws {
         let (progress, deadline) = (try progress(), Time.monotonic + Self.maxMilliseconds)
         var (cursor, bytes) = (progress["cursor"].stored, [UInt8]())
         while bytes.count < Limits.publishedLogBytes, Time.monotonic < deadline {
@@ -94,10 +96,10 @@ private struct GuestLog {
             "PUT", "/" + RequestTarget.encoded(object),
             ["Content-Type": "text/plain; charset=utf-8", "X-Object-Meta-Lines": "\(lines)"], body: bytes)
         let next: JSONValue = ["cursor": cursor, "bytes": .integer(offset + bytes.count)]
-        try context.update(request.instance.id) { $0.publishedLogs += [key: next] }
+        try fence.update(request.instance.id) { $0.publishedLogs += [key: next] }
     }
 
-    func discard() throws {
+    func discard(_ fence: Fence) throws {
         let deadline = Time.monotonic + Self.maxMilliseconds
         while true {
             let listing = try store("GET", "?format=json&limit=100&prefix=\(RequestTarget.encoded(prefix))")
@@ -106,7 +108,7 @@ private struct GuestLog {
             guard Time.monotonic < deadline else { throw Fault(503, "Not all of the log is discarded yet. Try again.") }
             for object in objects { try store("DELETE", "/" + RequestTarget.encoded(object.field("name"))) }
         }
-        try context.update(request.instance.id) { $0.publishedLogs += [key: [:]] }
+        try fence.update(request.instance.id) { $0.publishedLogs += [key: [:]] }
     }
 
     @discardableResult

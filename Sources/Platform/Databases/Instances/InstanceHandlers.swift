@@ -62,7 +62,9 @@ struct InstanceHandlers: Sendable {
         let (request, given): (Request, JSONValue) = (try call.decode("instance"), try call.object("instance"))
         let name = try request.name.map { try Validation.name($0) }
         let detaches = given.has("replica_of") || given.has("slave_of")
-        let changes = [detaches, given.has("configuration"), request.access != nil, request.datastoreVersion != nil]
+        // As in Trove, an empty object detaches the configuration group.
+        let configures = given.has("configuration") || given == [:]
+        let changes = [detaches, configures, request.access != nil, request.datastoreVersion != nil]
         guard changes.count(where: { $0 }) == 1 || name != nil && !changes.contains(true) else {
             throw Fault.invalid(
                 "Change the name, one of configuration, access, replica_of and datastore_version, or both.")
@@ -77,10 +79,10 @@ struct InstanceHandlers: Sendable {
             try context.waitingForGuest(call) { try change(access, of: instance, call) }
         } else if let version = request.datastoreVersion {
             try InstanceActions(context: context).upgrade(instance, to: version, call)
-        } else if given.has("configuration") {
+        } else if configures {
             try ConfigurationHandlers(context: context).attach(request.configuration ?? "", call)
         }
-        if let name { try context.update(instance.id) { $0.name = name } }
+        if let name { try Fence(context).update(instance.id) { $0.name = name } }
         return .accepted
     }
 

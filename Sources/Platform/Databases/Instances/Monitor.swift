@@ -59,7 +59,7 @@ struct Monitor: Sendable {
             try instance.begin(job, as: .update, in: rows)
             return [job]
         }
-        if isAwake, needsSettings { try context.applySettings(to: id, requestID) }
+        if isAwake, needsSettings { try Fence(context).applySettings(to: id, requestID) }
     }
 }
 

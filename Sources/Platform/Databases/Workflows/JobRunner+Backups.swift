@@ -24,7 +24,9 @@ extension JobRunner {
         let end = finish { rows in
             let backup = try Backup.require(job.backupID, in: rows)
             try backup.delete(in: rows)
-            try rows.run("UPDATE backup SET parent_id = NULL WHERE parent_id = ?", [.text(backup.id)])
+            try rows.run(
+                "UPDATE backup SET parent_id = NULL WHERE project_id = ? AND parent_id = ?",
+                [.text(backup.projectID), .text(backup.id)])
             try context.notify("backup.delete", backup.notification(state: "deleted"), in: rows)
         }
         return [Step("delete", timeout: Self.noTimeout, deleteCopies), end]
@@ -63,13 +65,13 @@ extension JobRunner {
                 400, body: { try cloud.send(.volume, "POST", ["backups"], ["backup": fields]) })
             {
                 fields += ["incremental": false]
-                try context.write { try changeBackup(in: $0) { $0.parentID = nil } }
+                try fence.write { try changeBackup(in: $0) { $0.parentID = nil } }
                 try cloud.send(.volume, "POST", ["backups"], ["backup": fields])
             }
             throw Pending("the backup")
         }
         try cloud.requireAvailable("backup", copy.field("id"), status: copy.field("status"))
-        try context.write {
+        try fence.write {
             try changeBackup(in: $0) {
                 ($0.volumeBackupID, $0.volumeSize) = (copy.field("id"), copy["size"]?.integer ?? $0.volumeSize)
             }

@@ -37,10 +37,10 @@ extension JobRunner {
             let replicas = try context.read(members).filter { $0.replicaOf == job.instanceID }
             guard !replicas.isEmpty else { return }
             let best = try mostAdvanced(of: replicas)
-            try context.write { try makePrimary(best.id, except: job.instanceID, $0) }
+            try fence.write { try makePrimary(best.id, except: job.instanceID, $0) }
         }
-        let fence = Step("fence", { try resources().admitClients() }, undo: restoreAccess)
-        return [fence, choose] + roleSteps
+        let isolate = Step("fence", { try resources().admitClients() }, undo: restoreAccess)
+        return [isolate, choose] + roleSteps
     }
 
     var roleSteps: [Step] {
@@ -92,7 +92,7 @@ extension JobRunner {
     private func forEachUnsettled(replicas: Bool, _ body: (Instance) throws -> Void) throws {
         var failure: (any Error)?
         for member in try context.read(members) where member.needsRole && (member.replicaOf != nil) == replicas {
-            do { try body(member) } catch { failure = failure ?? error }
+            do { try body(member) } catch  where !Workflow.isInterruption(error) { failure = failure ?? error }
         }
         if let failure { throw failure }
     }
@@ -114,7 +114,7 @@ extension JobRunner {
     private func confirmRoles(ofReplicas: Bool) throws {
         try forEachUnsettled(replicas: ofReplicas) { member in
             try awaitEngine(member, needsPrimary: true)
-            try context.update(member.id) { $0.needsRole = false }
+            try fence.update(member.id) { $0.needsRole = false }
         }
     }
 }

@@ -29,7 +29,9 @@ extension JobRunner {
         }
     }
 
-    func resources(_ id: String? = nil) throws -> Resources { Resources(cloud: cloud, instance: try instance(id)) }
+    func resources(_ id: String? = nil) throws -> Resources {
+        Resources(cloud: cloud, fence: fence, instance: try instance(id))
+    }
 
     // MARK: Creating and deleting
 
@@ -72,7 +74,7 @@ extension JobRunner {
                 "volume_id": instance.volumeID.stored, "source": source.stored, "settings": settings,
             ]
             if let primary = instance.replicaOf { arguments += ["primary": try self.instance(primary).address.stored] }
-            try context.update(instance.id) { $0.appliedSettings = settings.text }
+            try fence.update(instance.id) { $0.appliedSettings = settings.text }
             try guest(instance).send("prepare", arguments)
         }
     }
@@ -97,7 +99,7 @@ extension JobRunner {
 
     /// Peers stop admitting the address before another port can get it.
     private func withdrawAddress() throws {
-        try context.update(job.instanceID) { $0.addresses = [] }
+        try fence.update(job.instanceID) { $0.addresses = [] }
         try resources().admitClients()
     }
 
@@ -134,7 +136,7 @@ extension JobRunner {
         throws
     {
         guard let status = try ignoring(409, 502, 503, body: { try guest(instance).status() }) else {
-            try Resources(cloud: cloud, instance: instance).powerOn()
+            try Resources(cloud: cloud, fence: fence, instance: instance).powerOn()
             throw Pending("the guest to respond")
         }
         let (timer, isReplica) = ("\(job.id) \(instance.id) failed", instance.replicaOf != nil)
@@ -163,7 +165,7 @@ extension JobRunner {
     }
 
     private func record(_ status: Guest.Status, of instance: Instance) throws {
-        try context.update(instance.id) { ($0.health, $0.probedAt) = (Health(status), Time.now) }
+        try fence.update(instance.id) { ($0.health, $0.probedAt) = (Health(status), Time.now) }
     }
 
     private var startEngine: Step { Step("start") { try awaitEngine(instance()) } }
@@ -178,7 +180,7 @@ extension JobRunner {
     }
 
     private var applySettings: Step {
-        Step("settings", timeout: 0) { try context.applySettings(to: job.instanceID, job.requestID) }.optional
+        Step("settings", timeout: 0) { try fence.applySettings(to: job.instanceID, job.requestID) }.optional
     }
 
     private var stopEngine: Step { Step("stop", timeout: 300, stop, undo: { try awaitEngine(instance()) }) }
@@ -251,7 +253,7 @@ extension JobRunner {
     }
 
     func restoreAccess() throws {
-        try context.update(job.instanceID) { $0.access = job.previousAccess ?? $0.access }
+        try fence.update(job.instanceID) { $0.access = job.previousAccess ?? $0.access }
         try resources().applyAccess()
     }
 }

@@ -60,6 +60,8 @@ struct JobRunner: Sendable {
     }
 
     var cloud: Cloud { context.cloud(for: job.projectID, job.requestID) }
+    /// All that a step writes before its end goes through this.
+    var fence: Fence { Fence(context, job: job) }
 
     /// The job's instance, or another one, as it is now.
     func instance(_ id: String? = nil) throws -> Instance {
@@ -71,7 +73,10 @@ struct JobRunner: Sendable {
         try Instance.all(where: "job_id = ? ORDER BY created_at, id", [.text(job.id)], in: rows)
     }
 
-    func guest(_ instance: Instance) throws -> Guest { try Guest(instance, context, job.requestID) }
+    func guest(_ instance: Instance) throws -> Guest {
+        try fence.requireHeld()
+        return try Guest(instance, context, job.requestID)
+    }
 
     /// Changes the job's instance, and publishes an event about the result.
     func change(event: String? = nil, in rows: SQLConnection, _ body: (inout Instance) -> Void) throws {
@@ -125,6 +130,7 @@ struct JobRunner: Sendable {
         var reason = ""
         let isDone = try Time.poll(milliseconds: context.seconds(since: timer) < 2 ? 4000 : 0) {
             guard attempt.goesOn() else { throw Fault.ending }
+            try fence.requireHeld()
             do { try work() } catch let pending as Pending {
                 reason = pending.reason
                 return false

@@ -43,7 +43,7 @@ extension Resources {
             throw Pending("the server")
         }
         if instance.serverID != server.field("id") {
-            try context.update(instance.id) { $0.serverID = server.field("id") }
+            try fence.update(instance.id) { $0.serverID = server.field("id") }
         }
         try Self.requireRunning(server)
     }

@@ -8,6 +8,7 @@ import PlatformKit
 /// Each resource carries the instance's id as its name or tag, so that what an interrupted call has made is found.
 struct Resources {
     let cloud: Cloud
+    let fence: Fence
     let instance: Instance
 
     var context: Context { cloud.context }
@@ -61,7 +62,7 @@ struct Resources {
         let fixed: JSONValue = ["subnet_id": nic.subnetID.stored, "ip_address": nic.ipAddress.stored]
         if fixed.withoutNulls != [:] { fields += ["fixed_ips": [fixed.withoutNulls]] }
         let addresses = try ensure(.port, fields).items("fixed_ips").map { $0.field("ip_address") }
-        try context.update(instance.id) { $0.addresses = JSONValue(strings: addresses) }
+        try fence.update(instance.id) { $0.addresses = JSONValue(strings: addresses) }
     }
 
     /// Applies the allowed ranges first, so that a new public address is never open to more than those.
@@ -75,12 +76,12 @@ struct Resources {
         } else {
             for floating in try own(.floatingip) { try cloud.networks.delete(.floatingip, floating.field("id")) }
         }
-        try context.update(instance.id) { $0.publicAddress = address }
+        try fence.update(instance.id) { $0.publicAddress = address }
     }
 
     /// Has each member of the replica set admit its allowed ranges and the other members to the engine's port.
     func admitClients() throws {
-        try context.exclusively("security groups \(instance.projectID)") {
+        try fence.exclusively("security groups \(instance.projectID)") { fence in
             let (members, port) = try context.read { rows in
                 let current = try Instance.require(instance.id, in: rows)
                 return (try current.replicaSet(in: rows), try current.version(in: rows).engine.port)
@@ -93,6 +94,7 @@ struct Resources {
                 }
                 let ranges =
                     allowed.isEmpty ? ["0.0.0.0/0", "::/0"] : allowed + peers.map { "\($0)/\($0.bitCount)" }
+                try fence.requireHeld()
                 // A group that its own job has just deleted needs no rules.
                 try ignoring(404) { try setRules(of: group, to: Set(ranges), port: port) }
             }

@@ -1,0 +1,63 @@
+import PlatformKit
+import SQL
+
+/// Writes for work that holds leases. Once another node has taken one of them over, a write throws `Lease.Lost`.
+struct Fence: Sendable {
+    let context: Context
+    private let check: @Sendable (SQLConnection) throws -> Void
+
+    /// For work that holds no lease yet.
+    init(_ context: Context) { self.init(context) { _ in } }
+
+    /// For the steps of a job, which run under the lease of its workflow.
+    ///
+    /// The node identifies the holder: it has one process, which runs a workflow on one thread at a time.
+    init(_ context: Context, job: Job) {
+        let values: [SQLValue] = [.text("workflow \(job.id)"), .text(context.configuration.nodeID)]
+        self.init(context) { rows in
+            guard try rows.row("SELECT 1 FROM lease WHERE name = ? AND node = ?", values) != nil else {
+                throw Lease.Lost()
+            }
+        }
+    }
+
+    private init(_ context: Context, check: @escaping @Sendable (SQLConnection) throws -> Void) {
+        self.context = context
+        self.check = check
+    }
+
+    /// Call it before acting on a guest or another service, which cannot check a lease themselves.
+    func requireHeld() throws { try context.read(check) }
+
+    func write(_ body: (SQLConnection) throws -> Void) throws {
+        try context.write { rows in
+            try check(rows)
+            try body(rows)
+        }
+    }
+
+    /// Changes an instance, unless it is gone.
+    func update(_ id: String, _ change: (inout Instance) throws -> Void) throws {
+        try write { rows in
+            guard var instance = try Instance.find(id, in: rows) else { return }
+            try change(&instance)
+            try instance.save(in: rows)
+        }
+    }
+
+    /// Runs `body` while no other thread or node runs one under the same name. Its fence also checks that.
+    func exclusively<Result>(_ name: String, _ body: (Fence) throws -> Result) throws -> Result {
+        var acquired: Lease?
+        _ = try Time.poll(milliseconds: 10_000) {
+            acquired = try context.leases.acquire(name)
+            return acquired != nil
+        }
+        guard let lease = acquired else { throw Fault(503, "Another change of the instance is in progress.") }
+        defer { lease.release() }
+        let fence = Fence(context) { [check] rows in
+            try check(rows)
+            try lease.check(in: rows)
+        }
+        return try body(fence)
+    }
+}
