@@ -5,6 +5,7 @@ import http.server
 import json
 import threading
 
+from mode import full_only
 from ringfort import ringfort
 from test_cloud_access import CloudAccessTestCase
 from test_images import Mirror
@@ -71,6 +72,54 @@ class InputTests(CloudAccessTestCase):
         long = "a" + "\u0301" * 300
         self.assertEqual(self.identity("PUT", "projects/admin/tags", tags=[long])[0], 400)
         self.assertEqual(self.image("POST", f"images/{self.make_image()}/members", body={"member": long}).status, 400)
+
+    def test_a_name_without_its_domain_is_a_bad_request(self):
+        password = self.store.variables()["OS_PASSWORD"]
+
+        def sign_in(user, project, methods=("password",)):
+            identity = {"methods": methods, "password": {"user": {"name": "admin", "password": password, **user}}}
+            auth = {"identity": identity, "scope": {"project": {"name": "admin", **project}}}
+            status, _, document = self.store.ask("POST", "/v3/auth/tokens", body={"auth": auth})
+            return document["error"]["message"] if status == 400 else status
+
+        default, unknown = {"domain": {"id": "default"}}, {"domain": {"name": "unknown"}}
+        self.assertEqual(
+            [sign_in(default, default), sign_in(default, unknown), sign_in(unknown, default)], [201, 401, 401]
+        )
+        for missing in ({}, {"domain": {}}, {"domain": "default"}):
+            self.assertIn("domain in project", sign_in(default, missing))
+            self.assertIn("domain in user", sign_in(missing, default))
+        self.assertIn("at most 16", sign_in(default, default, [f"m{n}" for n in range(17)]))
+
+    @full_only
+    def test_the_credentials_of_a_user_fit_into_one_listing(self):
+        def fill(path, make):
+            """Returns how many fit, and deletes them."""
+            made = []
+            for number in range(110):
+                status, document = self.identity("POST", path, **make(number))
+                if status != 201:
+                    break
+                made += document.values()
+            self.assertEqual(status, 403, document)
+            for one in made:
+                self.identity("DELETE", f"{path}/{one['id']}")
+            return len(made)
+
+        def ruled(number):
+            rules = [{"service": "image", "method": "GET", "path": f"/{n}"} for n in range(100)]
+            return {"application_credential": {"name": f"ruled {number}", "access_rules": rules}}
+
+        own, text = f"users/{self.admin_id}/application_credentials", "x" * 65_535
+        self.assertEqual(fill("credentials", lambda _: {"credential": {"type": "t", "blob": text}}), 95)
+        self.assertEqual(fill(own, lambda n: {"application_credential": {"name": f"{n}", "description": text}}), 16)
+        self.assertEqual(fill(own, ruled), 100)
+
+    def test_the_id_of_an_image_is_never_used_again(self):
+        image = self.make_image()
+        self.assertEqual(self.image("DELETE", f"images/{image}").status, 204)
+        for spelling in (image, image.upper()):
+            self.assertEqual(self.image("POST", "images", body={"id": spelling}).status, 409)
 
     def test_extreme_values_cause_no_server_error(self):
         remote = {"type": "groups", "regex": True, "any_one_of": ["a"]}

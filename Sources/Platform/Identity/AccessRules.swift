@@ -9,6 +9,8 @@ struct AccessRules: Sendable {
 
     private static let methods: Set<String> = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT", "COPY"]
     private static let most = 100
+    /// Applies to a user's rules, which outlive their credentials, and to their uses. Listings return all of either.
+    private static let maxPerUser: Int64 = 10_000
 
     var routes: [Route] {
         let isOwn: @Sendable (Caller, Call) -> Bool = { $0.user.id == $1["user"] }
@@ -71,6 +73,15 @@ struct AccessRules: Sendable {
             try rows.run(
                 "INSERT OR IGNORE INTO application_credential_rule VALUES (?, ?)",
                 [.text(credential), .text(try id(of: rule, user, rows))])
+        }
+        guard !wanted.isEmpty else { return }
+        let counts = try rows.row(
+            """
+            SELECT count(DISTINCT access_rule.id) AS rules, count(rule_id) AS uses FROM access_rule
+            LEFT JOIN application_credential_rule ON rule_id = access_rule.id WHERE user_id = ?
+            """, [.text(user)])
+        guard ["rules", "uses"].allSatisfy({ counts?.integer($0) ?? 0 <= maxPerUser }) else {
+            throw Fault(403, "A user has at most \(maxPerUser) access rules, counting each use. Delete some first.")
         }
     }
 

@@ -11,6 +11,8 @@ struct ApplicationCredentials: Sendable {
 
     private static let maxPerUser: Int64 = 1000
     private static let maxDescriptionSize = 65_535
+    /// Characters in all of a user's descriptions, which one listing returns together.
+    private static let maxDescriptionsPerUser: Int64 = 1 << 20
 
     var routes: [Route] {
         let isOwn: @Sendable (Caller, Call) -> Bool = { $0.user.id == $1["user"] }
@@ -119,9 +121,17 @@ struct ApplicationCredentials: Sendable {
         let id = try Resources.makeID()
         return try database.write { rows in
             let existing = try rows.row(
-                "SELECT count(*) AS count FROM application_credential WHERE user_id = ?", [.text(caller.user.id)])
+                """
+                SELECT count(*) AS count, sum(length(description)) AS size FROM application_credential
+                WHERE user_id = ?
+                """, [.text(caller.user.id)])
             guard existing?.integer("count") ?? 0 < Self.maxPerUser else {
                 throw Fault(403, "A user can have at most \(Self.maxPerUser) application credentials.")
+            }
+            let size = Int64(wanted["description"]?.string?.unicodeScalars.count ?? 0)
+            guard size == 0 || (existing?.integer("size") ?? 0) + size <= Self.maxDescriptionsPerUser else {
+                throw Fault(
+                    403, "A user's application credentials have at most \(Self.maxDescriptionsPerUser) characters of descriptions together.")
             }
             let roles = try roles(wanted["roles"], of: caller, in: project.id, rows)
             do throws(SQLFailure) {
@@ -142,7 +152,7 @@ struct ApplicationCredentials: Sendable {
                     "Conflict occurred attempting to store application_credential - Duplicate entry found with name \(name)."
                 )
             }
-            for role in roles {
+            for role in Set(roles) {
                 try rows.run(
                     "INSERT OR IGNORE INTO application_credential_role VALUES (?, ?)", [.text(id), .text(role)])
             }

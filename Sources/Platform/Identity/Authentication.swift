@@ -30,6 +30,7 @@ struct Authentication: Sendable {
     static let lifetime: Int64 = 3600
     /// Seconds for which services can still ask about it behind that.
     static let window: Int64 = 172_800
+    private static let maxMethods = 16
     /// Somebody unknown costs as much time as a wrong password.
     private static let nobody = try? Password.hash("")
 
@@ -110,6 +111,9 @@ struct Authentication: Sendable {
         guard let auth = call.body["auth"], let identity = auth["identity"], let names = identity["methods"]?.array
         else {
             throw Fault.invalid("Invalid input: 'auth' and its 'identity' with 'methods' are required")
+        }
+        guard names.count <= Self.maxMethods, names.allSatisfy({ $0.string != nil }) else {
+            throw Fault.invalid("Invalid input: 'methods' is a list of at most \(Self.maxMethods) names")
         }
         var proof: Proof?
         // Each once: a password takes its time.
@@ -269,7 +273,7 @@ struct Authentication: Sendable {
             if let id = user[nonEmpty: "id"]?.string {
                 return try rows.row("SELECT \(Passwords.columns) FROM user WHERE id = ?", [.text(id)])
             }
-            guard let name = user["name"]?.string, let domain = try Self.domain(user["domain"], rows) else {
+            guard let name = user["name"]?.string, let domain = try Self.domain(of: user, "user", rows) else {
                 return nil
             }
             return try rows.row(
@@ -297,7 +301,7 @@ struct Authentication: Sendable {
             var id = json[nonEmpty: "id"]?.string
             if id == nil, let name = json["name"]?.string, let user = json["user"] {
                 var owner = user[nonEmpty: "id"]?.string
-                if owner == nil, let name = user["name"]?.string, let domain = try Self.domain(user["domain"], rows) {
+                if owner == nil, let name = user["name"]?.string, let domain = try Self.domain(of: user, "user", rows) {
                     owner = try rows.row(
                         "SELECT id FROM user WHERE name = ? AND domain_id = ?", [.text(name), .text(domain)])?.text(
                             "id")
@@ -353,6 +357,14 @@ struct Authentication: Sendable {
         while now() < since { usleep(20_000) }
     }
 
+    /// The domain of a user or project that is given by its name, which means nothing without one.
+    private static func domain(of named: JSONValue, _ kind: String, _ rows: SQLConnection) throws -> String? {
+        guard let domain = named["domain"], domain["id"]?.string != nil || domain["name"]?.string != nil else {
+            throw Fault.invalid("Expecting to find domain in \(kind): a \(kind)'s name needs its domain's id or name.")
+        }
+        return try Self.domain(domain, rows)
+    }
+
     /// What a domain or project is called by: its id, or a name.
     private static func domain(_ json: JSONValue?, _ rows: SQLConnection) throws -> String? {
         if let id = json?[nonEmpty: "id"]?.string { return id }
@@ -366,7 +378,7 @@ struct Authentication: Sendable {
         guard json.members?.count == 1 else { throw Fault.invalid("Invalid input: one scope is expected") }
         if let project = json["project"] {
             if let id = project[nonEmpty: "id"]?.string { return .project(id) }
-            guard let name = project["name"]?.string, let domain = try Self.domain(project["domain"], rows),
+            guard let name = project["name"]?.string, let domain = try Self.domain(of: project, "project", rows),
                 let row = try rows.row(
                     "SELECT id FROM project WHERE name = ? AND domain_id = ? AND is_domain = 0",
                     [.text(name), .text(domain)])

@@ -14,6 +14,8 @@ struct Credentials: Sendable {
     private static let ec2 = "ec2"
     /// Of each user.
     private static let most: Int64 = 1000
+    /// Of a user's encrypted blobs together, which one listing returns.
+    private static let maxBytesPerUser: Int64 = 8 << 20
 
     /// A program has some of its owner's rights, and a pair has all: none of this is for programs.
     var routes: [Route] {
@@ -147,6 +149,15 @@ struct Credentials: Sendable {
             guard error.kind == .unique else { throw error }
             throw Fault.conflict("Conflict occurred attempting to store credential - Duplicate entry.")
         }
+        try expectRoom(for: user, rows)
+    }
+
+    /// Fails the transaction that has stored too much.
+    private func expectRoom(for user: String, _ rows: SQLConnection) throws {
+        let row = try rows.row("SELECT sum(length(blob)) AS size FROM credential WHERE user_id = ?", [.text(user)])
+        guard row?.integer("size") ?? 0 <= Self.maxBytesPerUser else {
+            throw Fault(403, "A user's credentials take at most \(Self.maxBytesPerUser >> 20) MiB together.")
+        }
     }
 
     private func update(_ call: Call) throws -> Reply {
@@ -165,6 +176,9 @@ struct Credentials: Sendable {
             try rows.run(
                 "UPDATE credential SET type = ?, project_id = ?, blob = ? WHERE id = ?",
                 [.text(type), SQLValue(project), .text(seal(blob)), .text(call["id"])])
+            if blob.utf8.count > present["blob"]?.string?.utf8.count ?? 0, let user = present["user_id"]?.string {
+                try expectRoom(for: user, rows)
+            }
             return Reply(200, ["credential": try view(try find(call, rows), call)])
         }
     }

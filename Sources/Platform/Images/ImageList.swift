@@ -6,6 +6,8 @@ import SQL
 struct ImageList {
     /// A page ends there, whatever its limit is.
     private static let mostBytes = 2 << 20
+    /// A page also ends once the patterns of property protections have taken this long.
+    private static let maxPatternTime = Duration.seconds(1)
     /// What filters compare with, together.
     private static let mostValues = 64
     private static let own: Set<String> = [
@@ -36,18 +38,17 @@ struct ImageList {
         }
         let page = try Page(call, listing)
         let found = try page.rows(where: list.wanted, markers: visible, in: rows)
-        var images: [Image] = []
+        var images: [JSONValue] = []
+        var patternTime = Duration.zero
         var bytes = 0
         for row in found {
             let image = try Image(row, rows, store.backends)
-            images.append(image)
+            images.append(store.view(image, call, patternTime: &patternTime))
             bytes += image.weight
-            if bytes >= mostBytes { break }
+            if bytes >= mostBytes || patternTime >= maxPatternTime { break }
         }
-        let next = images.count < found.count ? images.last?.id : page.marker(after: found)
-        let document: JSONValue = [
-            "images": .array(images.map { store.view($0, call) }), "schema": "/v2/schemas/images",
-        ]
+        let next = images.count < found.count ? found[images.count - 1].text("id") : page.marker(after: found)
+        let document: JSONValue = ["images": .array(images), "schema": "/v2/schemas/images"]
         return Reply(200, document.with(page.paths(next: next)))
     }
 

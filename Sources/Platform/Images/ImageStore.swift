@@ -108,7 +108,11 @@ struct ImageStore: Sendable {
             throw Fault(413, "An image has \(Self.mostProperties) tags at most.")
         }
         try rows.run("DELETE FROM tag WHERE image_id = ?", [.text(id)])
-        for tag in tags { try rows.run("INSERT INTO tag VALUES (?, ?)", [.text(id), .text(tag)]) }
+        guard !tags.isEmpty else { return }
+        // One statement, because a patch may set all tags in each of its steps while other writes wait.
+        try rows.run(
+            "INSERT INTO tag VALUES \(tags.map { _ in "(?, ?)" }.joined(separator: ", "))",
+            tags.flatMap { [SQLValue.text(id), .text($0)] })
     }
 
     private func setProperty(_ member: JSONMember, of id: String, _ call: Call, _ rows: SQLConnection) throws {

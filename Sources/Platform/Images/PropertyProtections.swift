@@ -79,16 +79,23 @@ package final class PropertyProtections: Sendable {
     }
 
     func allow(_ operation: Operation, _ name: String, for caller: Caller?) -> Bool {
-        guard let section = section(of: name), let roles = section.roles[operation] else { return false }
+        var time = Duration.zero
+        return allow(operation, name, for: caller, time: &time)
+    }
+
+    /// - Parameter time: grows by the CPU time that the patterns take.
+    func allow(_ operation: Operation, _ name: String, for caller: Caller?, time: inout Duration) -> Bool {
+        guard let section = section(of: name, time: &time), let roles = section.roles[operation] else { return false }
         return roles.contains("@") || (caller?.roles ?? []).contains { roles.contains($0.lowercased()) }
     }
 
-    private func section(of name: String) -> Section? {
+    private func section(of name: String, time: inout Duration) -> Section? {
         if let index = known.withLock({ $0[name] }) { return index < 0 ? nil : sections[index] }
         // A name that takes too long to match gets no section, and so no rights: a later one might grant more.
         var budget = RegularExpression.Budget()
         let bytes = Array(name.utf8)
         let index = try? sections.firstIndex { try $0.expression.isFound(in: bytes, budget: &budget) }
+        time += budget.time
         known.withLock { known in
             if known.count >= Self.most { known.removeAll() }
             known[name] = index ?? -1
@@ -129,8 +136,15 @@ extension ImageStore {
 
     /// An image as whoever asks may see it.
     func view(_ image: Image, _ call: Call) -> JSONValue {
+        var patternTime = Duration.zero
+        return view(image, call, patternTime: &patternTime)
+    }
+
+    /// The same for one of many images.
+    func view(_ image: Image, _ call: Call, patternTime: inout Duration) -> JSONValue {
         guard let protections else { return image.json }
-        let hidden = Set(image.properties.map(\.name).filter { !protections.allow(.read, $0, for: call.caller) })
+        let names = image.properties.map(\.name)
+        let hidden = Set(names.filter { !protections.allow(.read, $0, for: call.caller, time: &patternTime) })
         return .object((image.json.members ?? []).filter { !hidden.contains($0.name) })
     }
 }

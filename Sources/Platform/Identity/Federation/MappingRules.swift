@@ -87,7 +87,7 @@ private struct Requirement: Sendable {
 
     private let type: String
     private let condition: Condition?
-    private let values: [String]
+    private let values: Set<String>
     /// The compiled values; `nil` if they are plain strings.
     private let patterns: [RegularExpression]?
 
@@ -111,7 +111,7 @@ private struct Requirement: Sendable {
         guard let values, values.count <= Self.mostValues else {
             throw .invalid("Invalid input: a condition has a list of \(Self.mostValues) texts at most")
         }
-        self.values = values
+        self.values = Set(values)
         patterns = json["regex"]?.bool ?? false ? try Self.compile(values, room: &room) : nil
     }
 
