@@ -265,6 +265,21 @@ class RuleTests(VolumeTestCase):
         self.api("DELETE", path)
         self.api.wait("volume", volume)
 
+    def test_every_announced_filter_is_accepted(self):
+        values = {"size": 1, "bootable": "true", "consumes_quota": "true", "metadata": {}, "glance_metadata": {}}
+        resources = self.api("GET", "resource_filters")["resource_filters"]
+        self.assertEqual(self.api("GET", "resource_filters?resource=volume")["resource_filters"], resources[-1:])
+        self.assertIn("name~", resources[-1]["filters"])
+        for one in resources:
+            query = urllib.parse.urlencode({name: values.get(name, "2000-01-01T00:00:00") for name in one["filters"]})
+            self.assertEqual(self.api("GET", f"{one['resource']}s?{query}")[f"{one['resource']}s"], [])
+
+    def test_a_reset_cannot_invent_an_attachment(self):
+        volume = self.api.make("volume", size=1)
+        reset = {"os-reset_status": {"status": "in-use", "attach_status": "attached"}}
+        self.assertEqual(self.api.status("POST", f"volumes/{volume}/action", reset), 400)
+        self.api.wait("volume", volume)
+
     def test_the_catalog_has_both_service_types(self):
         catalog = self.api("GET", "/identity/v3/auth/catalog")["catalog"]
         urls = {service["type"]: {one["url"] for one in service["endpoints"]} for service in catalog}

@@ -11,7 +11,7 @@ struct Routes {
             + MessageHandlers(context: context).routes + HostHandlers(context: context).routes
             + TransferHandlers(context: context).routes("/os-volume-transfer", since: nil)
             + TransferHandlers(context: context).routes("/volume-transfers", since: Microversion(3, 55))
-            + [Route("GET", "/extensions", .anybody("volume:extensions"), Versions.extensions)]
+            + descriptions
         let discovery = [
             Route("GET", "/", .open) { Versions.list($0, status: 300) },
             Route("GET", "/v3", .open) { Versions.list($0, status: 200) },
@@ -25,6 +25,15 @@ struct Routes {
                     return try route.handler(call)
                 }
             }
+    }
+
+    private var descriptions: [Route] {
+        [
+            Route("GET", "/extensions", .anybody("volume:extensions"), Versions.extensions),
+            Route(
+                "GET", "/resource_filters", .reader("volume:resource_filters"), since: Microversion(3, 33),
+                ResourceFilters.list),
+        ]
     }
 
     private var volumes: [Route] {

@@ -17,7 +17,7 @@ struct Attaching: Sendable {
         }
     }
 
-    private static var listing: Listing<VolumeAttachment> {
+    static var listing: Listing<VolumeAttachment> {
         Listing(
             "attachments", sortKeys: ["status", "volume_id"],
             filters: [

@@ -5,7 +5,7 @@ import SQL
 struct BackupHandlers: Sendable {
     let context: Context
 
-    private static var listing: Listing<Backup> {
+    static var listing: Listing<Backup> {
         Listing(
             "backups", sortKeys: ["size", "status", "volume_id", "data_timestamp"],
             optionalSortKeys: ["name", "updated_at"],

@@ -60,11 +60,14 @@ struct MessageHandlers: Sendable {
         ]
     }
 
-    private func list(_ call: Call) throws -> Reply {
+    static var listing: Listing<Message> {
         let columns = ["request_id", "event_id", "resource_type", "resource_uuid", "project_id"]
         var filters = Dictionary(uniqueKeysWithValues: columns.map { ($0, Listing<Message>.Filter.text(column: $0)) })
         filters["message_level"] = .constant("ERROR")
-        let listing = Listing<Message>("messages", sortKeys: columns, filters: filters)
-        return try context.read { try listing.reply(call, among: call.visibleProjects, in: $0) { $0.view(call) } }
+        return Listing("messages", sortKeys: columns, filters: filters)
+    }
+
+    private func list(_ call: Call) throws -> Reply {
+        try context.read { try Self.listing.reply(call, among: call.visibleProjects, in: $0) { $0.view(call) } }
     }
 }

@@ -37,6 +37,13 @@ struct Listing<Item: Record> {
             numbers: optionalSortKeys.filter { $0 == "updated_at" }, isNewestFirst: true, limits: (1000, 1000))
     }
 
+    /// A name that ends with `~` also selects by substring.
+    var filterNames: [String] {
+        filters.sorted { $0.key < $1.key }.map { name, filter in
+            if case .text = filter { "\(name)~" } else { name }
+        }
+    }
+
     /// One page of the records that are `visible`.
     func reply(
         _ call: Call, among visible: Page.Filter, in rows: SQLConnection, view: (Item) throws -> JSONValue

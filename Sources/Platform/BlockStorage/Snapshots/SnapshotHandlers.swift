@@ -5,7 +5,7 @@ import SQL
 struct SnapshotHandlers: Sendable {
     let context: Context
 
-    private static var listing: Listing<Snapshot> {
+    static var listing: Listing<Snapshot> {
         Listing(
             "snapshots", sortKeys: ["size", "status", "volume_id"], optionalSortKeys: ["name", "updated_at"],
             filters: [

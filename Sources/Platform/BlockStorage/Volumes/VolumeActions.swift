@@ -264,6 +264,9 @@ struct VolumeActions: Sendable {
         if request.attachStatus == .detached { try Attaching(context: context).detach(call) { _ in true } }
         try context.write { change in
             var volume = try call.find(Volume.self, in: change.rows)
+            guard try request.attachStatus != .attached || !volume.attachments(in: change.rows).isEmpty else {
+                throw Fault.invalid("Invalid volume: Volume \(volume.id) has no attachment. Create one to attach it.")
+            }
             if let status = request.status { try volume.settle(as: status, in: change.rows) }
             if let status = try Validation.text(request.migrationStatus, "migration_status") {
                 volume.migrationStatus = status == "none" ? nil : status

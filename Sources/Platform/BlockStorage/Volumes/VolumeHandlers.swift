@@ -6,7 +6,7 @@ import SQL
 struct VolumeHandlers: Sendable {
     let context: Context
 
-    private static var listing: Listing<Volume> {
+    static var listing: Listing<Volume> {
         Listing(
             "volumes", sortKeys: ["size", "status", "bootable"], optionalSortKeys: ["name", "updated_at"],
             filters: [

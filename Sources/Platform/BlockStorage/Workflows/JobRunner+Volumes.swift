@@ -70,6 +70,8 @@ extension JobRunner {
     }
 
     /// Sends Nova's `volume-extended` event, after the new size has been recorded.
+    ///
+    /// A server that has been deleted or shelved meanwhile gives a 207, and needs nothing more.
     func notifyServer() throws {
         let attachments = try context.read { try Volume.find(job.resourceID, in: $0)?.attachments(in: $0) ?? [] }
         // Any other attachment names a server that its user has chosen, which may be another project's.
@@ -85,8 +87,6 @@ extension JobRunner {
                 "POST", ["v2.1", "os-server-external-events"], version: Microversion(2, 51), body: ["events": [event]],
                 as: .service("cinder", in: job.projectID), requestID: job.requestID)
         } catch let fault as Fault where fault != .ending {
-            // The server has been deleted meanwhile.
-            if fault.status == 404 { return }
             throw Fault(
                 fault.status, "The volume has its new size, but its server sees that only after a hard reboot.",
                 detail: fault.message)
