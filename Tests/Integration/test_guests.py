@@ -179,7 +179,9 @@ class BootSectorTests(GuestTestCase):
             "hw_qemu_guest_agent": "no", "hw_vif_multiqueue_enabled": "true", "hw_scsi_model": "virtio-scsi",
             "hw_rng_model": "virtio", "hw_pmu": "false", "img_config_drive": "mandatory", "hw_time_hpet": "false",
         }  # fmt: skip
-        flavor = api.flavor({"hw_rng:rate_bytes": "24", "hw_rng:rate_period": "5000", "hw:boot_menu": "True"}, vcpus=4)
+        specs = {"hw_rng:rate_bytes": "24", "hw_rng:rate_period": "5000", "hw:boot_menu": "True"}
+        # It claims one vCPU, so that it fits on a machine with fewer than four processors.
+        flavor = api.flavor({**specs, "resources:VCPU": "1"}, vcpus=4)
         server = self.boot(
             api.public_image(boot_sector("booted"), **properties), flavorRef=flavor, adminPass="swordfish"
         )
