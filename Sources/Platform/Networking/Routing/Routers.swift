@@ -216,7 +216,8 @@ enum Routers: Resource {
         let current = try tx.find(Ports.self, router.text("gateway_port_id"))
         let networkID = info["network_id"]?.string
         // Only null or an empty object removes a gateway. A null network_id is harmless where there is none.
-        guard networkID != nil || info.members?.isEmpty ?? true || current == nil && info == ["network_id": .null] else {
+        guard networkID != nil || info.members?.isEmpty ?? true || current == nil && info == ["network_id": .null]
+        else {
             throw Fault.invalidInput("external_gateway_info needs a network_id")
         }
         let isSameNetwork = current != nil && current?.text("network_id") == networkID
