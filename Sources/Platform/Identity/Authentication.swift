@@ -112,7 +112,7 @@ struct Authentication: Sendable {
         else {
             throw Fault.invalid("Invalid input: 'auth' and its 'identity' with 'methods' are required")
         }
-        guard names.count <= Self.maxMethods, names.allSatisfy({ $0.string != nil }) else {
+        guard names.count <= Self.maxMethods, names.allSatisfy({ $0.string?.utf8.count ?? .max <= 255 }) else {
             throw Fault.invalid("Invalid input: 'methods' is a list of at most \(Self.maxMethods) names")
         }
         var proof: Proof?

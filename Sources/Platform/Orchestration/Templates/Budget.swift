@@ -28,7 +28,7 @@ extension Budget {
     func charge(_ value: JSONValue) throws -> Int {
         let extent = try Extent(of: value)
         try spend(extent.footprint)
-        guard extent.size <= Limits.valueSize else { throw Fault.tooLarge }
+        try extent.check()
         return extent.footprint
     }
 }
@@ -60,12 +60,19 @@ struct Extent {
     private(set) var size = 0
     /// The bytes in memory, with each string as long as it is in JSON, the form in which it is stored and sent.
     private(set) var footprint = 0
+    private var hasTooManyMarks = false
     private let maxSize: Int
 
     /// Throws if the value is nested too deeply.
     init(of value: JSONValue, maxSize: Int = Limits.valueSize, maxDepth: Int = Limits.valueDepth) throws {
         self.maxSize = maxSize
         try add(value, levelsLeft: maxDepth)
+    }
+
+    /// Throws unless a template may have or compute the value.
+    func check() throws {
+        guard size <= Limits.valueSize else { throw Fault.tooLarge }
+        guard !hasTooManyMarks else { throw Fault.tooManyMarks }
     }
 
     private mutating func add(_ value: JSONValue, levelsLeft: Int) throws {
@@ -95,26 +102,30 @@ struct Extent {
     private mutating func add(_ text: String) {
         let count = text.utf8.count
         size += count
-        footprint += Self.escapedLength(of: text) + (count > Self.inlineBytes ? Cost.allocation : 0)
+        let (length, isASCII) = Self.scan(text)
+        footprint += length + (count > Self.inlineBytes ? Cost.allocation : 0)
+        if !isASCII, text.hasTooManyMarks { hasTooManyMarks = true }
     }
 
-    /// At least the length in JSON, where a control character takes 6 bytes and other non-ASCII text up to 3 a byte.
-    private static func escapedLength(of text: String) -> Int {
+    /// `length` is at least that in JSON, where a control character takes 6 bytes and non-ASCII text up to 3 a byte.
+    private static func scan(_ text: String) -> (length: Int, isASCII: Bool) {
         var text = text
         return text.withUTF8 { bytes in
-            guard var next = bytes.baseAddress else { return 0 }
+            guard var next = bytes.baseAddress else { return (0, true) }
             let end = next + bytes.count
             var length = bytes.count
+            var isASCII = true
             while next != end {
                 let byte = next.pointee
                 if byte < 0x20 || byte == 0x7F {
                     length += 5
                 } else if byte > 0x7F || byte == 0x22 || byte == 0x5C {
                     length += 2
+                    if byte > 0x7F { isASCII = false }
                 }
                 next += 1
             }
-            return length
+            return (length, isASCII)
         }
     }
 }

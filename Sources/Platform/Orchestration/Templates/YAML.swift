@@ -78,6 +78,7 @@ final class YAML {
 
     static func checked(_ text: String) throws -> String {
         guard !text.utf8.contains(0) else { throw Fault.invalid("Text cannot contain NUL characters.") }
+        guard !text.hasTooManyMarks else { throw Fault.tooManyMarks }
         return text
     }
 
@@ -132,7 +133,19 @@ final class YAML {
             position = SavedText.position(of: state.problem_offset, in: bytes)
             if state.problem_value >= 0 { problem += " (0x\(String(state.problem_value, radix: 16, uppercase: true)))" }
         }
-        return Fault.invalid("Invalid YAML: \(problem).")
+        return Fault.invalid("Invalid YAML: \(problem).\(hint(forLine: state.problem_mark.line))")
+    }
+
+    /// Names what pasting leaves behind and the parser only calls a wrong character. `index` counts from 0.
+    private func hint(forLine index: Int) -> String {
+        let lines = bytes.split(separator: 10, maxSplits: index + 1, omittingEmptySubsequences: false)
+        guard position == nil, index < lines.count else { return "" }
+        if lines[index].drop(while: { $0 == 32 }).first == 9 { return " Indent with spaces, not tabs." }
+        if lines[index].starts(with: "```".utf8) { return " Remove the Markdown code fence." }
+        // The parser notices a missing separator only in the next line.
+        let nearby = Array(lines[max(0, index - 1)...index].joined())
+        return nearby.offsets(of: Array("\u{A0}".utf8)).isEmpty
+            ? "" : " There is a no-break space in or above this line."
     }
 
     private func mapping(depth: Int) throws -> JSONValue {
