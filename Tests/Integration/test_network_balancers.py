@@ -2,7 +2,9 @@
 
 import unittest
 
+from mode import full_only
 from network_api import NetworkAPI, path_of
+from test_cloud_postgresql import OnPostgreSQL
 from test_identity import CloudTestCase
 
 COMMON = "id name provisioning_status operating_status admin_state_up project_id created_at updated_at tags "
@@ -153,6 +155,11 @@ class BalancerAPITests(CloudTestCase):
             self.assertLessEqual(wanted.items(), self.api("GET", path)["quota"].items())
             self.assertEqual(len(self.api("GET", f"/load-balancer/{prefix}/pools")["pools"]), 1)
         self.assertEqual(self.api("GET", "/load-balancer/v2/lbaas/l7policies"), {"l7policies": []})
+
+
+@full_only
+class PostgreSQLTests(OnPostgreSQL, BalancerAPITests):
+    """The same as with files."""
 
 
 if __name__ == "__main__":

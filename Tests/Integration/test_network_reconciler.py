@@ -11,6 +11,7 @@ import uuid
 from mode import full_only
 from network_api import NetworkAPI, path_of
 from network_hosts import run
+from test_cloud_postgresql import OnPostgreSQL
 from test_identity import Cloud
 from test_join import eventually
 
@@ -25,6 +26,7 @@ class Database:
     def __init__(self, directory, name):
         self.file = directory / f"{name}.db"
         self.path = f"{self.file}.sock"
+        self.name = {"nb": "OVN_Northbound", "sb": "OVN_Southbound"}[name]
         run("ovsdb-tool", "create", self.file, f"/usr/share/ovn/ovn-{name}.ovsschema")
         self.start()
 
@@ -46,9 +48,7 @@ class Database:
         with socket.socket(socket.AF_UNIX) as client:
             client.settimeout(120)
             client.connect(self.path)
-            client.sendall(
-                json.dumps({"method": "transact", "params": ["OVN_Northbound", *operations], "id": 1}).encode()
-            )
+            client.sendall(json.dumps({"method": "transact", "params": [self.name, *operations], "id": 1}).encode())
             text = b""
             results = None
             while results is None:
@@ -79,8 +79,8 @@ class ReconcilerTestCase(unittest.TestCase):
     def setUpClass(cls):
         cls.store = Cloud()
         cls.addClassCleanup(cls.store.remove)
-        cls.northbound, southbound = (Database(cls.store.scratch, name) for name in ("nb", "sb"))
-        for option, database in (("--ovn-northbound", cls.northbound), ("--ovn-southbound", southbound)):
+        cls.northbound, cls.southbound = (Database(cls.store.scratch, name) for name in ("nb", "sb"))
+        for option, database in (("--ovn-northbound", cls.northbound), ("--ovn-southbound", cls.southbound)):
             cls.addClassCleanup(database.kill)
             cls.store.arguments += [option, f"unix:{database.path}"]
         cls.admin = NetworkAPI(cls.store.start(), cls.store.cloud_port)
@@ -98,9 +98,11 @@ class ReconcilerTestCase(unittest.TestCase):
         group = str(uuid.uuid4())
         time = "2026-01-01T00:00:00Z"
         text = listed if isinstance(listed, str) else json.dumps(listed)
-        self.sql(
-            "INSERT INTO address_group VALUES (?, ?, '', '[]', ?, ?, 1, '', ?, 0)", group, project, time, time, text
-        )
+        self.sql("INSERT INTO address_group VALUES (?, ?, '', '[]', ?, ?, 1, '', '', 0)", group, project, time, time)
+        # In pieces that fit on the command line of psql.
+        for start in range(0, len(text), 100_000):
+            piece = text[start : start + 100_000]
+            self.sql("UPDATE address_group SET addresses = addresses || ? WHERE id = ?", piece, group)
         return {"id": group}
 
     def balancer(self, api, **fields):
@@ -162,6 +164,39 @@ class ReconcilerTests(ReconcilerTestCase):
         before = identities()
         self.assert_others_are_served()
         self.assertLess(before, identities())
+
+    def test_a_moved_port_is_down_until_its_new_host_claims_it(self):
+        def insert(table, **row):
+            return {"op": "insert", "table": table, "uuid-name": table, "row": row}
+
+        def add_host(name, address):
+            encap = insert("Encap", type="geneve", ip=address, chassis_name=address)
+            chassis = insert("Chassis", name=address, hostname=name, encaps=["named-uuid", "Encap"])
+            return self.southbound.transact(encap, chassis)[1]["uuid"]
+
+        first, second = add_host("one", "192.0.2.1"), add_host("two", "192.0.2.2")
+        subnet = self.admin.subnet("10.0.0.0/24")
+        port = self.admin.port_on(subnet, binding__host_id="one")
+        up = {
+            "op": "update",
+            "table": "Logical_Switch_Port",
+            "where": [["name", "==", port["id"]]],
+            "row": {"up": True},
+        }
+        eventually(lambda: self.northbound.transact(up)[0]["count"], "the port is in OVN")
+        datapath = ["named-uuid", "Datapath_Binding"]
+        self.southbound.transact(
+            insert("Datapath_Binding", tunnel_key=1),
+            insert("Port_Binding", logical_port=port["id"], datapath=datapath, tunnel_key=1, chassis=first),
+        )
+        self.admin.until("port", port, status="ACTIVE")
+
+        self.assertEqual(self.admin.change("port", port, **{"binding:host_id": "two"})["status"], "DOWN")
+        # A project's load balancers are written after its ports.
+        self.admin.until("loadbalancer", self.balancer(self.admin), provisioning_status="ACTIVE")
+        self.assertEqual(self.admin.get("port", port)["status"], "DOWN")
+        self.southbound.transact({"op": "update", "table": "Port_Binding", "where": [], "row": {"chassis": second}})
+        self.admin.until("port", port, status="ACTIVE")
 
     def test_a_row_that_ovn_refuses_fails_alone_and_recovers(self):
         balancer = self.balancer(self.api, admin_state_up=False)
@@ -265,6 +300,13 @@ class ReconcilerTests(ReconcilerTestCase):
 
 
 @full_only
+class PostgreSQLTests(OnPostgreSQL, ReconcilerTests):
+    def sql(self, statement, *values):
+        text = statement.replace("?", "'{}'").format(*values)
+        self.server.sql(f"SET search_path = networks; {text}", self.store.database)
+
+
+@full_only
 class LargeDatabaseTests(ReconcilerTestCase):
     def test_millions_of_addresses_are_read_back_in_little_memory(self):
         """A cloud in which three projects had filled their address groups before there was a limit."""
@@ -288,7 +330,6 @@ class LargeDatabaseTests(ReconcilerTestCase):
         self.until_set(groups[0], listed[:1])
         with open(f"/proc/{self.store.process.pid}/status") as status:
             (peak,) = (int(line.split()[1]) >> 10 for line in status if line.startswith("VmHWM"))
-        print(f"peak memory of the node: {peak} MiB")
         self.assertLess(peak, 256)
 
 

@@ -256,6 +256,7 @@ enum Ports: Resource {
         guard port.given.contains("binding:host_id") else { return }
         let host = port.text("binding:host_id")
         port["binding:host_id"] = .string(host)
+        if host != old.text("binding:host_id") { port["status"] = "DOWN" }
         port["binding:vif_type"] = .string(try PortBindings.vifType(on: host, network, tx))
         if host.isEmpty || host == port.text("inactive_host") { port["inactive_host"] = .null }
     }

@@ -115,7 +115,7 @@ enum Members: LoadBalancerPart {
         guard let address = member.address("address") else { return }
         let network = SQLValue.text(balancer.text("vip_network_id"))
         func subnets(_ condition: String, _ values: [SQLValue]) throws -> [SQLRow] {
-            try tx.rows.rows(
+            try tx.select(
                 "SELECT id, project_id, cidr FROM subnet WHERE \(condition) ORDER BY created_at, id", values
             )
             .filter { row in row.text("cidr").flatMap { IPPrefix($0) }?.contains(address) == true }

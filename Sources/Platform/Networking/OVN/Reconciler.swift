@@ -32,6 +32,7 @@ final class Reconciler {
     private let logger: Logger
     private let northbound, southbound: OVSDBClient
     private var index = NorthboundIndex()
+    private var hosts = SouthboundIndex()
     private var backlog = Backlog()
     /// Owners that go into the backlog before the next turn.
     private var dirty: Set<Owner> = []
@@ -43,7 +44,6 @@ final class Reconciler {
     private var failing: Set<Owner> = []
     /// What the current turn has to store.
     private var statuses: [Status] = []
-    private var health: [BalancerTranslation.Probe: String] = [:]
 
     /// Work is counted in bytes of rows. A turn ends with the owner that reaches this much, which also bounds a transaction.
     private static let maxTurnCost = 512 << 10
@@ -66,9 +66,7 @@ final class Reconciler {
             monitoring: NorthboundIndex.monitoredColumns)
         southbound = try OVSDBClient(
             databases.southbound, certificates: databases.certificates, database: "OVN_Southbound",
-            monitoring: [
-                "Service_Monitor": Replica.Columns(kept: ["logical_port", "ip", "port", "protocol", "status"])
-            ])
+            monitoring: SouthboundIndex.monitoredColumns)
         backlog.add(.defaults, of: Backlog.noProject)
         for unit in Self.types.keys {
             for row in try context.read(nil, { try $0.rows.rows("SELECT id, project_id FROM \(unit.rawValue)") }) {
@@ -150,17 +148,11 @@ final class Reconciler {
         try southbound.receive()
         let changes = northbound.takeChanges()
         dirty.formUnion(index.update(changes, in: northbound.replica))
-        guard !southbound.takeChanges().isEmpty else { return }
-        let before = health
-        health = [:]
-        for row in (southbound.replica.tables["Service_Monitor"] ?? [:]).values {
-            let probe = BalancerTranslation.Probe(
-                port: row["logical_port"]?.string ?? "", address: row["ip"]?.string ?? "",
-                protocolPort: row["port"]?.integer ?? 0,
-                transport: row["protocol"]?.string ?? "tcp")
-            health[probe] = row["status"]?.string
-        }
-        let addresses = Set(Set(before.keys).union(health.keys).filter { before[$0] != health[$0] }.map(\.address))
+        let reports = southbound.takeChanges()
+        let ports = hosts.updateClaims(reports, in: southbound.replica)
+        dirty.formUnion(ports.filter { UUIDText.isOne($0) }.map { Owner(.port, $0) })
+        let addresses = hosts.updateHealth(reports, in: southbound.replica)
+        guard !addresses.isEmpty else { return }
         let ids = try context.read { tx in
             try addresses.flatMap { try tx.texts("SELECT loadbalancer_id FROM member WHERE address = ?", $0) }
         }
@@ -300,14 +292,22 @@ final class Reconciler {
             ]
         }
         if owner.unit == .loadBalancer {
-            return try BalancerTranslation(entity, tx).statuses(health: health).flatMap {
+            return try BalancerTranslation(entity, tx).statuses(health: hosts.health).flatMap {
                 set("operating_status", of: $0, to: $1) + set("provisioning_status", of: $0, to: "ACTIVE")
             }
         }
-        let row = index.row(RowKey(.switchPort, entity.id), in: northbound.replica)
-        let isActive =
-            owner.unit == .port
-            ? row?["up"]?.isTrue == true && row?["enabled"]?.isTrue == true : entity["router_id"] != .null
+        let isActive = owner.unit == .port ? isUp(entity) : entity["router_id"] != .null
         return set("status", of: entity, to: isActive ? "ACTIVE" : "DOWN")
+    }
+
+    private func isUp(_ port: Entity) -> Bool {
+        let row = index.row(RowKey(.switchPort, port.id), in: northbound.replica)
+        guard row?["up"]?.isTrue == true, row?["enabled"]?.isTrue == true else { return false }
+        // `up` stays true when a port leaves a dead host. Routers' ports and subports ask for no host of their own.
+        let host = port.text("binding:host_id")
+        guard !host.isEmpty, !DeviceOwner.isRouter(port), port.text("device_owner") != DeviceOwner.subport else {
+            return true
+        }
+        return hosts.isClaimed(port.id, by: host, in: southbound.replica)
     }
 }

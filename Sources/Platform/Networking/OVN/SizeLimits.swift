@@ -58,12 +58,12 @@ enum SizeLimits {
 
     /// Counts the commas of the stored lists, which is much cheaper than parsing them.
     private static func countAddresses(in source: String, _ value: String, _ tx: Transaction) throws -> Int {
-        let row = try tx.rows.row(
+        let rows = try tx.select(
             """
             SELECT sum(length(addresses) - length(replace(addresses, ',', '')) + 1) AS n
             FROM \(source) AND addresses <> '[]'
             """, [.text(value)])
-        return Int(row?.integer("n") ?? 0)
+        return Int(rows.first?.integer("n") ?? 0)
     }
 
     private static func exceeded(_ message: String) -> Fault { .named(409, "OverQuota", message) }
