@@ -55,7 +55,8 @@ class DiskAndKeyTests(test_compute.ComputeTestCase):
         borrowed = self.admin.public_image(b"", block_device_mapping=saved["block_device_mapping"])
         self.refused_boot(f"which image {borrowed} needs", image=borrowed, user=stranger)
         request = {"volume": {"size": 1, "imageRef": borrowed}}
-        self.refused(404, "POST", "/volume/v3/volumes", request, user=stranger, says="another project")
+        for user in (stranger, self.admin):
+            self.refused(404, "POST", "/volume/v3/volumes", request, user=user, says="another project")
 
     def test_an_image_without_data_is_refused(self):
         empty, server = self.admin.public_image(b""), self.user.boot(self.image)

@@ -300,6 +300,7 @@ class RuleTests(VolumeTestCase):
         ]
         self.assertEqual([self.api.status(*change) for change in changes], [400] * 3)
         self.assertEqual(self.api("GET", f"types/{old}/extra_specs")["extra_specs"], {"a:b": "c"})
+        self.api("POST", f"types/{old}/extra_specs", {"extra_specs": {"provisioning:max_vol_size": "100"}})
         retype = ("POST", f"volumes/{volume}/action", {"os-retype": {"new_type": new}})
         for limit, status in ((0, 413), (1, 202)):
             self.api("PUT", f"os-quota-sets/{user.project}", {"quota_set": {"snapshots_new": limit}})

@@ -162,10 +162,10 @@ struct TypeHandlers: Sendable {
     /// The specs choose the backend, so those of a type in use would no longer describe its volumes.
     private func changeSpecs(_ call: Call, _ body: (inout [String: String]) throws -> Void) throws {
         try change(call) { type, rows in
-            let before = type.specs
+            let before = type.backendSpecs
             try body(&type.specs)
             try Validation.metadata(type.specs)
-            guard try type.specs == before || !type.isInUse(in: rows) else {
+            guard try type.backendSpecs == before || !type.isInUse(in: rows) else {
                 throw Fault.invalid("Volume Type is currently in use.")
             }
         }

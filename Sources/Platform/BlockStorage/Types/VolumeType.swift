@@ -60,6 +60,11 @@ struct VolumeType: Record {
             || Snapshot.count(where: "type_id = ?", [.text(id)], in: rows) > 0
     }
 
+    /// The specs that describe existing volumes. The others only limit new ones.
+    var backendSpecs: [String: String] {
+        specs.filter { ![Self.minSizeSpec, Self.maxSizeSpec, Self.zonesSpec].contains($0.key) }
+    }
+
     /// Throws unless the type's extra specs allow a volume of this many GiB.
     func requireSize(_ size: Int) throws {
         if let minimum = specs[Self.minSizeSpec].flatMap({ Int($0) }), size < minimum {

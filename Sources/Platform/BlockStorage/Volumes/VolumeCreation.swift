@@ -137,7 +137,8 @@ struct VolumeCreation {
         guard let id = image.bootSnapshotID else {
             throw Fault.invalid("Invalid input received: Image \(image.id) has no data.")
         }
-        guard let snapshot = try Snapshot.find(id, in: change.rows), call.maySee(snapshot) else {
+        // The image's owner chose this id, so the caller's rights must not count: the caller may be an administrator.
+        guard let snapshot = try Snapshot.find(id, in: change.rows), snapshot.projectID == volume.projectID else {
             throw Fault(
                 404,
                 "Image \(image.id) stands for volume snapshot \(id.prefix(100)), which has been deleted or belongs to "
