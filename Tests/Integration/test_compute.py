@@ -207,6 +207,12 @@ class ServerTests(ComputeTestCase):
         self.assertEqual(self.user.volume(kept)["status"], "available")
         eventually(lambda: {one["id"] for one in self.user.volumes()} == {kept, later}, "the root volume is deleted")
 
+    def test_a_root_volume_must_be_bootable_unless_the_request_names_an_image(self):
+        disks = [mapping("volume", self.user.new_volume(), boot_index=0)]
+        self.refused(400, "POST", "servers", self.user.request("", block_device_mapping_v2=disks))
+        server = self.user.server(self.user.boot(self.image, block_device_mapping_v2=disks))
+        self.assertEqual([one["id"] for one in server["os-extended-volumes:volumes_attached"]], [disks[0]["uuid"]])
+
     def test_the_snapshot_of_a_volume_backed_server_boots(self):
         server = self.user.boot(
             "", block_device_mapping_v2=[mapping("volume", self.user.new_volume(imageRef=self.image), boot_index=0)]

@@ -159,6 +159,15 @@ class AllocationsOnPostgreSQL(OnPostgreSQL, AllocationTests):
 
 
 class RuleTests(PlacementTestCase):
+    def test_an_aggregate_comes_back_as_it_was_spelled(self):
+        zone = uuid.uuid4()
+        host = self.provider(aggregates=[zone.hex])
+        self.assertEqual(self.api("GET", f"resource_providers/{host}/aggregates")["aggregates"], [zone.hex])
+        for spelling in (zone.hex, zone):
+            found = self.api("GET", f"resource_providers?member_of={spelling}")["resource_providers"]
+            self.assertEqual([one["uuid"] for one in found], [host])
+        self.assertEqual(self.replace(host, "aggregates", [str(zone)])["aggregates"], [str(zone)])
+
     def test_nested_and_sharing_providers(self):
         shared = new_id()
         host = self.provider(aggregates=[shared], MEMORY_MB=64)

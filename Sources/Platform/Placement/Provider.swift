@@ -15,6 +15,8 @@ struct Provider: Sendable {
     var used: [String: Int] = [:]
     var traits: Set<String> = []
     var aggregates: Set<String> = []
+    /// By their canonical UUID, the aggregates that a request has spelled differently. Responses repeat that spelling.
+    var aggregateSpellings: [String: String] = [:]
     private(set) var updatedAt = 0
 
     /// Whether one more allocation of this amount is allowed.
@@ -61,6 +63,7 @@ extension Provider {
         for member in state["used"]?.members ?? [] { used[member.name] = member.value.integer }
         traits = Set((state["traits"]?.array ?? []).compactMap(\.string))
         aggregates = Set((state["aggregates"]?.array ?? []).compactMap(\.string))
+        for member in state["spellings"]?.members ?? [] { aggregateSpellings[member.name] = member.value.string }
     }
 
     static func all(where condition: String, _ values: [SQLValue], in rows: SQLConnection) throws -> [Provider] {
@@ -98,6 +101,7 @@ extension Provider {
         let state: JSONValue = [
             "inventories": JSONValue(inventories) { $0.json }, "used": JSONValue(used) { .integer($0) },
             "traits": JSONValue(sorted: traits), "aggregates": JSONValue(sorted: aggregates),
+            "spellings": JSONValue(aggregateSpellings) { .string($0) },
         ]
         try rows.run("UPDATE provider_changes SET revision = revision + 1")
         try rows.run(

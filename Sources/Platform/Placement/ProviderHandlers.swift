@@ -96,6 +96,8 @@ struct ProviderHandlers {
             guard ids.count <= Self.maxAggregates else {
                 throw Fault.invalid("A provider can be in at most \(Self.maxAggregates) aggregates.")
             }
+            let spellings = try zip(ids, list.elements().map { try $0.string() })
+            provider.aggregateSpellings = Dictionary(spellings.filter { $0.0 != $0.1 }) { first, _ in first }
             if call.has(19) {
                 try provider.checkGeneration(in: Input(call.body))
                 provider.generation += 1
@@ -170,7 +172,8 @@ struct ProviderHandlers {
     }
 
     private func aggregates(of provider: Provider, _ call: Call) -> Reply {
-        provider.reply(["aggregates": JSONValue(sorted: provider.aggregates)], to: call, hasGeneration: call.has(19))
+        let spelled = Set(provider.aggregates.map { provider.aggregateSpellings[$0] ?? $0 })
+        return provider.reply(["aggregates": JSONValue(sorted: spelled)], to: call, hasGeneration: call.has(19))
     }
 
     private func traits(of provider: Provider, _ call: Call) -> Reply {

@@ -42,7 +42,8 @@ struct DiskPlan {
             throw BlockDeviceMapping.invalid("More than one device has the boot index 0.")
         }
         if let root = roots.first {
-            var (disk, properties) = try self.disk(for: root, server)
+            // As in Nova, a request that also names an image may boot from any volume.
+            var (disk, properties) = try self.disk(for: root, server, mustBeBootable: image == nil)
             guard !disk.isLocal else { throw BlockDeviceMapping.invalid("A blank disk cannot boot.") }
             (disk.role, disk.device, disk.bootIndex) = (disk.role == .cdrom ? .cdrom : .root, Self.rootDevice, 0)
             server.image = try bootImage(properties, server.flavor)
@@ -177,7 +178,9 @@ struct DiskPlan {
     }
 
     /// The disk, and the fields of the image that it holds.
-    private func disk(for entry: Entry, _ server: Server) throws -> (ServerDisk, [String: String]) {
+    private func disk(for entry: Entry, _ server: Server, mustBeBootable: Bool = false) throws -> (
+        ServerDisk, [String: String]
+    ) {
         let (mapping, invalid) = (entry.mapping, BlockDeviceMapping.invalid)
         guard let source = mapping.source else { throw invalid("It has no source_type.") }
         guard mapping.isCDROM || mapping.deviceType ?? "disk" == "disk" else {
@@ -205,7 +208,7 @@ struct DiskPlan {
         case .volume:
             let id = try sourceID()
             let volume = try find(volume: id, for: server, missing: 400)
-            guard !mapping.isRoot || volume.field("bootable") == "true" else { throw invalid("\(id) is not bootable.") }
+            guard !mustBeBootable || volume.field("bootable") == "true" else { throw invalid("\(id) is not bootable.") }
             (disk.source, disk.volumeID) = (.existing, id)
             disk.isReadOnly = volume["metadata"]?.field("readonly") == "True"
             return (disk, Self.imageFields(of: volume))
