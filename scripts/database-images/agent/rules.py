@@ -93,4 +93,6 @@ class Declaration:
         if parameter["type"] == "string":
             return text(value, "A setting", min_bytes=0) in parameter.get("choices", [value])
         kinds = (int,) if parameter["type"] == "integer" else (int, float)
-        return type(value) in kinds and bool(parameter["min"] <= value <= parameter["max"])
+        if type(value) not in kinds:
+            return False
+        return value in parameter.get("also", []) or bool(parameter["min"] <= value <= parameter["max"])
