@@ -102,6 +102,12 @@ class ValueTests(NetworkTestCase):
         routes = [{"destination": "192.0.2.7/24", "nexthop": "10.0.0.9"}]
         self.assertEqual(self.api.status("PUT", f"subnets/{subnet['id']}", {"subnet": {"host_routes": routes}}), 400)
 
+    def test_a_route_is_removed_with_or_without_host_bits(self):
+        path = f"routers/{self.api.router(self.api.subnet('10.0.0.0/24'))['id']}"
+        for action, destination, count in (("add", "10.9.0.0/24", 1), ("remove", "10.9.0.1/24", 0)):
+            body = {"router": {"routes": [{"destination": destination, "nexthop": "10.0.0.9"}]}}
+            self.assertEqual(len(self.api("PUT", f"{path}/{action}_extraroutes", body)["router"]["routes"]), count)
+
     def test_a_gateway_can_be_outside_its_subnet(self):
         for cidr, gateway in (("198.51.100.8/29", "192.0.2.254"), ("fd00::/64", "fe80::1")):
             self.assertEqual(self.api.subnet(cidr, gateway_ip=gateway)["gateway_ip"], gateway)

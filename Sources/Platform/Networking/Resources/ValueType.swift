@@ -35,6 +35,8 @@ indirect enum ValueType: Sendable {
     static let port = integer(1...65_535)
     static let hostName = word(maxLength: 255, also: ".-_")
     static let routes = list(.object([("destination", .exactPrefix), ("nexthop", .address)]), maxCount: 30)
+    /// Host bits are cleared, so that a route can be removed as it was spelled when they were accepted.
+    static let routesToRemove = list(.object([("destination", .prefix), ("nexthop", .address)]), maxCount: 30)
     private static let maxDocumentBytes = 4096
 
     /// The same without `nullable`.

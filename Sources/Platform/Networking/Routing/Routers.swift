@@ -150,7 +150,8 @@ enum Routers: Resource {
 
     /// `add_extraroutes` and `remove_extraroutes`.
     static func changeRoutes(_ router: Entity, _ body: JSONValue, isAdding: Bool, _ tx: Transaction) throws {
-        let named = try ValueType.routes.convert(body["router"]?["routes"] ?? "missing", of: "routes").array ?? []
+        let type = isAdding ? ValueType.routes : .routesToRemove
+        let named = try type.convert(body["router"]?["routes"] ?? "missing", of: "routes").array ?? []
         var seen = Set(isAdding ? [] : named)
         let routes = (router.list("routes") + named).filter { seen.insert($0).inserted }
         try tx.update(Self.self, router, ["routes": .array(routes)])
