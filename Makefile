@@ -154,6 +154,12 @@ conformance-networks: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/networks.py $(ARGS)
 
+# The API tests of neutron-tempest-plugin, as root. `make conformance-neutron ARGS=test_trunk`.
+.PHONY: conformance-neutron
+conformance-neutron: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/neutron_plugin.py $(ARGS)
+
 # New ports on a real OVN, against ovn-nbctl and at two sizes, as root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
 	scripts/install-dependencies test
