@@ -30,7 +30,7 @@ class SimulatedHypervisor(Hypervisor):
     prefix = SIMULATED_HOST
 
 
-class ServerStackTests(unittest.TestCase):
+class ServerStackTestCase(unittest.TestCase):
     openstack = CloudTestCase.openstack
 
     @classmethod
@@ -57,6 +57,8 @@ class ServerStackTests(unittest.TestCase):
         for path in ("servers", "os-keypairs", "os-server-groups", "/volume/v3/volumes"):
             self.assertFalse(any(self.api("GET", path).values()), path)
 
+
+class ServerStackTests(ServerStackTestCase):
     def test_a_colleagues_key_pair_of_the_same_name_survives(self):
         colleague = self.admin.new_user(project=(self.api.name, self.api.project))
         colleague("POST", "os-keypairs", {"keypair": {"name": "deploy"}})

@@ -173,7 +173,9 @@ outputs:
         fields = {"parameters": {"key": secret}, "files": {"inner.yaml": json.dumps(inner)}}
         stack = self.create(document, "CREATE_FAILED", **fields)
         self.assertIn('No image has the name or id "x******"', stack.reason)
-        seen = [self.api("PATCH", f"{stack.path}/preview?show_nested=1", {})]
+        self.assertIn(b'name or id \\"x******\\"', self.api.send("PATCH", f"{stack.path}/preview", {}).body)
+        del document["resources"]["late"]
+        seen = [self.api("PATCH", f"{stack.path}/preview?show_nested=1", {"template": document})]
         for one in (stack, stack.nested("group"), stack.nested("group").nested("0")):
             seen += [one.get(rest) for rest in ("", "/template", "/environment", "/files", "/resources?with_detail=1")]
             seen += [one.get(f"/resources/{name}/metadata") for name in one.resources()]

@@ -49,5 +49,11 @@ enum Schema {
         -- Trusts that may exist although no stack uses them.
         CREATE TABLE loose_trust (id TEXT PRIMARY KEY, due_at INTEGER NOT NULL);
         """,
+        """
+        -- The resources that were current when an operation last succeeded. A rollback returns to them.
+        CREATE TABLE accepted_resource (resource_id TEXT PRIMARY KEY REFERENCES resource (id) ON DELETE CASCADE);
+        INSERT INTO accepted_resource SELECT id FROM resource
+            WHERE is_current = 1 AND stack_id IN (SELECT stack_id FROM definition WHERE last_good = sealed);
+        """,
     ]
 }

@@ -39,6 +39,7 @@ struct Previews {
         let stack = try StackChanges(engine: engine).changeable(call)
         let scope = try StackRequest(call, engine.session(for: call), updating: stack, isPatch: isPatch).scope
         let plan = try Validation(scope, looksUp: false).plan
+        try UpdateCheck.run(scope, plan, in: engine.session(for: call))
         var changes: [String: [JSONValue]] = [:]
         _ = try scope.context.secrets.guarding {
             try compare(scope, plan, showsNested: call.isWanted("show_nested"), into: &changes)
@@ -68,7 +69,7 @@ struct Previews {
                 change == nil ? "added" : change == .replace ? "replaced" : change == .nothing ? "unchanged" : "updated"
             if let existing, change != .replace {
                 scope.resources[entry.name] = existing
-                if let child = try nestedScope(of: existing, becoming: desired, change: change) {
+                if let child = try existing.nestedScope(becoming: desired, changed: change?.changedProperties ?? []) {
                     var nested: [String: [JSONValue]] = [:]
                     if try child.context.secrets.guarding({
                         try compare(child, Plan(child), showsNested: showsNested, into: &nested)
@@ -86,19 +87,6 @@ struct Previews {
             view(Desired($0.value), $0.value, context, requiredBy: [])
         }
         return isChanged || !old.isEmpty
-    }
-
-    private func nestedScope(of resource: Resource, becoming desired: Desired, change: Change?) throws -> Scope? {
-        guard let define = desired.type.define, try desired.type.sample?(desired, resource.context) != nil,
-            let current = try resource.nestedScope()
-        else { return nil }
-        let changed = try Resource(resource.row, resource.context)
-        (changed.type, changed.properties, changed.updatePolicy) = (
-            desired.type, desired.properties, desired.updatePolicy
-        )
-        if case .update(let names) = change { changed.changed = names }
-        return try resource.context.nestedScope(
-            define(changed, current.definition), for: desired, stack: current.context.stack)
     }
 
     // MARK: Views

@@ -37,6 +37,7 @@ struct StackChanges {
         let old = try changeable(call)
         let request = try StackRequest(call, engine.session(for: call), updating: old, isPatch: isPatch)
         let plan = try Validation(request.scope, looksUp: false).plan
+        try UpdateCheck.run(request.scope, plan, in: engine.session(for: call))
         try change(old, call) { stack, rows in
             guard stack.generation == old.generation else { throw Self.busy(stack) }
             guard ![.suspend, .delete].contains(stack.action) else {

@@ -54,6 +54,19 @@ struct StackRequest {
             guard let new = definition.values[parameter.name], new != old.values[parameter.name] else { continue }
             throw Fault(400, "The parameter \(parameter.name) is immutable.", type: "ImmutableParameterModified")
         }
+        try lookUpParameters(changedSince: old)
+    }
+
+    /// Checks the custom constraints of new values. An old one may name something that is gone and no longer needed.
+    private func lookUpParameters(changedSince old: Definition) throws {
+        let before = old.values.dictionary
+        let values = scope.definition.values.entries.filter { before[$0.name] != $0.value }
+        let names = Set(values.map(\.name))
+        let parameters = scope.template.json["parameters"]?.entries.filter { names.contains($0.name) } ?? []
+        var changed = Definition(
+            template: ["heat_template_version": .string(scope.template.version), "parameters": .object(parameters)],
+            given: .object(values))
+        try changed.bind(scope.context.library, session: scope.session)
     }
 
     private static func name(_ value: JSONValue) throws -> String {

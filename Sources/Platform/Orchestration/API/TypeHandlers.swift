@@ -24,6 +24,7 @@ struct TypeHandlers {
         let view: JSONValue = [
             "resource_type": .string(type.name), "description": .string(type.description),
             "properties": JSONValue(pairs: type.properties.map { ($0.name, $0.schema) }),
+            "update_policy": JSONValue(pairs: type.updatePolicy.map { ($0.name, $0.schema) }),
             "attributes": JSONValue(pairs: (type.attributes + ["show"]).map { ($0, [:]) }),
             "support_status": ["status": "SUPPORTED", "message": .null, "version": .null, "previous_status": .null],
         ]

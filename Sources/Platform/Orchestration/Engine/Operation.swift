@@ -136,6 +136,9 @@ final class Operation: @unchecked Sendable {
             switch try node.decide() {
             case .work(let resource): (node.working, node.hasWorked, node.delay) = (resource, true, 0)
             case .wait: postpone(node)
+            case .waitForNested:
+                node.hasWorked = true
+                postpone(node)
             case .done where node.hasWorked && steps.pause > 0 && !ready.isEmpty:
                 (node.hasWorked, node.delay, node.dueAt) = (false, 0, Self.clock + steps.pause * microsecondsPerSecond)
             case .done:
@@ -147,6 +150,8 @@ final class Operation: @unchecked Sendable {
                 node.dependents = []
             }
         } catch  where !Workflow.isInterruption(error) {
+            node.outages += 1
+            if (error as? Fault)?.status == 503, node.outages < Self.maxOutages { return postpone(node) }
             let reason = describe(error)
             steps.refuse(node.name, reason)
             fail(node, reason, action: steps.stack.action)
@@ -168,8 +173,10 @@ final class Operation: @unchecked Sendable {
             if Workflow.isInterruption(error) { throw error }
             node.outages += 1
             if (error as? Fault)?.status == 503, node.outages < Self.maxOutages { return postpone(node) }
-            steps.fail(resource, describe(error))
-            fail(node, resource.row.reason, action: resource.row.action)
+            let reason = describe(error)
+            let isReleasing = resource.releasing != nil
+            if isReleasing { steps.refuse(node.name, reason) } else { steps.fail(resource, reason) }
+            fail(node, reason, action: isReleasing ? steps.stack.action : resource.row.action)
         }
     }
 
@@ -205,7 +212,7 @@ final class Operation: @unchecked Sendable {
     private func finish(_ stack: Stack, failure: String?) throws -> Int? {
         let store = engine.store
         if let failure { steps?.abort("\(stack.action.rawValue) aborted: \(failure.prefix(200))") }
-        let defersCleanup = try failure == nil && stack.cleanup == .deferred && steps?.leftovers().isEmpty == false
+        let defersCleanup = try failure == nil && stack.cleanup == .deferred && steps?.needsCleanup() == true
         let ended = try store.database.write { rows -> Stack? in
             try lease.check(in: rows)
             guard var stack = try Stack.find(stackID, in: rows), stack.generation == generation else { return nil }
@@ -213,6 +220,7 @@ final class Operation: @unchecked Sendable {
             let changesDefinition = [.create, .update].contains(stack.action)
             guard let failure else {
                 if changesDefinition, stack.cleanup == nil { try store.accept(stack, in: rows) }
+                if stack.action == .rollback { try store.acceptResources(of: stack, in: rows) }
                 if !defersCleanup { stack.cleanup = nil }
                 if stack.action == .delete { stack.deletedAt = now }
                 try store.set(&stack, .complete, "Stack \(stack.action.rawValue) completed successfully", in: rows)

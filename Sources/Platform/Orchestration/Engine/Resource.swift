@@ -39,12 +39,24 @@ final class Resource: @unchecked Sendable {
     var type: ResourceType
     let context: StackContext
     var properties: JSONValue = [:]
+    /// See `Settings.resolved`.
+    var resolvedProperties: JSONValue = [:]
     var metadata: JSONValue = .null
     var updatePolicy: JSONValue = .null
     /// What the type keeps for itself.
     var data: JSONValue = [:]
     /// The properties that are still to be applied. The type may remove those that it is done with.
     var changed: Set<String> = []
+    /// Its properties before the updates whose last step is still to come.
+    var before: Settings?
+    /// Whether its present update is that last step.
+    var isInLastStep = false
+    /// What it has let go of, or begun to, for another resource. It takes them back if it is wanted again.
+    var released: Set<Claim> = []
+    /// What it is letting go of. That is no action of its own, so its state stays as it is.
+    var releasing: Set<Claim>?
+    /// The reason to record when its action completes, if there is something to say.
+    var remark: String?
     /// True between recording the intent to create it and the first request.
     var isUnattempted = false
     /// Whether its nested stack has deferred a cleanup.
@@ -55,6 +67,10 @@ final class Resource: @unchecked Sendable {
     var session: Session { context.session }
     var id: String { row.physicalID ?? "" }
     var isCreating: Bool { row.action == .create }
+    /// Whether its creation has succeeded, and its deletion has not begun.
+    var isEstablished: Bool {
+        row.physicalID != nil && row.action != .delete && (row.action != .create || row.status == .complete)
+    }
     /// Since the current action began.
     var elapsedSeconds: Double { Double(now - row.startedAt) / Double(microsecondsPerSecond) }
     /// The `name` property, or the generated name.
@@ -66,6 +82,17 @@ final class Resource: @unchecked Sendable {
         let state = try context.store.open(row.sealed, for: row.id)
         (properties, metadata, data) = (state["properties"] ?? [:], state["metadata"] ?? .null, state["data"] ?? [:])
         (updatePolicy, changed) = (state["update_policy"] ?? .null, Set(state["changed"]?.strings ?? []))
+        resolvedProperties = state["resolved"] ?? [:]
+        before = state[given: "before"].map { Settings(given: $0["given"] ?? [:], resolved: $0["resolved"] ?? [:]) }
+        isInLastStep = state["is_in_last_step"] == true
+        released = Set((state["released"]?.elements ?? []).compactMap(Claim.init(stored:)))
+        // A release without last steps has left this update unfinished, perhaps before a server's rebuild.
+        if state["resolved"] == .none, row.action == .update,
+            type.lastStep?.properties.isDisjoint(with: changed) == false
+        {
+            before = settings
+            if changed.contains("image") { before?.given[given: "image"] = .none }
+        }
     }
 
     /// A resource that nothing was done for yet.
@@ -82,6 +109,18 @@ final class Resource: @unchecked Sendable {
             kind: entry.desired.type.name, physicalName: "\(parts[0].prefix(49 - own.count))-\(own)-\(suffix)")
         row.requires = JSONValue(strings: entry.requires.sorted())
         try self.init(row, context)
+    }
+
+    /// Takes on the desired type, properties and policies. Nothing is applied yet.
+    func adopt(_ desired: Desired) throws {
+        type = desired.type
+        try setProperties(desired.properties)
+        row.kind = desired.type.name
+        row.typeName = desired.typeName
+        row.deletionPolicy = desired.deletionPolicy
+        row.isExternal = desired.externalID != nil
+        metadata = desired.metadata
+        updatePolicy = desired.updatePolicy
     }
 
     subscript(property: String) -> JSONValue? { properties[given: property] }
@@ -120,12 +159,24 @@ final class Resource: @unchecked Sendable {
         return nested
     }
 
+    /// The scope that its stack would have after an update, without resources.
+    func nestedScope(becoming desired: Desired, changed: Set<String>) throws -> Scope? {
+        guard let define = desired.type.define, try desired.type.sample?(desired, context) != nil,
+            let current = try nestedScope()
+        else { return nil }
+        let updated = try Resource(row, context)
+        try updated.adopt(desired)
+        updated.changed = changed
+        return try context.nestedScope(define(updated, current.definition), for: desired, stack: current.context.stack)
+    }
+
     func forgetReads() { (nested, shown) = (nil, .none) }
 
     func save(in rows: SQLConnection) throws {
         let state: JSONValue = [
             "properties": properties, "metadata": metadata, "update_policy": updatePolicy, "data": data,
-            "changed": JSONValue(strings: changed),
+            "changed": JSONValue(strings: changed), "resolved": resolvedProperties, "before": before?.stored ?? .null,
+            "is_in_last_step": .bool(isInLastStep), "released": .array(released.map(\.stored)),
         ]
         let isNew = row.sealed.isEmpty
         row.sealed = try context.store.seal(state, for: row.id)
@@ -138,41 +189,5 @@ final class Resource: @unchecked Sendable {
             stackID: row.stackID, name: row.name, typeName: row.typeName, physicalID: maskedID,
             action: action ?? row.action,
             status: action == nil ? row.status : .complete, reason: reason ?? row.reason, properties: maskedProperties)
-    }
-}
-
-/// What it takes to turn an existing resource into the desired one.
-enum Change: Equatable {
-    case nothing
-    case update(Set<String>)
-    case replace
-
-    init(from old: Resource, to new: Desired) throws {
-        let row = old.row
-        var isBroken = row.action == .delete || row.status != .complete && row.action == .create
-        if row.action == .check, row.status == .failed {
-            // A check also fails when a service is down, which must not cost a volume its data.
-            isBroken = row.generation == Resource.Row.markedUnhealthy
-            do { if !isBroken, !old.type.isNested { _ = try old.type.check(old) } } catch let fault as Fault
-                where fault.isUnhealthy
-            { isBroken = true }
-        }
-        let isSameType = row.kind == new.type.name || old.type.isProvider && new.type.isProvider
-        // A nested stack repairs itself in place, and keeps what is healthy.
-        let repairs = new.type.isNested && row.physicalID != nil && row.action != .delete
-        let (before, after) = (old.properties.dictionary, new.properties.dictionary)
-        let changed = Set(before.keys).union(after.keys).filter { before[$0]?.sortedByKey != after[$0]?.sortedByKey }
-            .union(old.changed)
-        if !isSameType || isBroken && !repairs || row.isExternal != (new.externalID != nil) {
-            self = .replace
-        } else if let id = new.externalID {
-            self = id == row.physicalID ? .nothing : .replace
-        } else if new.type.properties.contains(where: { !$0.isUpdatable && changed.contains($0.name) })
-            || new.type.needsReplacement(new.properties, changed)
-        {
-            self = .replace
-        } else {
-            self = changed.isEmpty && row.status == .complete ? .nothing : .update(changed)
-        }
     }
 }

@@ -20,6 +20,7 @@ final class Session: Sendable {
     private let requestID: String
     private let spent = Atomic<Int>(0)
     private let ids = Mutex<[[String]: String]>([:])
+    private let missingName = Mutex<String?>(nil)
     private let latestToken = Mutex<(text: String, time: Int)?>(nil)
 
     var store: Store { engine.store }
@@ -68,25 +69,31 @@ final class Session: Sendable {
     func send(
         _ method: String, _ collection: APICollection, _ path: [String] = [],
         query: [(name: String, value: String)] = [],
-        body: JSONValue = .null
+        version: Microversion? = nil, body: JSONValue = .null
     ) throws -> JSONValue {
         guard let service = engine.configuration.service(collection.service) else {
             throw Fault(503, "The \(collection.service) service is not running.")
         }
         // The image service takes a patch without its media type only from a service, which grants nothing else there.
         let isImagePatch = method == "PATCH" && collection.service == APICollection.images.service
+        // The compute service finds an entry of a server's action log by its request id.
+        let isAction = method != "GET" && collection.service == APICollection.servers.service
         return try service.send(
-            method, collection.path + path, query: query, version: Self.versions[collection.service], body: body,
-            as: caller(), requestID: requestID, isByService: isImagePatch
+            method, collection.path + path, query: query, version: version ?? Self.versions[collection.service],
+            body: body,
+            as: caller(), requestID: isAction ? "req-\(UUIDText.make())" : requestID, isByService: isImagePatch
         ).body ?? .null
     }
 
     /// The same, but what does not exist is no error.
     @discardableResult
-    func sendUnlessGone(_ method: String, _ collection: APICollection, _ path: [String], body: JSONValue = .null) throws
+    func sendUnlessGone(
+        _ method: String, _ collection: APICollection, _ path: [String], version: Microversion? = nil,
+        body: JSONValue = .null
+    ) throws
         -> JSONValue?
     {
-        do { return .some(try send(method, collection, path, body: body)) } catch let fault as Fault
+        do { return .some(try send(method, collection, path, version: version, body: body)) } catch let fault as Fault
             where fault.status == 404
         {
             return .none
@@ -112,6 +119,7 @@ final class Session: Sendable {
         var found = try reference.isEmpty ? [] : show(reference, in: collection).map { [$0] } ?? []
         if found.isEmpty, !reference.isEmpty { found = try list(collection, where: [("name", reference)]) }
         guard found.count == 1, let id = found[0][collection.idField]?.plainText else {
+            missingName.withLock { $0 = reference }
             let problem =
                 found.isEmpty
                 ? "No \(collection.singular) has the name or id" : "Several \(collection.plural) have the name"
@@ -120,4 +128,7 @@ final class Session: Sendable {
         ids.withLock { $0[key] = id }
         return id
     }
+
+    /// The name that `id(of:in:)` has last failed on, once.
+    func takeMissingName() -> String? { missingName.withLock { $0.take() } }
 }

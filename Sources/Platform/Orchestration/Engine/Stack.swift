@@ -23,7 +23,7 @@ struct Stack: Record {
     /// A request to end the current operation early.
     enum Cancellation: String, StoredValue { case stop, rollBack }
 
-    /// The last phase of an update, which deletes the resources that were replaced or removed.
+    /// The last phase of an update, which does what cannot be undone: above all, deleting the old resources.
     enum Cleanup: String, StoredValue {
         /// A nested stack keeps them until its parent cleans up, so that a rollback can return to them.
         case deferred
@@ -111,7 +111,8 @@ struct StackContext: Sendable {
     var store: Store { session.store }
 
     func isRollingBack() throws -> Bool {
-        try store.database.read { try Stack.find(stack.rootID, in: $0)?.action == .rollback }
+        let root = try store.database.read { try Stack.find(stack.rootID, in: $0) }
+        return root?.action == .rollback && root?.status == .inProgress
     }
 
     /// Completes the definition of the stack that a resource owns, and binds its parameters.

@@ -5,8 +5,10 @@ import SQL
 /// What one resource needs next.
 enum Step {
     case done
-    /// For a hook to be cleared.
+    /// For a hook to be cleared, or for the work of another job on the same resource.
     case wait
+    /// Its nested stack is cleaning up.
+    case waitForNested
     /// Its action is in progress; `Steps.perform` advances it.
     case work(Resource)
 }
@@ -28,6 +30,12 @@ final class Steps {
     /// The current resources and those that were replaced, by name.
     private var all: [String: [Resource]] = [:]
     private var plan: Plan?
+    private let isRollingBack: Bool
+    /// See `Lineage.accepted`.
+    private let accepted: Set<String>
+    private var holders = Holders()
+    /// By the id of an old resource, the name of the one for which it is making room.
+    private var successors: [String: String] = [:]
     private var unsaved: [String: Resource] = [:]
     private var removed: [Resource] = []
     private var events: [StackEvent] = []
@@ -43,6 +51,8 @@ final class Steps {
     init(_ stack: Stack, session: Session) throws {
         self.stack = stack
         scope = try session.store.emptyScope(of: stack, session: session)
+        isRollingBack = try scope.context.isRollingBack()
+        accepted = try session.store.database.read { try session.store.acceptedResources(of: stack.id, in: $0) }
         let hasLastGood = try session.store.database.read {
             try $0.row("SELECT 1 FROM definition WHERE stack_id = ? AND last_good IS NOT NULL", [.text(stack.id)])
                 != nil
@@ -54,6 +64,7 @@ final class Steps {
         for resource in try store.resources(scope.context) {
             all[resource.row.name, default: []].append(resource)
             if resource.row.isCurrent { scope.resources[resource.row.name] = resource }
+            if !isWanted(resource) || isRolledBack(resource) { holders.add(resource) }
         }
     }
 
@@ -67,8 +78,8 @@ final class Steps {
             }
             switch stack.cleanup {
             case .deferred: return [wanted]
-            case .started: return [leftovers]
-            case nil: return [wanted, startCleanup]
+            case .started: return [firstOfCleanup, leftovers]
+            case nil: return [wanted, startCleanup, leftovers]
             }
         }
         let jobs = scope.resources.values.filter { $0.row.physicalID != nil }.map { resource in
@@ -80,24 +91,46 @@ final class Steps {
         return [{ jobs }]
     }
 
-    /// Deletes the resources that are replaced or no longer wanted, here and in nested stacks.
-    func leftovers() throws -> [Job] {
+    private func isWanted(_ resource: Resource) -> Bool { resource.row.isCurrent && entries[resource.row.name] != nil }
+
+    /// Whether the update that is being rolled back has created it.
+    private func isRolledBack(_ resource: Resource) -> Bool {
+        isRollingBack && !accepted.isEmpty && !accepted.contains(resource.row.id)
+            && (resource.row.generation != stack.generation || resource.row.action == .delete)
+    }
+
+    func needsCleanup() throws -> Bool { try !leftovers().isEmpty }
+
+    /// The last steps that may fail. While they run, the old resources are still there.
+    private func firstOfCleanup() -> [Job] {
+        let due = scope.resources.values.filter {
+            isWanted($0) && $0.before != nil && $0.type.lastStep?.isFirst == true
+        }
+        return due.sorted { $0.row.name < $1.row.name }.map { resource in
+            Job(name: resource.row.name, requires: []) { [self] in try takeLastStep(of: resource) }
+        }
+    }
+
+    /// Deletes the resources that are replaced or no longer wanted, and takes the last steps of the others, here and
+    /// in nested stacks.
+    private func leftovers() throws -> [Job] {
         let nested = try store.database.read {
             try Stack.all(where: "parent_id = ? AND cleanup IS NOT NULL", [.text(stack.id)], in: $0)
         }
         let unclean = Set(nested.map(\.id))
         return all.values.joined().compactMap { resource in
-            let isWanted = resource.row.isCurrent && entries[resource.row.name] != nil
-            guard !isWanted || unclean.contains(resource.id) else { return nil }
+            let stays = isWanted(resource)
+            guard !stays || unclean.contains(resource.id) || resource.before != nil else { return nil }
             return Job(name: resource.row.name, requires: resource.row.requires.strings, isReversed: true) { [self] in
-                try isWanted ? cleanUp(below: resource) : delete(resource)
+                guard stays else { return try delete(resource) }
+                return try resource.type.isNested ? cleanUp(below: resource) : takeLastStep(of: resource)
             }
         }
     }
 
     private func startCleanup() throws -> [Job] {
-        let jobs = try leftovers()
-        guard !jobs.isEmpty, [.create, .update].contains(stack.action) else { return jobs }
+        let jobs = firstOfCleanup()
+        guard [.create, .update].contains(stack.action), try needsCleanup() else { return jobs }
         try store.database.write { rows in
             var current = try unsuperseded(in: rows)
             current.cleanup = .started
@@ -118,53 +151,109 @@ final class Steps {
     // MARK: Decisions
 
     private func converge(_ entry: Plan.Entry) throws -> Step {
-        var current = try scope.resources[entry.name] ?? add(entry)
+        let current = try scope.resources[entry.name] ?? add(Resource(entry, scope.context))
+        guard successors[current.row.id] ?? entry.name == entry.name else { return .wait }
         if let step = try resumed(current) { return step }
         let isNew = current.row.action == .initial
         if try isPaused(current, at: isNew ? "pre-create" : "pre-update") { return .wait }
         let desired = try Desired(entry.member, type: entry.desired.type, in: scope)
-        var change = try isNew ? .replace : Change(from: current, to: desired)
-        if !isNew, change != .nothing { try checkAllowed(change, of: current, to: desired) }
-        // A rollback returns to the resource that the failed update replaced.
-        if change == .replace,
-            let old = try all[entry.name]?.last(where: {
-                try $0.row.physicalID != nil && Change(from: $0, to: desired) != .replace
-            })
-        {
-            makeCurrent(old)
-            (current, change) = (old, try Change(from: old, to: desired))
+        let lineage = Lineage(current: current, all: all[entry.name] ?? [], accepted: accepted)
+        let (chosen, change) = try lineage.choose(for: desired, isRollingBack: isRollingBack)
+        if !isNew, change != .nothing || chosen !== current {
+            try checkAllowed(chosen === current ? change : .replace, of: current, to: desired)
         }
-        let requires = JSONValue(strings: entry.requires.sorted())
-        switch change {
-        case .nothing where !desired.type.isNested:
-            let before: [JSONValue] = [current.row.stored, current.metadata]
-            adopt(desired, requires, in: current)
-            if before != [current.row.stored, current.metadata] { unsaved[current.row.id] = current }
+        if change == .replace { return try create(entry, as: desired, replacing: current) }
+        guard change != .nothing || desired.type.isNested else {
+            let before: [JSONValue] = [chosen.row.stored, chosen.metadata, chosen.properties]
+            try chosen.adopt(desired)
+            if chosen !== current { makeCurrent(chosen) }
+            if chosen.before == nil { chosen.row.requires = JSONValue(strings: entry.requires.sorted()) }
+            if before != [chosen.row.stored, chosen.metadata, chosen.properties] { unsaved[chosen.row.id] = chosen }
             return .done
-        case .nothing, .update:
-            if case .update(let changed) = change { current.changed = changed }
-            adopt(desired, JSONValue(strings: entry.requires.union(current.row.requires.strings).sorted()), in: current)
-            return start(.update, current)
-        case .replace:
-            if !isNew, current.row.deletionPolicy != .retain, desired.type.conflicts(desired.properties),
-                current.row.kind == desired.type.name
-            {
-                return start(.delete, current)
-            }
-            let new = isNew ? current : try add(entry)
-            adopt(desired, requires, in: new)
-            (new.row.physicalID, new.changed) = (desired.externalID, Set(desired.properties.entries.map(\.name)))
-            if desired.externalID == nil, desired.type.hasNaturalKey, try desired.type.find(new) != nil {
+        }
+        return try update(chosen, entry, to: desired, changed: change.changedProperties)
+    }
+
+    private func update(_ resource: Resource, _ entry: Plan.Entry, to desired: Desired, changed: Set<String>) throws
+        -> Step
+    {
+        if !isRollingBack, !changed.isEmpty {
+            let new = try Resource(entry, scope.context)
+            try new.adopt(desired)
+            try desired.type.vet(new, resource, changed)
+        }
+        if let step = try makeRoom(for: resource, claims: resource.released) { return step }
+        let before = resource.before ?? resource.settings
+        try resource.adopt(desired)
+        if !resource.row.isCurrent { makeCurrent(resource) }
+        if desired.type.lastStep?.properties.isDisjoint(with: changed) == false { resource.before = before }
+        resource.changed = changed
+        resource.row.requires = JSONValue(strings: entry.requires.union(resource.row.requires.strings).sorted())
+        return start(.update, resource)
+    }
+
+    private func create(_ entry: Plan.Entry, as desired: Desired, replacing current: Resource) throws -> Step {
+        let new = try current.row.action == .initial ? current : Resource(entry, scope.context)
+        try new.adopt(desired)
+        if desired.externalID == nil {
+            if !isRollingBack { try desired.type.vet(new, nil, []) }
+            if let step = try makeRoom(for: new, claims: desired.type.claims(new)) { return step }
+            if desired.type.hasNaturalKey, try desired.type.find(new) != nil {
                 throw Fault.conflict("An equal resource exists already outside this stack.")
             }
-            (new.row.isInDoubt, new.isUnattempted) = (desired.externalID == nil, true)
-            return start(.create, new)
         }
+        if new !== current { add(new) }
+        new.row.requires = JSONValue(strings: entry.requires.sorted())
+        new.row.physicalID = desired.externalID
+        new.row.isInDoubt = desired.externalID == nil
+        new.changed = Set(desired.properties.entries.map(\.name))
+        new.isUnattempted = true
+        return start(.create, new)
+    }
+
+    /// The next step of an old resource that has something that a new or returning one needs.
+    private func makeRoom(for successor: Resource, claims: Set<Claim>) throws -> Step? {
+        let name = successor.row.name
+        if let current = scope.resources[name], current !== successor { holders.add(current) }
+        var retained: Set<String> = []
+        func isEligible(_ holder: Resource) -> Bool {
+            holder !== successor && !retained.contains(holder.row.id)
+                && all[holder.row.name]?.contains { $0 === holder } == true
+                && (!isWanted(holder) || holder.row.name == name || isRolledBack(holder))
+        }
+        while let (holder, held) = try holders.first(of: claims, where: isEligible) {
+            guard successors[holder.row.id] ?? name == name else { return .wait }
+            // A mistyped name must not disturb the old resource.
+            if successor.row.action == .initial {
+                try Property.apiBody(successor.properties, successor.type.properties, scope.session)
+            }
+            switch try holder.type.yielding(holder, held) {
+            case .delete where holder.row.deletionPolicy == .retain && !isRollingBack:
+                retained.insert(holder.row.id)
+            case .delete:
+                successors[holder.row.id] = name
+                if holder.row.action == .delete, let step = try resumed(holder) { return step }
+                return start(.delete, holder)
+            case .setAside:
+                successors[holder.row.id] = name
+                holder.released.formUnion(held)
+                holder.releasing = held
+                unsaved[holder.row.id] = holder
+                return .work(holder)
+            }
+        }
+        return nil
+    }
+
+    private func takeLastStep(of resource: Resource) throws -> Step {
+        guard resource.before != nil else { return .done }
+        if resource.isInLastStep, let step = try resumed(resource) { return step }
+        return start(.update, resource, isLastStep: true)
     }
 
     private func checkAllowed(_ change: Change, of resource: Resource, to desired: Desired) throws {
         let action = change == .replace ? "replace" : "update"
-        guard stack.action != .rollback else { return }
+        guard !isRollingBack else { return }
         if scope.context.library.environment.settings("restricted_actions", at: scope.context.path + [desired.name])
             .contains(action)
         {
@@ -190,14 +279,14 @@ final class Steps {
             return .done
         }
         guard child.status != .failed else { throw Fault.conflict(child.reason) }
-        guard child.status == .complete else { return .wait }
+        guard child.status == .complete else { return .waitForNested }
         try store.database.write { rows in
             _ = try unsuperseded(in: rows)
             guard var child = try Stack.find(child.id, in: rows), child.cleanup == .deferred else { return }
             try store.begin(.update, on: &child, cleanup: .started, in: rows)
         }
         scope.session.engine.wake(child.id)
-        return .wait
+        return .waitForNested
     }
 
     private func act(on resource: Resource) throws -> Step {
@@ -246,6 +335,7 @@ final class Steps {
             // Later steps remove what identified it, so the id is recorded first.
             return false
         }
+        if let claims = resource.releasing { return try type.release(resource, claims) }
         if resource.row.isExternal {
             return try resource.row.action == .create || resource.row.action == .check ? type.check(resource) : true
         }
@@ -259,6 +349,10 @@ final class Steps {
             }
             resource.row.isInDoubt = false
             return try type.service == nil && !type.isNested && type.converge(resource)
+        case .update where resource.isInLastStep: return try type.lastStep?.apply(resource) ?? true
+        case .update where !resource.released.isEmpty:
+            if try type.reclaim(resource) { resource.released = [] }
+            return false
         case .create, .update: return try type.converge(resource)
         case .delete:
             if resource.row.deletionPolicy == .retain, !type.isNested { return true }
@@ -271,9 +365,9 @@ final class Steps {
 
     // MARK: Records
 
-    private func add(_ entry: Plan.Entry) throws -> Resource {
-        let resource = try Resource(entry, scope.context)
-        all[entry.name, default: []].append(resource)
+    @discardableResult
+    private func add(_ resource: Resource) -> Resource {
+        all[resource.row.name, default: []].append(resource)
         makeCurrent(resource)
         return resource
     }
@@ -281,18 +375,10 @@ final class Steps {
     private func makeCurrent(_ resource: Resource) {
         for each in all[resource.row.name] ?? [] {
             each.row.isCurrent = each === resource
+            if each !== resource { holders.add(each) }
             unsaved[each.row.id] = each
         }
         scope.resources[resource.row.name] = resource
-    }
-
-    private func adopt(_ desired: Desired, _ requires: JSONValue, in resource: Resource) {
-        (resource.type, resource.row.kind, resource.row.typeName) = (desired.type, desired.type.name, desired.typeName)
-        (resource.properties, resource.metadata, resource.updatePolicy) = (
-            desired.properties, desired.metadata, desired.updatePolicy
-        )
-        (resource.row.requires, resource.row.deletionPolicy) = (requires, desired.deletionPolicy)
-        resource.row.isExternal = desired.externalID != nil
     }
 
     private func remove(_ resource: Resource) {
@@ -302,7 +388,8 @@ final class Steps {
         removed.append(resource)
     }
 
-    private func start(_ action: Action, _ resource: Resource) -> Step {
+    private func start(_ action: Action, _ resource: Resource, isLastStep: Bool = false) -> Step {
+        resource.isInLastStep = isLastStep
         (resource.row.action, resource.row.generation, resource.row.startedAt) = (action, stack.generation, now)
         set(resource, .inProgress, "state changed")
         return .work(resource)
@@ -317,17 +404,27 @@ final class Steps {
 
     /// Saves a resource that is still in progress, if the last call has changed it.
     func noteProgress(_ resource: Resource) {
-        let state: JSONValue = [JSONValue(resource.row.physicalID), resource.data, .integer(resource.changed.count)]
+        let state: JSONValue = [
+            JSONValue(resource.row.physicalID), resource.data, .integer(resource.changed.count),
+            .integer(resource.released.count),
+        ]
         if progress.updateValue(state, forKey: resource.row.id) != state { unsaved[resource.row.id] = resource }
     }
 
     func complete(_ resource: Resource) {
+        successors[resource.row.id] = nil
+        if let claims = resource.releasing {
+            holders.remove(claims, of: resource)
+            resource.releasing = nil
+            unsaved[resource.row.id] = resource
+            return events.append(resource.event("set aside until the update has succeeded"))
+        }
         let action = resource.row.action
         if action == .create || action == .update { resource.changed = [] }
-        if action == .update, !resource.awaitsCleanup { dropOldRequirements(of: resource) }
-        set(
-            resource, .complete,
-            action == .delete && resource.row.deletionPolicy == .retain ? "retained" : "state changed")
+        if resource.isInLastStep { resource.before = nil }
+        if action == .update, !resource.awaitsCleanup, resource.before == nil { dropOldRequirements(of: resource) }
+        let isRetained = action == .delete && resource.row.deletionPolicy == .retain
+        set(resource, .complete, resource.remark.take() ?? (isRetained ? "retained" : "state changed"))
         if action == .delete { remove(resource) }
     }
 

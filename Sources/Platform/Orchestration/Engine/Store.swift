@@ -160,6 +160,21 @@ final class Store: Sendable {
                 "UPDATE definition SET last_good = sealed WHERE stack_id = ? AND coalesce(last_good, '') <> sealed",
                 [.text(each.id)])
         }
+        try acceptResources(of: stack, in: rows)
+    }
+
+    /// The same for their present resources.
+    func acceptResources(of stack: Stack, in rows: SQLConnection) throws {
+        for each in try [stack] + stack.descendants(in: rows) {
+            let own = "SELECT id FROM resource WHERE stack_id = ?"
+            try rows.run("DELETE FROM accepted_resource WHERE resource_id IN (\(own))", [.text(each.id)])
+            try rows.run("INSERT INTO accepted_resource \(own) AND is_current = 1", [.text(each.id)])
+        }
+    }
+
+    func acceptedResources(of stackID: String, in rows: SQLConnection) throws -> Set<String> {
+        let query = "SELECT id FROM resource JOIN accepted_resource ON resource_id = id WHERE stack_id = ?"
+        return Set(try rows.rows(query, [.text(stackID)]).compactMap { $0.text("id") })
     }
 
     /// Asks the nested stacks that are being created or updated to stop. Each of them asks its own.

@@ -7,7 +7,9 @@ extension ResourceType {
             "EventAlarm", "event", "An alarm that a notification triggers.",
             [
                 .string("event_type").or("*"),
-                .list("query", of: [.string("field"), .string("op"), .string("type"), .string("value")]),
+                .list(
+                    "query",
+                    of: [.string("field"), .string("op"), .string("type").implying("string"), .string("value")]),
             ]),
         alarm(
             "GnocchiResourcesAlarm", "gnocchi_resources_threshold", "An alarm on a metric of one resource.",
@@ -31,7 +33,8 @@ extension ResourceType {
 
     private static let alarmCommon: [Property] = [
         .string("description"), .boolean("enabled").or(true), .boolean("repeat_actions").or(true),
-        .string("severity").oneOf("low", "moderate", "critical"), .list("alarm_actions"), .list("ok_actions"),
+        .string("severity").oneOf("low", "moderate", "critical").implying("low"), .list("alarm_actions"),
+        .list("ok_actions"),
         .list("insufficient_data_actions"),
     ]
 

@@ -43,7 +43,9 @@ extension ResourceType {
         let minimum = Property.integer("min").within(1...512).or(1)
         let properties: [Property] = [
             .integer("length").within(1...512).or(32), className("sequence"), .string("salt"),
-            .list("character_classes", of: [className("class").or("lettersdigits"), minimum]),
+            .list("character_classes", of: [className("class").or("lettersdigits"), minimum]).implying([
+                ["class": "lettersdigits", "min": 1]
+            ]),
             .list("character_sequences", of: [.string("sequence").required, minimum]),
         ]
         @Sendable func sources(_ properties: JSONValue) -> [(characters: [Character], minimum: Int)] {

@@ -9,7 +9,7 @@ extension ResourceType {
         config(
             "OS::Heat::SoftwareConfig", "A script or other text for a server.",
             [
-                .string("config"), .string("group"), .map("options"),
+                .string("config"), group, .map("options"),
                 .list("inputs", of: variable + [Property("default", .any)]),
                 .list("outputs", of: variable + [.boolean("error_output").or(false)]),
             ]
@@ -22,17 +22,19 @@ extension ResourceType {
         config(
             "OS::Heat::MultipartMime", "Several configs as one MIME message for cloud-init.",
             [
-                .string("group"),
+                group,
                 .list(
                     "parts",
                     of: [
-                        .string("config").required, .string("filename"), .string("type").oneOf("text", "multipart"),
+                        .string("config").required, .string("filename"),
+                        .string("type").oneOf("text", "multipart").implying("text"),
                         .string("subtype"),
                     ]),
             ]
         ) { try multipart($0["parts"]?.elements ?? [], of: $0) },
     ]
 
+    private static let group = Property.string("group").implying("Heat::Ungrouped")
     private static let variable: [Property] = [
         .string("name").required, .string("description"),
         .string("type").oneOf("String", "Number", "CommaDelimitedList", "Json", "Boolean").or("String"),

@@ -11,7 +11,12 @@ extension ResourceType {
             .map("X-Container-Meta").updatable, .boolean("PurgeOnDelete").or(false).updatable,
         ], attributes: "ObjectCount BytesUsed HeadContainer"
     ).with { type in
-        (type.service, type.hasNaturalKey, type.conflicts) = ("object-store", true, { $0["name"] != .none })
+        (type.service, type.hasNaturalKey) = ("object-store", true)
+        type.claims = { [$0.key(values: [.string($0.row.physicalID ?? $0.name)])] }
+        type.yielding = { container, _ in
+            guard container.isEstablished, try container.callStore("HEAD") != nil else { return .delete }
+            throw container.cannotMakeRoom("Both have the same name, and a container cannot be renamed.")
+        }
         type.validate = {
             if $0["name"]?.plainText.utf8.contains(UInt8(ascii: "/")) == true {
                 throw Fault.invalid("A name has no \"/\".")

@@ -26,13 +26,22 @@ extension ResourceType {
         let properties: [Property] = [
             .string("name").updatable, .string("flavor").naming(.flavors).sent(as: "flavorRef").required.updatable,
             .integer("size").within(1...16384).required.unsent.updatable,
-            .string("datastore_type").unsent, .string("datastore_version").unsent,
+            .string("datastore_type").chosen(at: "datastore", "type").unsent,
+            .string("datastore_version").chosen(at: "datastore", "version").unsent,
             .list("databases", of: database).updatable, .list("users", of: user).secret.unsent.updatable,
             .list("networks", of: network).sent(as: "nics"), .string("availability_zone"),
-            .string("restore_point").unsent, .string("replica_of"), .integer("replica_count").within(1...1).unsent,
+            .string("restore_point").unsent, .string("replica_of"),
+            .integer("replica_count").within(1...1).implying(1).unsent,
         ]
         return api.type("OS::Trove::Instance", "A database instance.", properties, attributes: "hostname href").with {
             $0.follows = ["OS::Neutron::Subnet", "OS::Neutron::RouterInterface"]
+            $0.lastStep = LastStep(properties: ["databases", "users"], apply: dropContents)
+            $0.vet = { new, old, changed in
+                guard changed.contains("size"), let size = new.integer("size"),
+                    let present = try old?.show()["volume"]?["size"]?.integer, size < present
+                else { return }
+                throw Fault.unsupported("Shrinking a database instance from \(present) to \(size) GiB")
+            }
             $0.attribute = { instance, name, _ in
                 switch name {
                 case "hostname": .some(try instance.show()["ip"]?.elements.first ?? .null)
@@ -60,7 +69,12 @@ extension ResourceType {
         let shown = try instance.session.show(instance.id, in: .databaseInstances) ?? .null
         var resize: JSONValue?
         if property == "size", let size = instance["size"], size != shown["volume"]?["size"] {
-            resize = ["volume": ["size": size]]
+            let present = shown["volume"]?["size"]?.integer ?? 0
+            if size.integer ?? 0 < present, try instance.context.isRollingBack() {
+                instance.remark = "The instance keeps its size of \(present) GiB: it cannot shrink."
+            } else {
+                resize = ["volume": ["size": size]]
+            }
         } else if property == "flavor", let id = try instance.reference(property, in: .flavors),
             shown["flavor"]?["id"]?.string != id
         {
@@ -88,14 +102,22 @@ extension ResourceType {
         instance.data[given: property] = JSONValue(strings: names)
     }
 
+    /// Deletes the databases and users that the template no longer names.
+    private static func dropContents(_ instance: Resource) throws -> Bool {
+        for property in ["users", "databases"] {
+            let wanted = (instance[property]?.elements ?? []).map(pathName)
+            let created = instance.data.list(property)
+            for name in created where !wanted.contains(name) {
+                try instance.session.sendUnlessGone("DELETE", .databaseInstances, [instance.id, property, name])
+            }
+            recordCreated(created.filter(wanted.contains), as: property, of: instance)
+        }
+        return true
+    }
+
     private static func changeContents(_ property: String, of instance: Resource) throws {
         let (session, path, wanted) = (instance.session, [instance.id, property], instance[property]?.elements ?? [])
         var created: [String] = instance.data[property]?.strings ?? []
-        for name in created where !wanted.map(pathName).contains(name) {
-            try session.sendUnlessGone("DELETE", .databaseInstances, path + [name])
-        }
-        created.removeAll { !wanted.map(pathName).contains($0) }
-        recordCreated(created, as: property, of: instance)
         guard !wanted.isEmpty else { return }
         let present = try session.send("GET", .databaseInstances, path)[property]?.elements ?? []
         for item in wanted {

@@ -37,7 +37,8 @@ enum Deployment {
     static let properties: [Property] = [
         .string("config").required.updatable, .map("input_values").or([:]).updatable, .string("name").updatable,
         .list("actions").or(["CREATE", "UPDATE"]).updatable,
-        .string("signal_transport").oneOf("CFN_SIGNAL", "HEAT_SIGNAL", "TEMP_URL_SIGNAL", "NO_SIGNAL"),
+        .string("signal_transport").oneOf("CFN_SIGNAL", "HEAT_SIGNAL", "TEMP_URL_SIGNAL", "NO_SIGNAL").implying(
+            "CFN_SIGNAL"),
     ]
 
     static let type = ResourceType(

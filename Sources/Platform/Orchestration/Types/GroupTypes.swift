@@ -86,7 +86,9 @@ extension ResourceType {
             .integer("min_size").within(0...Limits.resources).required.updatable,
             .integer("max_size").within(0...Limits.resources).required.updatable,
             .integer("desired_capacity").within(0...Limits.resources).updatable,
-            .integer("cooldown").within(0...Int(Int32.max)).updatable, .map("rolling_updates", batches).updatable,
+            .integer("cooldown").within(0...Int(Int32.max)).updatable,
+            .map("rolling_updates", batches).implying(["max_batch_size": 1, "pause_time": 0, "min_in_service": 0])
+                .updatable,
         ], attributes: "outputs outputs_list current_size refs refs_map"
     ).owningStack { group, old in
         let size = group.changed.contains("desired_capacity") || old == nil ? group.integer("desired_capacity") : nil
@@ -175,6 +177,10 @@ extension ResourceType {
                 child.generation == seen.generation, child.status != .inProgress, root.status != .inProgress,
                 ![.suspend, .delete].contains(root.action), child.action != .delete
             else { return "No scaling: the stack is suspended, or another operation is in progress" }
+            // What a failed update has replaced or removed stays until an update succeeds.
+            guard child.cleanup != .deferred || count >= size else {
+                return "No scaling: the group does not shrink until the failed update of its stack is repeated"
+            }
             for resource in [policy, group] {
                 let last = try store.signals(of: resource.row.id, in: rows).last?.time ?? 0
                 guard Double(now - last) >= (resource["cooldown"]?.double ?? 0) * Double(microsecondsPerSecond) else {
@@ -184,7 +190,8 @@ extension ResourceType {
             for resource in [policy, group] {
                 try store.record(signal: "scaled", .null, for: resource.row.id, in: rows)
             }
-            try store.begin(.update, on: &child, with: scope, plan: plan, in: rows)
+            let cleanup: Stack.Cleanup? = child.cleanup == .deferred ? .deferred : nil
+            try store.begin(.update, on: &child, with: scope, plan: plan, cleanup: cleanup, in: rows)
             return "Scaling from \(size) to \(count)"
         }
         group.session.engine.wake(seen.id)

@@ -8,7 +8,7 @@ extension ResourceType {
 
     private static let named: [Property] = [.string("name").updatable, .string("description").updatable]
     private static let enabled = Property.boolean("enabled").or(true).updatable
-    private static let inDomain = Property.reference("domain", .domains).or("default")
+    private static let inDomain = Property.reference("domain", .domains).or("default").immutable
     private static let grants = Property.list(
         "roles",
         of: [.reference("role", .roles).required, .reference("project", .projects), .reference("domain", .domains)]
@@ -26,7 +26,7 @@ extension ResourceType {
 
     private static let project = RESTResource(collection: .projects).type(
         "OS::Keystone::Project", "A project.",
-        named + [enabled, inDomain, .reference("parent", .projects), .list("tags").updatable],
+        named + [enabled, inDomain, .reference("parent", .projects).chosen(at: "parent_id"), .list("tags").updatable],
         attributes: "name parent_id domain_id enabled is_domain")
 
     private static let role = RESTResource(collection: .roles).type("OS::Keystone::Role", "A role.", named)
@@ -46,7 +46,12 @@ extension ResourceType {
         let name = "OS::Keystone::\(actor == "user" ? "User" : "Group")RoleAssignment"
         return ResourceType(name, "Roles of an existing \(actor).", [.reference(actor, collection).required, grants])
             .with { type in
-                (type.service, type.conflicts) = ("identity", { _ in true })
+                type.service = "identity"
+                type.claims = { resource in
+                    let holder = try resource.resolved(actor) ?? .null
+                    return Set(
+                        try (resource.resolved("roles")?.elements ?? []).map { resource.key(values: [holder, $0]) })
+                }
                 type.converge = { try grant($0, to: [collection.plural, $0.reference(actor, in: collection) ?? ""]) }
                 type.delete = { try keepOnly([], of: $0) }
             }

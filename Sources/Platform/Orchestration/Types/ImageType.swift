@@ -3,7 +3,8 @@ import PlatformKit
 
 extension ResourceType {
     private static let imageFields: [Property] = [
-        .string("name").updatable, .integer("min_disk").updatable, .integer("min_ram").updatable,
+        .string("name").updatable, .integer("min_disk").implying(0).updatable,
+        .integer("min_ram").implying(0).updatable,
         .boolean("protected").or(false).updatable, .list("tags").or([]).updatable, .string("architecture").updatable,
         .string("os_distro").updatable, .string("os_version").updatable,
         .string("kernel_id").naming(.images).updatable, .string("ramdisk_id").naming(.images).updatable,

@@ -6,8 +6,9 @@ extension ResourceType {
         balancing(.loadBalancers).type(
             "OS::Octavia::LoadBalancer", "A load balancer.",
             balancerCommon + [
-                .string("description").updatable, .reference("vip_subnet", .subnets).required, .string("vip_address"),
-                .string("provider"),
+                .string("description").updatable, .reference("vip_subnet", .subnets).required,
+                .string("vip_address").chosen(),
+                .string("provider").chosen(),
             ],
             attributes: "vip_address vip_port_id vip_subnet_id pools"
         ).with { $0.follows = ["OS::Neutron::RouterInterface"] },
@@ -17,7 +18,7 @@ extension ResourceType {
                 .string("description").updatable, .reference("loadbalancer", .loadBalancers).required,
                 .string("protocol").required,
                 .integer("protocol_port").within(1...65535).required, .reference("default_pool", .pools).updatable,
-                .integer("connection_limit").updatable, .list("allowed_cidrs").updatable,
+                .integer("connection_limit").implying(-1).updatable, .list("allowed_cidrs").updatable,
             ], attributes: "loadbalancers default_pool_id"),
         balancing(.pools).type(
             "OS::Octavia::Pool", "The members among which a load balancer chooses.",
@@ -32,12 +33,11 @@ extension ResourceType {
             balancerCommon + [
                 .reference("pool", .pools).required.unsent, .string("address").required,
                 .integer("protocol_port").within(1...65535).required,
-                .reference("subnet", .subnets), .integer("weight").within(0...256).updatable,
+                .reference("subnet", .subnets), .integer("weight").within(0...256).implying(1).updatable,
                 .string("monitor_address").updatable,
                 .integer("monitor_port").updatable,
             ], attributes: "address pool_id"
-        ).with { type in
-            type.conflicts = { _ in true }
+        ).unique(by: "pool", "address", "protocol_port").with { type in
             type.attribute = { member, name, _ in name == "pool_id" ? member.data["parent"] : .none }
         },
         balancing(.healthMonitors).type(
@@ -48,7 +48,7 @@ extension ResourceType {
                 .string("http_method").updatable,
                 .string("url_path").updatable, .string("expected_codes").updatable,
             ]
-        ).with { $0.conflicts = { _ in true } },
+        ).unique(by: "pool"),
     ]
 
     private static let balancerCommon: [Property] = [

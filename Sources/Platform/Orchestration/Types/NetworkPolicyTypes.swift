@@ -23,18 +23,19 @@ extension ResourceType {
             "OS::Neutron::RBACPolicy", "Shares a network or another object with a project.",
             [
                 .string("object_type").required, .string("object_id").required, .string("action").required,
-                .string("target_tenant").required.updatable, .string("tenant_id"),
+                .string("target_tenant").required.updatable, .string("tenant_id").chosen(),
             ]),
     ]
 
     private static let shareable: [Property] = [
-        .string("name").updatable, .boolean("shared").or(false).updatable, .string("tenant_id"),
+        .string("name").updatable, .boolean("shared").or(false).updatable, .string("tenant_id").chosen(),
     ]
 
     private static func qosRule(
         _ name: String, _ kind: String, _ description: String, key: [String], _ properties: [Property]
     ) -> ResourceType {
         RESTResource(collection: .qosRules(kind), identity: .key(key), parent: ("policy", .qosPolicies)).type(
-            "OS::Neutron::QoS\(name)Rule", description, [.string("policy").required.unsent] + properties)
+            "OS::Neutron::QoS\(name)Rule", description,
+            [.string("policy").naming(.qosPolicies).required.unsent] + properties)
     }
 }

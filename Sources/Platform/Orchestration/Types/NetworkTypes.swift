@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import SQL
 
 extension ResourceType {
     static let networks = [
@@ -10,7 +11,7 @@ extension ResourceType {
     static let networkCommon: [Property] = [
         .string("name").updatable, .string("description").updatable, .list("tags").updatable,
         .map("value_specs").updatable,
-        .string("tenant_id"),
+        .string("tenant_id").chosen(),
     ]
     static let adminState = Property.boolean("admin_state_up").or(true).updatable
     private static let networkProperties: [Property] =
@@ -29,9 +30,9 @@ extension ResourceType {
         "OS::Neutron::ProviderNet", "A network on a given physical segment.",
         networkProperties + [
             .string("network_type").required.sent(as: "provider:network_type"),
-            .string("physical_network").sent(as: "provider:physical_network"),
-            .integer("segmentation_id").sent(as: "provider:segmentation_id"),
-            .boolean("router_external").sent(as: "router:external").updatable,
+            .string("physical_network").sent(as: "provider:physical_network").chosen(at: "provider:physical_network"),
+            .integer("segmentation_id").sent(as: "provider:segmentation_id").chosen(at: "provider:segmentation_id"),
+            .boolean("router_external").implying(false).sent(as: "router:external").updatable,
         ], attributes: networkAttributes)
 
     private static let subnet = RESTResource(
@@ -43,7 +44,8 @@ extension ResourceType {
     ).type(
         "OS::Neutron::Subnet", "An address range of a network.",
         networkCommon + [
-            .reference("network", .networks).required, .string("cidr"), .integer("ip_version").oneOf("4", "6").or(4),
+            .reference("network", .networks).required, .string("cidr").chosen(),
+            .integer("ip_version").oneOf("4", "6").or(4),
             .reference("subnetpool", .subnetPools), .integer("prefixlen"), .string("gateway_ip").updatable,
             .boolean("enable_dhcp").or(true).updatable, .list("dns_nameservers").updatable, .string("ipv6_ra_mode"),
             .string("ipv6_address_mode"),
@@ -59,57 +61,49 @@ extension ResourceType {
         networkCommon + [
             .list("prefixes").required.updatable, .integer("default_prefixlen").updatable,
             .integer("min_prefixlen").updatable,
-            .integer("max_prefixlen").updatable, .integer("default_quota").updatable, .boolean("is_default").updatable,
-            .boolean("shared"), .reference("address_scope", .addressScopes).updatable,
+            .integer("max_prefixlen").updatable, .integer("default_quota").updatable,
+            .boolean("is_default").implying(false).updatable,
+            .boolean("shared").implying(false), .reference("address_scope", .addressScopes).updatable,
         ])
 
-    private static let fixedIP: [Property] = [.reference("subnet", .subnets), .string("ip_address")]
-
-    /// What a server's `port_extra_properties` may set too.
-    static let portOptions: [Property] = [
-        .string("mac_address").updatable, .boolean("port_security_enabled").updatable,
-        .boolean("admin_state_up").updatable,
-        .list("allowed_address_pairs", of: [.string("ip_address").required, .string("mac_address")]).updatable,
-        .string("binding:vnic_type").updatable, .reference("qos_policy", .qosPolicies).updatable,
-    ]
-
-    private static let port = RESTResource(collection: .ports).type(
-        "OS::Neutron::Port", "A port on a network.",
-        networkCommon + portOptions + [
-            .reference("network", .networks).required, .list("fixed_ips", of: fixedIP).updatable,
-            .string("dns_name").updatable,
-            .list("security_groups").naming(.securityGroups).updatable, .string("device_id").updatable,
-            .string("device_owner").updatable,
-            .string("replacement_policy").oneOf("AUTO").unsent.updatable,
-        ],
-        attributes:
-            "admin_state_up device_id device_owner fixed_ips mac_address name network_id security_groups status tenant_id "
-            + "allowed_address_pairs subnets network port_security_enabled qos_policy_id dns_assignment"
+    /// Another gateway gives up the external address for good, so that change is the last step of an update.
+    private static let router = RESTResource(
+        collection: .routers, special: [gatewayInfo.name], extra: { try setGateway(of: $0, mayDropAddress: false) }
+    ).type(
+        "OS::Neutron::Router", "A router.", networkCommon + [adminState, gatewayInfo],
+        attributes: "status external_gateway_info name admin_state_up tenant_id"
     ).with { type in
         type.follows = [subnet.name]
-        type.attribute = { port, name, path in
-            if name == "network" {
-                return try port.session.show(port.show()["network_id"]?.plainText ?? "", in: .networks)?.following(path)
-            }
-            guard name == "subnets" else { return .none }
-            let ids = try port.show()["fixed_ips"]?.elements.compactMap { $0["subnet_id"]?.string } ?? []
-            return JSONValue.array(try ids.compactMap { try port.session.show($0, in: .subnets) }).following(path)
-        }
+        type.lastStep = LastStep(properties: [gatewayInfo.name]) { try setGateway(of: $0, mayDropAddress: true) }
     }
 
-    private static let router = RESTResource(collection: .routers).type(
-        "OS::Neutron::Router", "A router.",
-        networkCommon + [
-            adminState,
-            .map(
-                "external_gateway_info",
-                [
-                    .reference("network", .networks).required, .boolean("enable_snat"),
-                    .list("external_fixed_ips", of: fixedIP),
-                ]
-            ).updatable,
-        ], attributes: "status external_gateway_info name admin_state_up tenant_id"
-    ).with { $0.follows = [subnet.name] }
+    private static let gatewayInfo = Property.map(
+        "external_gateway_info",
+        [.reference("network", .networks).required, .boolean("enable_snat"), .list("external_fixed_ips", of: fixedIP)]
+    ).updatable
+
+    private static func setGateway(of router: Resource, mayDropAddress: Bool) throws -> Bool {
+        guard router.before != nil, mayDropAddress || router.changed.contains(gatewayInfo.name) else { return true }
+        let present = try router.show()[given: gatewayInfo.name]
+        let given = JSONValue(pairs: [(gatewayInfo.name, try router.resolved(gatewayInfo.name) ?? .null)])
+        var wanted = try Property.apiBody(given, [gatewayInfo], router.session)[gatewayInfo.name] ?? [:]
+        if let present {
+            let addresses = present["external_fixed_ips"]?.elements ?? []
+            let requests = wanted["external_fixed_ips"]?.elements ?? []
+            let areMet = requests.allSatisfy { request in
+                addresses.contains { address in request.entries.allSatisfy { address[$0.name] == $0.value } }
+            }
+            if wanted["network_id"] == present["network_id"], areMet, [0, addresses.count].contains(requests.count) {
+                guard wanted["enable_snat"] ?? true != present["enable_snat"] else { return true }
+                wanted[given: "external_fixed_ips"] = .array(addresses)
+            } else if !mayDropAddress {
+                return true
+            }
+        }
+        let body: JSONValue = ["router": ["external_gateway_info": wanted]]
+        if present != .none || wanted != [:] { try router.session.send("PUT", .routers, [router.id], body: body) }
+        return true
+    }
 
     private static let routerInterface = ResourceType(
         "OS::Neutron::RouterInterface", "Connects a subnet or a port to a router.",
@@ -138,7 +132,13 @@ extension ResourceType {
                     || $0["fixed_ips"]?.elements.contains { $0["subnet_id"]?.string == value } == true
             } ? id : nil
         }
-        (type.service, type.hasNaturalKey, type.conflicts, type.find) = ("networking", true, { _ in true }, find)
+        (type.service, type.hasNaturalKey, type.find) = ("networking", true, find)
+        // On a subnet it has the gateway's address, which a rollback gets again. A given port is deleted with it.
+        type.claims = { try $0["port"] == .none ? [$0.succession, $0.key("subnet")] : [$0.key("port")] }
+        type.yielding = { resource, _ in
+            guard resource["port"] != .none, resource.isEstablished, try find(resource) != nil else { return .delete }
+            throw resource.cannotMakeRoom("Both have the same port, which is deleted when it leaves its router.")
+        }
         type.validate = { try $0.requireOne(of: "subnet", "port") }
         type.create = { resource in
             let (id, router, field, value) = try identify(resource)
@@ -160,7 +160,7 @@ extension ResourceType {
 
     private static let routerGateway = ResourceType(
         "OS::Neutron::RouterGateway", "Connects a router to an external network.",
-        [.reference("router", .routers).required, .reference("network", .networks).required]
+        [.reference("router", .routers).required, .reference("network", .networks).required.updatable]
     ).with { type in
         // The id is ROUTER:NETWORK.
         @Sendable func ends(_ resource: Resource) throws -> (router: String, network: String) {
@@ -182,7 +182,20 @@ extension ResourceType {
             try resource.session.send(
                 "PUT", .routers, [ends(resource).router], body: ["router": ["external_gateway_info": info]])
         }
-        (type.service, type.hasNaturalKey, type.conflicts, type.find) = ("networking", true, { _ in true }, find)
+        (type.service, type.hasNaturalKey, type.find) = ("networking", true, find)
+        type.claims = { [try $0.key("router")] }
+        type.yielding = { resource, _ in
+            guard resource.isEstablished, try find(resource) != nil, try !resource.context.isRollingBack() else {
+                return .delete
+            }
+            throw resource.cannotMakeRoom("The router would lose its external address.")
+        }
+        type.lastStep = LastStep(properties: ["network"]) { resource in
+            let network = try resource.resolvedID("network")
+            if try gateway(resource) != network { try set(["network_id": .string(network)], resource) }
+            resource.row.physicalID = "\(try ends(resource).router):\(network)"
+            return true
+        }
         type.follows = [subnet.name]
         type.create = { resource in
             guard try gateway(resource) == nil else { throw Fault.conflict("The router has a gateway already.") }
@@ -191,6 +204,10 @@ extension ResourceType {
             return "\(router):\(network)"
         }
         type.delete = { resource in
+            // The template may have moved the gateway to the router's own properties.
+            let routers = try resource.context.store.resources(
+                resource.context, where: "is_current = 1 AND physical_id = ?", [.text(ends(resource).router)])
+            guard !routers.contains(where: { $0[gatewayInfo.name] != .none }) else { return true }
             if try find(resource) != nil { try set([:], resource) }
             return true
         }
@@ -206,7 +223,7 @@ extension ResourceType {
     ).type(
         "OS::Neutron::FloatingIPPortForward", "Forwards one port of a floating IP address.",
         [
-            .string("floating_ip").required.unsent, .integer("external_port").required.updatable,
+            .string("floating_ip").naming(.floatingIPs).required.unsent, .integer("external_port").required.updatable,
             .string("protocol").required.updatable, .reference("internal_port", .ports).required.updatable,
             .string("internal_ip_address").required.updatable,
             .integer("internal_port_number").sent(as: "internal_port").required.updatable,
@@ -225,18 +242,20 @@ extension ResourceType {
         networkCommon.dropFirst() + [
             .reference("floating_network", .networks).required,
             .string("floating_subnet").naming(.subnets).sent(as: "subnet_id"),
-            .string("floating_ip_address"), .reference("port_id", .ports).updatable,
+            .string("floating_ip_address").chosen(), .reference("port_id", .ports).updatable,
             .string("fixed_ip_address").updatable,
         ], attributes: "router_id tenant_id floating_network_id fixed_ip_address floating_ip_address port_id"
-    ).with { $0.follows = [subnet.name, routerInterface.name, routerGateway.name] }
+    ).with { $0.follows = [subnet.name, router.name, routerInterface.name, routerGateway.name] }
 
     private static let floatingIPAssociation = ResourceType(
         "OS::Neutron::FloatingIPAssociation", "Points a floating IP address at a port.",
-        [.string("floatingip_id").required.unsent, .reference("port_id", .ports).required, .string("fixed_ip_address")]
+        [
+            .string("floatingip_id").naming(.floatingIPs).required.unsent, .reference("port_id", .ports).required,
+            .string("fixed_ip_address"),
+        ]
     ).with { type in
-        (type.service, type.follows, type.conflicts) = (
-            "networking", [routerInterface.name, routerGateway.name], { _ in true }
-        )
+        (type.service, type.follows) = ("networking", [routerInterface.name, routerGateway.name])
+        type.claims = { [$0.succession, Claim(.floatingIP, try $0.resolvedID("floatingip_id"))] }
         type.create = { "\($0.string("floatingip_id") ?? ""):\(try $0.reference("port_id", in: .ports) ?? "")" }
         type.converge = { resource in
             let body = try Property.apiBody(resource.properties, resource.type.properties, resource.session)

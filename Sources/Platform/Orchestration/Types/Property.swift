@@ -7,8 +7,14 @@ struct Property: Sendable {
     let kind: ValueKind
     private(set) var isRequired = false
     private(set) var isUpdatable = false
+    /// Whether a change is refused, instead of replacing the resource.
+    private(set) var isImmutable = false
     private(set) var isSecret = false
     private(set) var defaultValue: JSONValue?
+    /// A default that is not filled in, because the service or the type applies it.
+    private(set) var implied: JSONValue?
+    /// Where the service shows the value that it chooses if the property is left out.
+    private(set) var chosenAt: [String]?
     private(set) var allowed: [String] = []
     private(set) var range: ClosedRange<Int>?
     /// An older name that templates still use.
@@ -48,9 +54,13 @@ struct Property: Sendable {
 
     var required: Property { changing { $0.isRequired = true } }
     var updatable: Property { changing { $0.isUpdatable = true } }
+    var immutable: Property { changing { $0.isImmutable = true } }
     var secret: Property { changing { $0.isSecret = true } }
     var unsent: Property { changing { $0.field = nil } }
     func or(_ value: JSONValue) -> Property { changing { $0.defaultValue = value } }
+    func implying(_ value: JSONValue) -> Property { changing { $0.implied = value } }
+    /// Without a path, the service shows it under the property's name.
+    func chosen(at path: String...) -> Property { changing { $0.chosenAt = path.isEmpty ? [name] : path } }
     func oneOf(_ values: String...) -> Property { changing { $0.allowed = values } }
     func within(_ range: ClosedRange<Int>) -> Property { changing { $0.range = range } }
     func formerly(_ alias: String) -> Property { changing { $0.alias = alias } }
@@ -122,8 +132,50 @@ struct Property: Sendable {
             })
     }
 
+    var hasReferences: Bool { collection != nil || keys?.contains(where: \.hasReferences) == true }
+
+    /// A value with ids in place of names. A name that is not found stays.
+    func resolving(_ value: JSONValue, _ session: Session) throws -> JSONValue {
+        guard hasReferences else { return value }
+        if let items = value.array { return .array(try items.map { try resolving($0, session) }) }
+        if let keys, let members = value.members {
+            return .object(
+                try members.map { member in
+                    let key = keys.first { $0.name == member.name }
+                    return JSONMember(member.name, try key?.resolving(member.value, session) ?? member.value)
+                })
+        }
+        guard let collection, let name = value.string, value != .unknown, !name.isEmpty, !UUIDText.isOne(name)
+        else { return value }
+        do { return .string(try session.id(of: name, in: collection)) } catch let fault as Fault
+            where fault.status < 500
+        {
+            return value
+        }
+    }
+
+    /// Whether two resolved values mean the same.
+    func isSame(_ first: JSONValue?, _ second: JSONValue?) -> Bool {
+        // In place, an empty value may clear what leaving the property out keeps.
+        canonical(first, dropsEmpty: !isUpdatable) == canonical(second, dropsEmpty: !isUpdatable)
+    }
+
+    private func canonical(_ given: JSONValue?, dropsEmpty: Bool) -> JSONValue {
+        guard let value = given ?? implied ?? defaultValue else { return .null }
+        let empty: [JSONValue] = ["", [], [:], false]
+        if dropsEmpty, kind != .any, empty.contains(value) { return .null }
+        if kind == .number, let number = value.double { return .number(number) }
+        guard let keys, value.isCollection else { return value.sortedByKey }
+        func form(_ item: JSONValue) -> JSONValue {
+            guard item.members != nil else { return item }
+            return .array(keys.map { $0.canonical(item[given: $0.name], dropsEmpty: dropsEmpty) })
+        }
+        return value.array.map { .array($0.map(form)) } ?? form(value)
+    }
+
     /// What an update sends when a template no longer sets the property.
     var resetValue: JSONValue? {
+        if let implied { return implied }
         if collection != nil, kind == .string { return .some(.null) }
         let empty: [ValueKind: JSONValue] = [.list: [], .map: [:]]
         return name == "description" ? "" : empty[kind]
@@ -132,9 +184,9 @@ struct Property: Sendable {
     var schema: JSONValue {
         var schema: JSONValue = [
             "type": .string(kind.rawValue), "required": .bool(isRequired), "update_allowed": .bool(isUpdatable),
-            "immutable": false,
+            "immutable": .bool(isImmutable),
         ]
-        schema[given: "default"] = defaultValue
+        schema[given: "default"] = defaultValue ?? implied
         if !allowed.isEmpty { schema[given: "constraints"] = [["allowed_values": JSONValue(strings: allowed)]] }
         if let range {
             schema[given: "constraints"] = [

@@ -21,7 +21,10 @@ extension ResourceType {
         return ResourceType(
             "OS::\(service)::Quota", "The quotas of a project.", [.reference("project", .projects).required] + limits
         ).with { type in
-            (type.service, type.conflicts) = (collection.service, { _ in true })
+            type.service = collection.service
+            // The new resource overwrites the quotas, and the old one sets them again if it returns.
+            type.claims = { [try $0.key("project")] }
+            type.yielding = { _, _ in .setAside }
             type.create = { try $0.reference("project", in: .projects) ?? "" }
             type.converge = { quota in
                 let body = JSONValue(pairs: [

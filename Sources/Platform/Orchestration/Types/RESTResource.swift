@@ -31,7 +31,10 @@ struct RESTResource: Sendable {
             (type.create, type.find, type.converge) = ({ try create($0) }, { try find($0) }, { try converge($0) })
             (type.delete, type.show) = ({ try delete($0) }, { try show($0) })
             type.check = { try isSettled($0) || true }
-            if case .key = identity { (type.hasNaturalKey, type.conflicts) = (true, { _ in true }) }
+            guard case .key(let fields) = identity else { return }
+            let names = properties.filter { $0.name == parent?.property || $0.field.map(fields.contains) == true }
+            type.hasNaturalKey = true
+            type.claims = { [try $0.key(names.map(\.name))] }
         }
     }
 
@@ -90,11 +93,18 @@ struct RESTResource: Sendable {
                 if wanted != resource.row.physicalName { update[given: field] = .string(wanted) }
             }
         } else if !schema.isEmpty {
+            let isRollingBack = try resource.context.isRollingBack()
+            guard try isRollingBack || hasRecordedFields(schema, of: resource) else { return false }
             let reset = schema.filter { resource[$0.name] == .none }.compactMap { property in
                 let value = property.name == "name" ? .string(resource.name) : property.resetValue
                 return property.field.flatMap { field in value.map { JSONMember(field, $0) } }
             }
             update = try JSONValue.object(reset).with(body(resource, schema).entries)
+            // The old template does not say what the service had chosen.
+            for property in schema where isRollingBack && resource[property.name] == .none {
+                guard let field = property.field, let value = resource.data["undo"]?[field] else { continue }
+                update[given: field] = .some(value)
+            }
         }
         if collection.service == "networking", schema.contains(where: { $0.name == "tags" }) {
             try resource.session.send("PUT", collection, [resource.id, "tags"], body: ["tags": resource["tags"] ?? []])
@@ -106,6 +116,16 @@ struct RESTResource: Sendable {
         resource.changed.formIntersection(special)
         resource.data[given: "is_named"] = true
         return try (update == [:] || status == nil) && extra(resource)
+    }
+
+    /// Notes the present values of the fields that an update is about to change. False until that is stored.
+    private func hasRecordedFields(_ schema: [Property], of resource: Resource) throws -> Bool {
+        guard resource.data["undo_generation"] != .integer(resource.row.generation) else { return true }
+        let fields = Set(schema.compactMap(\.field))
+        let present = try show(resource)?.entries.filter { fields.contains($0.name) } ?? []
+        resource.data[given: "undo"] = (resource.data["undo"] ?? [:]).with(present)
+        resource.data[given: "undo_generation"] = .integer(resource.row.generation)
+        return false
     }
 
     func delete(_ resource: Resource) throws -> Bool {

@@ -8,6 +8,15 @@ import PlatformKit
 struct ResourceType: Sendable {
     typealias Progress = @Sendable (Resource) throws -> Bool
 
+    /// The part of an update in place that cannot be undone. It runs when the whole update or rollback has succeeded.
+    struct LastStep: Sendable {
+        /// Those whose change calls for it.
+        let properties: Set<String>
+        /// Whether it comes before the old resources are deleted, rather than in the order of a deletion.
+        var isFirst = false
+        let apply: Progress
+    }
+
     static let all: [String: ResourceType] = {
         let families = [
             [databaseInstance],
@@ -37,8 +46,24 @@ struct ResourceType: Sendable {
     var validate: @Sendable (_ properties: JSONValue) throws -> Void = { _ in }
     /// Whether a change of updatable properties needs a new resource after all.
     var needsReplacement: @Sendable (_ properties: JSONValue, _ changed: Set<String>) -> Bool = { _, _ in false }
-    /// Whether a replacement cannot exist beside the old resource, which is then deleted first.
-    var conflicts: @Sendable (_ properties: JSONValue) -> Bool = { _ in false }
+    /// Writes alike the properties that mean the same, for comparing them.
+    var simplify: @Sendable (_ properties: JSONValue, StackContext) throws -> JSONValue = { properties, _ in properties
+    }
+    /// Refuses a creation, or a change of `old` in place, before any of it is done. Values may be unknown.
+    var vet: @Sendable (_ new: Resource, _ old: Resource?, _ changed: Set<String>) throws -> Void = { _, _, _ in }
+    var lastStep: LastStep?
+
+    /// What it needs for itself alone. An old resource that has any of that makes room before it is created.
+    var claims: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
+    /// What it has besides, such as an address that the service has chosen.
+    var holdings: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
+    /// How it makes room. Throws if that would destroy data or give up an address.
+    var yielding: @Sendable (Resource, Set<Claim>) throws -> Yielding = { _, _ in .delete }
+    /// Sets it aside, like Heat's `prepare_for_replace`.
+    var release: @Sendable (Resource, Set<Claim>) throws -> Bool = { _, _ in true }
+    /// Undoes `release`, however far that has got, like Heat's `restore_prev_rsrc`. `converge` follows.
+    var reclaim: Progress = { _ in true }
+
     /// Makes the one request that creates it, and returns its id.
     var create: @Sendable (Resource) throws -> String = { $0.row.id }
     /// The id that an interrupted `create` would have returned, if it took effect.

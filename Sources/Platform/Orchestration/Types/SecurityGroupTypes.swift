@@ -16,7 +16,10 @@ extension ResourceType {
             networkCommon + [
                 .boolean("stateful").updatable,
                 .list(
-                    "rules", of: ruleProperties + [.string("remote_mode").oneOf("remote_ip_prefix", "remote_group_id")]
+                    "rules",
+                    of: ruleProperties + [
+                        .string("remote_mode").oneOf("remote_ip_prefix", "remote_group_id").implying("remote_ip_prefix")
+                    ]
                 ).unsent.updatable,
             ])
 
@@ -68,12 +71,19 @@ extension ResourceType {
         let api = RESTResource(
             collection: .securityRules, identity: .key(["security_group_id", "description"]),
             adjust: { rule, body in
+                body[given: "protocol"] = body["protocol"] ?? "tcp"
                 let own = rule.string("description").map { "\($0.prefix(180)) " } ?? ""
                 body[given: "description"] = .string(own + "(\(rule.row.physicalName))")
             })
+        // A rule that an earlier release has created without a protocol allows all of them, and stays as it is.
+        let properties =
+            ruleProperties.map { $0.name == "protocol" ? $0.implying("tcp").chosen() : $0 }
+            + [.reference("security_group", .securityGroups).required]
         return api.type(
-            "OS::Neutron::SecurityGroupRule", "One rule of a security group.",
-            ruleProperties + [.reference("security_group", .securityGroups).required, .string("description")]
-        ).with { $0.hasNaturalKey = false }
+            "OS::Neutron::SecurityGroupRule", "One rule of a security group.", properties + [.string("description")]
+        ).with { type in
+            type.hasNaturalKey = false
+            type.claims = { [try $0.key(properties.map(\.name))] }
+        }
     }()
 }

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import SQL
 
 extension ResourceType {
     static let servers = [Server.type, keyPair, serverGroup, flavor]
@@ -7,7 +8,7 @@ extension ResourceType {
     private static let keyPair: ResourceType = {
         let api = RESTResource(collection: .keyPairs, identity: .key(["name"]))
         let properties: [Property] = [
-            .string("name").required, .string("public_key"), .string("type").oneOf("ssh", "x509"),
+            .string("name").required, .string("public_key"), .string("type").oneOf("ssh", "x509").chosen(),
             .boolean("save_private_key").or(false).unsent,
         ]
         return api.type(
@@ -16,8 +17,12 @@ extension ResourceType {
             type.create = { key in
                 var body = try Property.apiBody(key.properties, properties, key.session)
                 if body["public_key"] == "" { body[given: "public_key"] = .none }
+                // One that was set aside returns as it was.
+                body = body.with(key.data["original"]?.entries ?? [])
                 let made = try key.session.send("POST", .keyPairs, body: ["keypair": body])
-                if key["save_private_key"] == true { key.data[given: "private_key"] = made["keypair"]?["private_key"] }
+                if key["save_private_key"] == true, let secret = made["keypair"]?[given: "private_key"] {
+                    key.data[given: "private_key"] = secret
+                }
                 return key.name
             }
             type.find = { key in
@@ -34,6 +39,22 @@ extension ResourceType {
                 return true
             }
             type.attribute = { key, name, _ in name == "private_key" ? key.data[name] ?? "" : .none }
+            type.simplify = { properties, _ in
+                // A key that is read from a file ends with a newline.
+                let words = properties["public_key"]?.string?.split(whereSeparator: \.isWhitespace) ?? []
+                return properties.with([JSONMember("public_key", .string(words.joined(separator: " ")))])
+            }
+        }.setAsideByDeletion().with { type in
+            type.release = { [delete = type.release] key, claims in
+                guard key.data["original"] == .none, let shown = try request("GET", key) else {
+                    return try delete(key, claims)
+                }
+                let names =
+                    try ["public_key", "type"]
+                    + (shown["user_id"]?.string == key.session.caller().user.id ? [] : ["user_id"])
+                key.data[given: "original"] = .object(shown.entries.filter { names.contains($0.name) })
+                return false
+            }
         }
     }()
 
@@ -62,13 +83,29 @@ extension ResourceType {
             .string("name"), .list("policies").or(["anti-affinity"]).unsent,
             .map("rules", [.integer("max_server_per_host")]),
         ]
-    ).with { $0.conflicts = { $0["name"] != .none } }
+    ).with { type in
+        // Groups can have the same name, so the old one keeps its members until the update has succeeded.
+        type.claims = { _ in [] }
+        type.find = { group in
+            try group.session.list(.serverGroups, where: [("name", group.name)]).ids.first { id in
+                try group.context.store.database.read { rows in
+                    try Resource.Row.count(where: "physical_id = ? AND is_external = 0", [.text(id)], in: rows) == 0
+                }
+            }
+        }
+        type.vet = { group, _, _ in
+            guard group["policies"] == .unknown || group["policies"]?.elements.count == 1 else {
+                throw Fault.invalid("policies: A server group has exactly one policy.")
+            }
+        }
+    }
 
     private static let flavor: ResourceType = {
         var api = RESTResource(collection: .flavors, identity: .key(["name"]), special: ["extra_specs", "tenants"])
         api.adjust = { flavor, body in
-            guard flavor.row.physicalID == nil else { return }
-            (body[given: "name"], body[given: "id"]) = (.string(flavor.name), body["id"] ?? .string(flavor.row.id))
+            (body[given: "name"], body[given: "id"]) = (
+                .string(flavor.name), body["id"] ?? .string(flavor.row.physicalID ?? flavor.row.id)
+            )
         }
         api.extra = { flavor in
             let (path, wanted) = ([flavor.id, "os-extra_specs"], flavor["extra_specs"]?.withStringValues ?? [:])
@@ -87,21 +124,26 @@ extension ResourceType {
             return true
         }
         let properties: [Property] = [
-            .string("name"), .string("flavorid").sent(as: "id"), .integer("ram").required, .integer("vcpus").required,
+            .string("name").chosen(), .string("flavorid").sent(as: "id").chosen(at: "id"), .integer("ram").required,
+            .integer("vcpus").required,
             .integer("disk").or(0),
-            .integer("swap"), .integer("ephemeral").sent(as: "OS-FLV-EXT-DATA:ephemeral"),
-            .boolean("is_public").sent(as: "os-flavor-access:is_public"), .map("extra_specs").unsent.updatable,
+            .integer("swap").implying(0), .integer("ephemeral").implying(0).sent(as: "OS-FLV-EXT-DATA:ephemeral"),
+            .boolean("is_public").implying(true).sent(as: "os-flavor-access:is_public"),
+            .map("extra_specs").unsent.updatable,
             .list("tenants").naming(.projects).unsent.updatable,
         ]
         return api.type("OS::Nova::Flavor", "A size of servers.", properties, attributes: "is_public extra_specs").with
         { type in
             type.validate = { try $0.requirePrivate(toHave: "tenants") }
-            type.conflicts = { $0["name"] != .none || $0["flavorid"] != .none }
+            type.claims = { flavor in
+                let id = flavor.row.physicalID ?? flavor.string("flavorid") ?? flavor.row.id
+                return [flavor.key(values: ["name", .string(flavor.name)]), flavor.key(values: ["id", .string(id)])]
+            }
             type.find = { try $0.session.show($0.string("flavorid") ?? $0.row.id, in: .flavors)?["id"]?.string }
             type.attribute = { flavor, name, _ in
                 try name == "is_public" ? flavor.show()["os-flavor-access:is_public"] : .none
             }
-        }
+        }.setAsideByDeletion()
     }()
 }
 

@@ -6,9 +6,9 @@ extension ResourceType {
     /// Types with which a stack waits for its servers.
     static let signals = [waitHandle, waitCondition]
 
-    private static let waitHandle = ResourceType(
+    static let waitHandle = ResourceType(
         "OS::Heat::WaitConditionHandle", "A URL to which servers report success or failure.",
-        [.string("signal_transport").oneOf("TOKEN_SIGNAL", "HEAT_SIGNAL", "CFN_SIGNAL")],
+        [.string("signal_transport").oneOf("TOKEN_SIGNAL", "HEAT_SIGNAL", "CFN_SIGNAL").implying("TOKEN_SIGNAL")],
         attributes: "token endpoint curl_cli signal"
     ).with { type in
         type.show = { resource in

@@ -13,7 +13,12 @@ extension ResourceType {
             adminState, .reference("port", .ports).required, .list("sub_ports", of: subport).unsent.updatable,
         ],
         attributes: "port_id"
-    ).with { $0.conflicts = { _ in true } }
+    ).with { type in
+        type.claims = { trunk in
+            let subports = try trunk.resolved("sub_ports")?.elements.compactMap { $0["port"] } ?? []
+            return Set(try (subports + [trunk.resolved("port") ?? .null]).map { trunk.key(values: [$0]) })
+        }
+    }
 
     private static func applySubports(_ trunk: Resource) throws -> Bool {
         let wanted = Set(
@@ -50,6 +55,10 @@ extension ResourceType {
             return isRecorded
         }
         (type.service, type.follows) = ("networking", ["OS::Neutron::RouterInterface"])
+        type.claims = { set in
+            let router = try set.resolved("router") ?? .null
+            return Set((set["routes"]?.elements ?? []).map { set.key(values: [router, $0]) })
+        }
         type.create = { try $0.reference("router", in: .routers) ?? "" }
         type.converge = { resource in
             let present = try resource.session.show(resource.id, in: .routers)?["routes"]?.elements ?? []

@@ -4,6 +4,9 @@ import PlatformKit
 extension ResourceType {
     static let volumes = [volume, volumeAttachment, volumeType]
 
+    /// The first version of the block storage API that extends an attached volume.
+    private static let extendsAttached = Microversion(3, 42)
+
     private static let volume: ResourceType = {
         var api = RESTResource(
             collection: .volumes, status: ("status", ["available", "in-use", "reserved"]),
@@ -14,10 +17,10 @@ extension ResourceType {
             .string("name").updatable, .string("description").updatable,
             .integer("size").within(1...Int(Int32.max)).updatable,
             .string("volume_type").naming(.volumeTypes).updatable, .map("metadata").updatable,
-            .string("availability_zone"),
+            .string("availability_zone").chosen(),
             .string("image").naming(.images).sent(as: "imageRef").formerly("imageRef"),
             .reference("snapshot_id", .snapshots),
-            .string("source_volid").naming(.volumes), .reference("backup_id", .backups),
+            .string("source_volid").naming(.volumes), .reference("backup_id", .backups).chosen(),
             .boolean("read_only").unsent.updatable,
         ]
         let attributes =
@@ -25,6 +28,16 @@ extension ResourceType {
             + "source_volid status created_at bootable encrypted attachments attachments_list multiattach"
         return api.type("OS::Cinder::Volume", "A volume.", properties, attributes: attributes).with { [api] type in
             type.canSnapshot = true
+            type.simplify = { properties, _ in
+                guard let metadata = properties["metadata"], metadata != .unknown else { return properties }
+                return properties.with([JSONMember("metadata", metadata.withStringValues)])
+            }
+            type.vet = { new, old, changed in
+                guard changed.contains("size"), let size = new.integer("size"),
+                    let present = try old?.show()["size"]?.integer, size < present
+                else { return }
+                throw Fault.unsupported("Shrinking a volume from \(present) to \(size) GiB")
+            }
             type.validate = { properties in
                 guard ["size", "snapshot_id", "source_volid", "backup_id"].contains(where: { properties[$0] != .none })
                 else {
@@ -56,7 +69,11 @@ extension ResourceType {
         if property == "read_only" {
             action = ["os-update_readonly_flag": ["readonly": volume["read_only"] ?? false]]
         } else if property == "size", let size = volume["size"], size != shown["size"] {
-            action = ["os-extend": ["new_size": size]]
+            if size.integer ?? 0 < shown["size"]?.integer ?? 0, try volume.context.isRollingBack() {
+                volume.remark = "The volume keeps its size of \(shown["size"]?.plainText ?? "") GiB: it cannot shrink."
+            } else {
+                action = ["os-extend": ["new_size": size]]
+            }
         } else if property == "volume_type", let id = try volume.reference(property, in: .volumeTypes),
             shown["volume_type_id"]?.string != id
         {
@@ -67,7 +84,7 @@ extension ResourceType {
         guard volume.data["requested"] != attempt else {
             throw Fault.conflict("The volume's \(property) could not be changed.")
         }
-        try session.send("POST", .volumes, [volume.id, "action"], body: action)
+        try session.send("POST", .volumes, [volume.id, "action"], version: extendsAttached, body: action)
         volume.data[given: "requested"] = attempt
         if property == "read_only" { volume.changed.remove(property) }
         return false
@@ -127,10 +144,13 @@ extension ResourceType {
 
     private static let volumeAttachment = ResourceType(
         "OS::Cinder::VolumeAttachment", "Attaches a volume to a server.",
-        [.string("instance_uuid").required, .string("volume_id").required, .string("mountpoint")]
+        [
+            .string("instance_uuid").naming(.servers).required, .string("volume_id").naming(.volumes).required,
+            .string("mountpoint"),
+        ]
     ).with { type in
-        @Sendable func path(_ resource: Resource) -> [String] {
-            [resource.string("instance_uuid") ?? "", "os-volume_attachments", resource.string("volume_id") ?? ""]
+        @Sendable func path(_ resource: Resource) throws -> [String] {
+            try [resource.resolvedID("instance_uuid"), "os-volume_attachments", resource.resolvedID("volume_id")]
         }
         @Sendable func status(_ resource: Resource) throws -> String {
             try resource.session.show(path(resource)[2], in: .volumes)?["status"]?.string ?? ""
@@ -138,15 +158,16 @@ extension ResourceType {
         @Sendable func show(_ resource: Resource) throws -> JSONValue? {
             try resource.session.sendUnlessGone("GET", .servers, path(resource))?["volumeAttachment"]
         }
-        (type.service, type.hasNaturalKey, type.conflicts, type.show) = ("compute", true, { _ in true }, show)
+        (type.service, type.hasNaturalKey, type.show) = ("compute", true, show)
+        type.claims = { [$0.succession, Claim(.volume, try $0.resolvedID("volume_id"))] }
         type.find = { try show($0) == .none ? nil : path($0)[2] }
         type.create = { resource in
-            var body: JSONValue = ["volumeId": .string(path(resource)[2])]
+            var body: JSONValue = ["volumeId": .string(try path(resource)[2])]
             body[given: "device"] = resource["mountpoint"]
             try resource.waitingForServer {
                 try $0.send("POST", .servers, path(resource).dropLast(), body: ["volumeAttachment": body])
             }
-            return path(resource)[2]
+            return try path(resource)[2]
         }
         type.converge = { resource in
             guard try show(resource) != .none else { throw Fault.unhealthy("The volume is not attached.") }

@@ -1,0 +1,126 @@
+import JSON
+import PlatformKit
+
+/// The changes that a server takes in place. A rebuild erases its disk, so it is the last step of an update.
+extension Server {
+    static let lastStep = ResourceType.LastStep(
+        properties: ["networks", "image", "user_data", "admin_pass"], isFirst: true
+    ) { server in
+        guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
+        let changed = try server.deferredChanges()
+        guard try rebuild(server, changed) else { return false }
+        return try dropUnwantedPorts(of: server)
+    }
+
+    static func vet(_ new: Resource, _ old: Resource?, _ changed: Set<String>) throws {
+        let given = givenPorts(in: new["networks"])
+        let isAffected = old == nil || !changed.isDisjoint(with: ["networks", "security_groups"])
+        if isAffected, !given.isEmpty, new["security_groups"]?.elements.isEmpty == false {
+            throw Fault.invalid("security_groups does not apply to a port in networks. Set them on the port.")
+        }
+        if isAffected,
+            new["networks"]?.elements.contains(where: { $0["port"] != .none && $0["fixed_ip"] != .none }) == true
+        {
+            throw Fault.invalid("networks: An entry has a port or a fixed_ip, not both.")
+        }
+        guard let old else { return try requireZone(of: new) }
+        let hasNewImage = changed.contains("image") && new["image"] != .none
+        guard hasNewImage || changed.contains("user_data") && new["user_data_update_policy"] == "REBUILD" else {
+            return
+        }
+        guard try old.show()["image"] != "" else {
+            throw Fault.unsupported("Rebuilding a server that boots from a volume")
+        }
+        // The rebuild comes too late for a rollback, so what it would refuse is refused here.
+        guard hasNewImage, let image = try item("image", of: new, in: .images) else { return }
+        guard image["status"] == "active" else { throw Fault.invalid("image: The image is not active.") }
+        guard let flavor = try item("flavor", of: new, in: .flavors) else { return }
+        let disk = flavor["disk"]?.integer ?? 0
+        let bytes = image["virtual_size"]?.integer ?? image["size"]?.integer ?? 0
+        guard image["min_ram"]?.integer ?? 0 <= flavor["ram"]?.integer ?? 0,
+            disk == 0 || image["min_disk"]?.integer ?? 0 <= disk && bytes <= disk << 30
+        else { throw Fault.invalid("image: The flavor has too little memory or disk for the image.") }
+    }
+
+    /// Applies one changed property, as far as that can be undone. Returns whether it is done.
+    static func apply(_ property: String, to server: Resource) throws -> Bool {
+        let session = server.session
+        switch property {
+        case "name": try session.send("PUT", .servers, [server.id], body: ["server": ["name": .string(server.name)]])
+        case "tags": try session.send("PUT", .servers, [server.id, "tags"], body: ["tags": server["tags"] ?? []])
+        case "metadata":
+            try session.send(
+                "PUT", .servers, [server.id, "metadata"],
+                body: ["metadata": server["metadata"]?.withStringValues ?? [:]])
+        case "networks": return try changePorts(of: server)
+        case "security_groups": try applySecurityGroups(to: server)
+        case "flavor": return try resize(server)
+        default: break
+        }
+        return true
+    }
+
+    private static func resize(_ server: Resource) throws -> Bool {
+        let id = try server.session.id(of: server.resolved("flavor")?.plainText ?? "", in: .flavors)
+        guard let flavor = try server.session.show(id, in: .flavors), let present = try server.show()["flavor"] else {
+            throw Fault.notFound("Flavor", id)
+        }
+        // A replaced flavor may have the name of the old one.
+        guard
+            present["original_name"] != flavor["name"]
+                || ["vcpus", "ram", "disk"].contains(where: { present[$0] != flavor[$0] })
+        else { return true }
+        let hasLocalDisk = try server.show()["image"] != ""
+        if hasLocalDisk, flavor["disk"]?.integer ?? 0 < present["disk"]?.integer ?? 0,
+            try server.context.isRollingBack()
+        {
+            server.remark =
+                "The server keeps the flavor \(present["original_name"]?.plainText ?? ""): its disk cannot shrink."
+            return true
+        }
+        return try actOnce(server, ["resize": ["flavorRef": .string(id)]])
+    }
+
+    /// Rebuilds the server if that is due, or else only changes its password.
+    private static func rebuild(_ server: Resource, _ changed: Set<String>) throws -> Bool {
+        let generation = JSONValue.integer(server.row.generation)
+        guard server.data["rebuilt"] != generation else {
+            guard let action = try lastAction(of: server), action["action"] == "rebuild",
+                let problem = action["message"]?.string
+            else { return true }
+            throw Fault.conflict("The rebuild failed: \(problem)")
+        }
+        let present = try server.show()["image"]?["id"]
+        let image = try (changed.contains("image") ? server.resolved("image") : .none) ?? present
+        let hasNewUserData = changed.contains("user_data") && server["user_data_update_policy"] == "REBUILD"
+        guard let image, image != present || hasNewUserData else {
+            guard changed.contains("admin_pass"), let password = server["admin_pass"] else { return true }
+            _ = try act(server, ["changePassword": ["adminPass": password]])
+            server.data[given: "rebuilt"] = generation
+            return true
+        }
+        var request: JSONValue = ["imageRef": image]
+        request[given: "adminPass"] = server["admin_pass"]
+        if server["image_update_policy"] == "REBUILD_PRESERVE_EPHEMERAL" { request[given: "preserve_ephemeral"] = true }
+        if hasNewUserData { request[given: "user_data"] = .some(try userData(of: server) ?? .null) }
+        _ = try act(server, ["rebuild": request])
+        server.data[given: "rebuilt"] = generation
+        return false
+    }
+
+    private static func item(_ property: String, of server: Resource, in collection: APICollection) throws -> JSONValue?
+    {
+        guard let id = try server.resolved(property), id != .unknown else { return .none }
+        return try server.session.show(id.plainText, in: collection)
+    }
+
+    private static func requireZone(of server: Resource) throws {
+        guard server["availability_zone"] != .unknown,
+            let zone = server.string("availability_zone")?.pieces(separatedBy: ":").first, !["", "nova"].contains(zone)
+        else { return }
+        let zones = try server.session.send("GET", .zones)["availabilityZoneInfo"]?.elements ?? []
+        guard zones.contains(where: { $0["zoneName"]?.string == zone }) else {
+            throw Fault.invalid("availability_zone: No zone has the name \"\(zone.prefix(255))\".")
+        }
+    }
+}
