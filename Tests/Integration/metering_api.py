@@ -1,9 +1,11 @@
 """The metric and alarming APIs, on a cloud that samples, archives and evaluates every second."""
 
+import contextlib
 import datetime
 import http.server
 import json
 import os
+import sqlite3
 import threading
 import unittest
 import uuid
@@ -13,9 +15,21 @@ import gnocchiclient.shell
 from cloud_client import load_openstack, run_forked
 from compute_api import SIMULATED_HOST, ComputeAPI, ComputeCloud
 
+# Midnight, UTC.
+START = 1_700_006_400
+V1 = "/metric/v1"
+
 
 class MeteringCloud(ComputeCloud):
     prefix = (*SIMULATED_HOST, "RINGFORT_TEST_METERING=1")
+
+    def execute(self, service, statement):
+        """Changes the rows of a service."""
+        if self.server:
+            self.server.sql(f"SET search_path = {service}; {statement}", self.database)
+            return
+        with contextlib.closing(sqlite3.connect(self.data / f"cloud/{service}.db", 60)) as database:
+            database.executescript(statement)
 
 
 class MeteringAPI(ComputeAPI):

@@ -93,6 +93,9 @@ class AlarmTests(MeteringTestCase):
                 found += [one["event_id"] for one in page]
             self.assertEqual(found, expected)
         self.assertEqual(len(self.api("GET", f"{alarm}/history?q.field=type&q.value=creation&limit=1")), 1)
+        first = self.api("GET", f"{alarm}/history?sort=type&sort=timestamp:desc&limit=2")
+        rest = self.api("GET", f"{alarm}/history?sort=type&sort=timestamp:desc&marker={first[1]['event_id']}")
+        self.assertEqual([one["event_id"] for one in first + rest], whole[-1:] + whole[:-1])
         found = self.api("POST", "/alarming/v2/query/alarms/history", {"limit": 2})
         self.assertEqual(len(found), 2)
 

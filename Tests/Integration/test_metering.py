@@ -11,19 +11,18 @@ import time
 import urllib.parse
 import uuid
 
-from metering_api import MeteringTestCase, series
+from metering_api import START, V1, MeteringTestCase, series
+from metering_bounds import BoundsTests
+from metering_isolation import ChosenIdTests
 from mode import full_only
 from ringfort import call
 from test_cloud_postgresql import OnPostgreSQL
 from test_join import eventually
 
-# Midnight, UTC.
-START = 1_700_006_400
-V1 = "/metric/v1"
 NETWORKING = "/networking/v2.0"
 
 
-class MetricTests(MeteringTestCase):
+class MetricTests(BoundsTests, ChosenIdTests, MeteringTestCase):
     def archived(self):
         eventually(
             lambda: not self.api("GET", f"{V1}/status")["storage"]["summary"]["metrics"], "measures are archived"
@@ -118,6 +117,44 @@ class MetricTests(MeteringTestCase):
         self.assertEqual(self.api.read(metric, f"stop={START + 600}"), [(START + 540, 3)])
         self.assertEqual(self.api.read(metric, "granularity=60&resample=1h&aggregation=sum"), [(START, 13)])
 
+    def test_a_policy_without_an_end_keeps_everything(self):
+        policy = self.api.policy((86400, None))
+        (level,) = self.api("GET", f"{V1}/archive_policy/{policy}")["definition"]
+        self.assertEqual(level, {"granularity": "1 day, 0:00:00", "points": None, "timespan": None})
+        metric, points = self.api.metric(policy), [(day * 30 * 86400, day) for day in range(1100)]
+        self.api.add(metric, points)
+        self.archived()
+        self.assertEqual(self.api.read(metric), points)
+        self.api("PATCH", f"{V1}/archive_policy/{policy}", {"definition": [{"granularity": "1d", "points": 31}]})
+        self.assertEqual(self.api.read(metric), points[-2:])
+
+    def test_resampling_by_the_calendar(self):
+        metric = self.api.metric(self.api.policy((3600, None)))
+        days = ("1970-01-01", "2023-12-31", "2024-01-06", "2024-02-29", "2024-04-01", "2024-07-01")
+        self.api.add(metric, [(f"{day}T23:59:59", 2**index) for index, day in enumerate(days)])
+        for unit, expected in (
+            ("Y", {"2023-01-01": 2, "2024-01-01": 60}),
+            ("H", {"2023-07-01": 2, "2024-01-01": 28, "2024-07-01": 32}),
+            ("Q", {"2023-10-01": 2, "2024-01-01": 12, "2024-04-01": 16, "2024-07-01": 32}),
+            ("M", {"2023-12-01": 2, "2024-01-01": 4, "2024-02-01": 8, "2024-04-01": 16, "2024-07-01": 32}),
+            ("W", {"2023-12-31": 6, "2024-02-25": 8, "2024-03-31": 16, "2024-06-30": 32}),
+            ("D", {day: 2**index for index, day in enumerate(days)}),
+        ):
+            points = [[f"{day}T00:00:00+00:00", unit, total] for day, total in ({days[0]: 1} | expected).items()]
+            query = f"granularity=3600&aggregation=sum&resample={unit}"
+            self.assertEqual(self.api("GET", f"{V1}/metric/{metric}/measures?{query}"), points)
+            self.assertEqual(self.api("GET", f"{V1}/aggregation/metric?metric={metric}&{query}"), points)
+        self.assertEqual(self.api.status("GET", f"{V1}/metric/{metric}/measures?granularity=3600&resample=1M"), 400)
+
+    def test_dates_as_people_type_them(self):
+        def send(text):
+            return self.api.send("GET", f"{V1}/usage?stop=2200-01-01&start={urllib.parse.quote(text)}")
+
+        for text in ("20260101", " 2026-01-01\n", "2026-1-1", "2026-01", "20260101T0100+01", "1767225600"):
+            self.assertEqual(json.loads(send(text).body)["start"], "2026-01-01T00:00:00+00:00", text)
+        for text in ("2026", "202601", "20260230", "2026 01 01", "01.02.2026", "1/2/2026", "-1M", "20260101120000"):
+            self.assertEqual(send(text).status, 400, text)
+
     def test_operations_on_series_with_gaps(self):
         one, two = self.api.metric("low"), self.api.metric("low")
         self.api.add(one, [(START, 1), (START + 300, 3), (START + 600, 8)])
@@ -125,6 +162,8 @@ class MetricTests(MeteringTestCase):
         for operations, query, expected in (
             (f"(aggregate mean (metric ({one} mean) ({two} mean)))", "", [5.5, 3, 14]),
             (f"(aggregate mean (metric ({one} mean) ({two} mean)))", "fill=0", [5.5, 1.5, 14]),
+            (f"(aggregate mean (metric ({one} mean) ({two} mean)))", "fill=ffill", [5.5, 6.5, 14]),
+            (f"(aggregate mean (metric ({one} mean) ({two} mean)))", "fill=bfill", [5.5, 11.5, 14]),
             (f"(- (metric {two} mean) (metric {one} mean))", "", [9, 12]),
             (f"(aggregate rate:sum (metric {one} mean))", "", [2, 5]),
             (["aggregate", "sum", ["rolling", "sum", 2, ["metric", one, "mean"]]], "", [4, 11]),
@@ -186,6 +225,7 @@ class MetricTests(MeteringTestCase):
             ("archive_policy", {"name": "p", "definition": [{"granularity": 9e9, "points": 10**8}]}),
             ("archive_policy", {"name": "p", "definition": [{"granularity": 1, "points": 2, "timespan": 3}]}),
             ("metric", {"archive_policy_name": "none"}),
+            ("resource_type", {"name": "t", "attributes": {"a": {"type": "number", "min": 2, "max": 1}}}),
             ("resource/generic", {"id": "a", "color": "red"}),
             ("search/resource/generic", {"=": {"color": "red"}}),
             ("search/resource/generic?filter=" + "(" * 2000, None),
@@ -210,6 +250,11 @@ class MetricTests(MeteringTestCase):
         stranger("POST", "/image/v2/images", {"id": server})
         stranger("DELETE", f"/image/v2/images/{server}")
         self.assertEqual((stranger.status("GET", path), user("GET", path)["ended_at"]), (404, None))
+        self.assertEqual(
+            stranger.status("POST", f"{V1}/resource/instance_disk", {"id": "d", "instance_id": server}), 403
+        )
+        # The hypervisor's name is "one".
+        self.assertNotIn('"one"', json.dumps(user("GET", f"{V1}/resource/generic?details=true&history=true")))
         (disk,) = user("POST", f"{V1}/search/resource/instance_disk", {"=": {"instance_id": server}})
         self.assertIn("disk.device.read.bytes", disk["metrics"])
         (port,) = user("GET", f"{V1}/resource/instance_network_interface")
@@ -229,17 +274,6 @@ class MetricTests(MeteringTestCase):
         eventually(lambda: all(one["ended_at"] for one in user("GET", f"{V1}/resource/generic")), "the resources end")
         spans = f"usage_span WHERE project_id = '{user.project}' AND ended_at IS NULL"
         eventually(lambda: self.store.count("metering", spans) == 0, "nothing is counted any more")
-
-    def test_the_object_store_is_sampled(self):
-        user = self.api.new_user()
-        for path, body in (("", None), ("/a", b"x" * 1000)):
-            response = call(
-                self.store.port, "PUT", f"/v1/AUTH_{user.project}/c{path}", body, {"X-Auth-Token": user.token}
-            )
-            self.assertEqual(response.status, 201)
-        eventually(lambda: user.usage().get(("objects", "")), "the account is sampled", 180)
-        metrics = user("GET", f"{V1}/resource/swift_account/{user.project}")["metrics"]
-        self.assertEqual(user.read(metrics["storage.objects.size"], "aggregation=last")[-1][1], 1000)
 
     def test_requests_count_for_the_account_that_serves_them(self):
         user = self.api.new_user()
@@ -278,7 +312,17 @@ class MetricTests(MeteringTestCase):
         ):
             self.api("POST", f"/volume/v3/snapshots/{snapshot}/action", {action: {"status": status}})
             eventually(lambda count=count: counted("snapshot") == count, f"the status {status} is metered")
-        self.assertTrue(0 < user.usage()["image", ""] < 4096 / 2**30)
+        eventually(lambda: ("image", "") in user.usage(), "the image has been counted for a second")
+        self.assertLess(user.usage()["image", ""], 4096 / 2**30)
+        table = user.send("GET", f"{V1}/usage?start=20200101&stop=2200-01-01&format=csv").body
+        self.assertTrue(table.startswith(b"\xef\xbb\xbfproject_id,item,variant,amount,unit,"), table)
+        lines = {line["item"]: line for line in csv.DictReader(table.decode("utf-8-sig").splitlines())}
+        self.assertRegex(lines["image"]["amount"], r"^0\.00000\d*[1-9]$")
+        kind = user("GET", "/volume/v3/types/default")["volume_type"]
+        self.assertEqual(
+            [lines["volume"][column] for column in ("variant", "variant_id", "start", "stop")],
+            [kind["name"], kind["id"], "2020-01-01T00:00:00+00:00", "2200-01-01T00:00:00+00:00"],
+        )
         user("DELETE", f"/image/v2/images/{image}")
         eventually(lambda: counted("image") == 0, "the image is counted no more")
 

@@ -114,6 +114,7 @@ extension Call {
     func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
     func time(_ name: String) throws -> Int? { try query(name).map { try Time.parse(.string($0)) } }
     func seconds(_ name: String) throws -> Int? { try query(name).map { try Time.seconds(.string($0)) } }
+    func period(_ name: String) throws -> Period? { try query(name).map { try Period(.string($0)) } }
 
     func created(_ body: JSONValue, at path: String...) -> Reply {
         Reply(201, body, headers: [("Location", base + path.map { "/" + RequestTarget.encoded($0) }.joined())])

@@ -180,8 +180,9 @@ package struct MeteringService: Sendable {
             ResourceTypeHandlers(database: database).routes, ResourceHandlers(database: database).routes,
             AggregateHandlers(archive: archive).routes,
         ]
+        let report = UsageReport(database: database, service: configuration.service)
         return Service(
-            name: "metric", routes: routes.joined().map(Self.speakingJSON) + UsageReport(database: database).routes,
+            name: "metric", routes: routes.joined().map(Self.speakingJSON) + report.routes,
             caller: configuration.caller,
             challenge: { _ in "Keystone" },
             render: { fault, title in

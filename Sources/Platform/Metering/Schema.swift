@@ -2,7 +2,7 @@ import PlatformKit
 
 /// The tables of the service. Released migrations never change; add new ones at the end.
 enum Schema {
-    static let migrations = [Leases.migration, series, resources, collection, alarms, tallies]
+    static let migrations = [Leases.migration, series, resources, collection, alarms, tallies, pages]
 
     /// Times are microseconds since 1970 in all tables.
     private static let series = """
@@ -90,9 +90,30 @@ enum Schema {
         CREATE INDEX alarm_change_by_alarm ON alarm_change (alarm_id, created_at);
         CREATE INDEX alarm_change_by_time ON alarm_change (created_at);
         """
+
+    /// Indexes that have what each project may see in the order of its lists.
+    private static let pages = """
+        ALTER TABLE metric ADD COLUMN resource_project TEXT;
+        ALTER TABLE metric ADD COLUMN resource_creator TEXT;
+        UPDATE metric SET
+            resource_project = (SELECT project_id FROM resource WHERE resource.id = metric.resource_id),
+            resource_creator = (SELECT creator_project FROM resource WHERE resource.id = metric.resource_id);
+        DROP INDEX metric_by_creator;
+        CREATE INDEX metric_by_creator ON metric (creator_project, id);
+        CREATE INDEX metric_by_resource_project ON metric (resource_project, id);
+        CREATE INDEX metric_by_resource_creator ON metric (resource_creator, id);
+        DROP INDEX resource_by_project;
+        DROP INDEX resource_by_creator;
+        CREATE INDEX resource_by_project ON resource (project_id, revised_at, started_at, id);
+        CREATE INDEX resource_by_creator ON resource (creator_project, revised_at, started_at, id);
+        CREATE INDEX resource_by_time ON resource (revised_at, started_at, id);
+        CREATE INDEX resource_by_name ON resource (original_id, creator_project);
+        DROP INDEX chunk_by_metric;
+        CREATE INDEX chunk_by_metric ON chunk (metric_id, granularity, starts_at);
+        """
 }
 
-/// The limits that Documentation/metering.md lists.
+/// The limits that Documentation/metering.md lists. `Budget` has those on the work of one request.
 enum Limits {
     static let page = 1000
     static let nesting = 16
@@ -103,10 +124,15 @@ enum Limits {
     static let revisions = 100
     /// Measures of one metric that are not archived yet.
     static let bufferedPoints = 1_000_000
-    /// Points that one request reads or computes.
+    /// Points that one request reads, and that its series have on their common times.
     static let queryPoints = 2_000_000
-    static let responsePoints = 200_000
     static let queryMetrics = 2000
+    /// Matches of a search that is not paged.
+    static let searchResults = 20_000
+    static let reportLines = 100_000
+    static let policyRules = 1000
+    /// In one evaluation, the alarms of a project together may do the work of this many requests.
+    static let alarmRequestsPerProject = 10
     static let alarmsPerProject = 200
     static let actions = 10
     static let alarmChangesPerProject = 10_000

@@ -26,24 +26,37 @@ enum Time {
         return .string(text + zone)
     }
 
-    /// Reads seconds since 1970, ISO 8601, `now`, or an offset from now such as `-2h`.
+    /// Reads ISO 8601, seconds since 1970, `now`, or an offset from now such as `-2h`.
     static func parse(_ value: JSONValue) throws -> Int {
-        var time = -1
-        if let seconds = value.number {
-            if abs(seconds) <= Double(maxSeconds) { time = Int((seconds * Double(second)).rounded()) }
-        } else if let text = value.string {
-            if let moment = Moment.parse(text) {
-                time = Int(moment.seconds) * second + moment.microseconds
-            } else if text == "now" {
-                time = now
-            } else if let offset = span(text.hasPrefix("-") || text.hasPrefix("+") ? String(text.dropFirst()) : text) {
-                time = now + (text.hasPrefix("-") ? -offset : offset) * second
-            }
-        }
-        guard (0..<end).contains(time) else {
-            throw Fault.input("\(value.text.prefix(100)) is not a time between 1970 and 2255")
+        let time = value.string.map(time(from:)) ?? value.double.flatMap(time(fromSeconds:))
+        guard let time, (0..<end).contains(time) else {
+            throw Fault.input(
+                "\(value.text.prefix(100)) is not a time between 1970 and 2255. Write 2026-01-31, 20260131, "
+                    + "2026-01-31T12:00:00Z, seconds since 1970, now, or an offset such as -2h")
         }
         return time
+    }
+
+    private static func time(fromSeconds seconds: Double) -> Int? {
+        abs(seconds) <= Double(maxSeconds) ? Int((seconds * Double(second)).rounded()) : nil
+    }
+
+    private static func time(from given: String) -> Int? {
+        guard given.utf8.count <= 100 else { return nil }
+        var text = String(given.drop(while: \.isWhitespace))
+        while text.last?.isWhitespace == true { text.removeLast() }
+        // 2026, 202601 and 20260131 are meant as dates, not as seconds in 1970. Only the last is a whole one.
+        let isDateLike = [4, 6, 8].contains(text.utf8.count) && Int(text.prefix(4)).map((1970...2255).contains) == true
+        if !isDateLike, let seconds = Double(text) { return time(fromSeconds: seconds) }
+        // A month stands for its first day.
+        let isMonth = text.utf8.count == 7 && text.dropFirst(4).first == "-"
+        if let moment = Moment.parse(isMonth ? text + "-01" : text) {
+            return Int(moment.seconds) * second + moment.microseconds
+        }
+        if text == "now" { return now }
+        let isSigned = text.hasPrefix("-") || text.hasPrefix("+")
+        guard Double(text) == nil, let offset = span(isSigned ? String(text.dropFirst()) : text) else { return nil }
+        return now + (text.hasPrefix("-") ? -offset : offset) * second
     }
 
     /// Reads a positive time span: `300`, `5m`, `1 hour` or `1 day, 0:00:00`.
@@ -68,7 +81,8 @@ enum Time {
     ]
 
     private static func span(_ text: String) -> Int? {
-        guard (1...64).contains(text.utf8.count) else { return nil }
+        // `1M` could be a minute or a month.
+        guard (1...64).contains(text.utf8.count), !text.hasSuffix("M") else { return nil }
         var (rest, total) = (text.lowercased()[...], 0.0)
         while !rest.isEmpty {
             let digits = rest.prefix { "0123456789.:".contains($0) }
@@ -80,6 +94,8 @@ enum Time {
             guard parts.count == fields.count, parts.count == 1 || parts.count == 3 && name.isEmpty,
                 let unit = units.first(where: { $0.names.contains(name) })
             else { return nil }
+            // A number without a unit stands alone: `2026 01 31` is no sum of seconds.
+            guard !name.isEmpty || parts.count == 3 || total == 0 && rest.isEmpty else { return nil }
             total += parts.reduce(0.0) { $0 * 60 + $1 } * unit.seconds
         }
         return total <= Double(maxSeconds) ? Int(exactly: total) : nil

@@ -65,11 +65,10 @@ struct Alarm: Record {
             "alarm_id": .string(id), "alarm_name": document.field("name"), "severity": document.field("severity"),
             "previous": .string(previous), "current": .string(next), "reason": .string(reason), "reason_data": data,
         ]
-        for action in document.field(next.replacing(" ", with: "_") + "_actions").array ?? [] {
+        let waiting = try Delivery.count(where: "project_id = ?", [.text(projectID)], in: rows)
+        let actions = document.field(next.replacing(" ", with: "_") + "_actions").array ?? []
+        for action in actions.prefix(max(0, Limits.deliveriesPerProject - waiting)) {
             let url = signals[action.plainText] ?? action.plainText
-            guard
-                try Delivery.count(where: "project_id = ?", [.text(projectID)], in: rows) < Limits.deliveriesPerProject
-            else { return }
             try Delivery(id: UUIDText.make(), projectID: projectID, url: url, body: body, attempts: 0, dueAt: Time.now)
                 .insert(in: rows)
         }
@@ -77,7 +76,7 @@ struct Alarm: Record {
 
     /// Fires an event alarm if the event matches its rule.
     mutating func hear(_ event: Notification, in rows: SQLConnection) throws {
-        guard Wildcard(rule.field("event_type").plainText).matches(event.type) else { return }
+        guard try Wildcard(rule.field("event_type").plainText).matches(event.type, Budget()) else { return }
         let traits = event.traits
         let isMatch = (rule.field("query").array ?? []).allSatisfy { condition in
             let (field, type) = (condition.field("field").plainText, condition.field("type").plainText)

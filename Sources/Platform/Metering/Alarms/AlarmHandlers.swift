@@ -4,13 +4,6 @@ import SQL
 
 /// Aodh's API.
 struct AlarmHandlers: Sendable {
-    private static let alarmFields = [
-        "alarm_id", "name", "description", "type", "enabled", "severity", "state", "state_reason", "repeat_actions",
-        "user_id", "project_id", "timestamp", "state_timestamp",
-    ]
-    private static let changeFields = [
-        "event_id", "alarm_id", "type", "detail", "user_id", "project_id", "on_behalf_of", "timestamp", "severity",
-    ]
     private static let aliases = ["project": "project_id", "user": "user_id"]
 
     let database: Database
@@ -89,13 +82,6 @@ struct AlarmHandlers: Sendable {
 
     // MARK: Lists
 
-    private func alarms(_ call: Call, all: Bool) throws -> [JSONValue] {
-        guard !all || call.rights.readsAll else { throw Fault.forbidden("telemetry:get_alarms:all_projects") }
-        return try database.read { rows in
-            try all ? Alarm.all(in: rows) : Alarm.all(where: "project_id = ?", [.text(call.rights.project)], in: rows)
-        }.map(\.document)
-    }
-
     /// The triples of `q.field`, `q.op` and `q.value`.
     private func conditions(_ call: Call) throws -> [(field: String, op: String, value: String)] {
         let (fields, operators, values) = (call.values("q.field"), call.values("q.op"), call.values("q.value"))
@@ -110,11 +96,15 @@ struct AlarmHandlers: Sendable {
         }
     }
 
-    private func matcher(_ call: Call, fields: [String]) throws -> (JSONValue) -> Bool {
-        let filters = try conditions(call).filter { $0.field != "all_projects" }.map {
-            try Filter(.object([JSONMember($0.op, .object([JSONMember($0.field, .string($0.value))]))]), fields: fields)
+    /// A page of what matches the request's conditions.
+    private func page(of subject: AlarmSearch.Subject, isOfAllProjects: Bool, _ call: Call) throws -> Reply {
+        let terms = try conditions(call).filter { $0.field != "all_projects" }.map {
+            JSONValue.object([JSONMember($0.op, .object([JSONMember($0.field, .string($0.value))]))])
         }
-        return { document in filters.allSatisfy { $0.matches(document) } }
+        let filter = try terms.isEmpty ? Filter.everything : Filter(["and": .array(terms)], fields: subject.fields)
+        let search = AlarmSearch(subject: subject, project: isOfAllProjects ? nil : call.rights.project, filter: filter)
+        let listing = try Listing(call, key: subject.key, fields: subject.fields, order: AlarmSearch.order)
+        return try listing.reply(database.read { try search.page(listing, in: $0) }, to: call)
     }
 
     private func list(_ call: Call) throws -> Reply {
@@ -131,20 +121,18 @@ struct AlarmHandlers: Sendable {
             }
             all = true
         }
-        for term in call.values("sort") where !Self.alarmFields.contains(String(term.prefix { $0 != ":" })) {
-            throw Fault.invalid("Invalid pagination: cannot sort by \(term.prefix(100))")
-        }
-        let found = try alarms(call, all: all).filter(matcher(call, fields: Self.alarmFields))
-        return try Listing(key: "alarm_id", order: ["timestamp:desc"]).page(found, call)
+        guard !all || call.rights.readsAll else { throw Fault.forbidden("telemetry:get_alarms:all_projects") }
+        return try page(of: .alarms, isOfAllProjects: all, call)
     }
 
+    /// The history of a deleted alarm stays readable.
     private func history(_ call: Call) throws -> Reply {
-        let history = AlarmHistory(database: database, rights: call.rights, alarmID: call["id"])
-        if try history.isEmpty() { _ = try database.read { try find(call, in: $0) } }
-        let found = try history.page(
-            order: call.values("sort"), marker: call.query("marker"), limit: call.query("limit").flatMap { Int($0) },
-            where: matcher(call, fields: Self.changeFields))
-        return try Listing(key: "event_id", order: ["timestamp:desc"]).page(found, call)
+        try database.read { rows in
+            let scope = call.rights.readsAll ? .always : Condition("project_id", is: call.rights.project)
+            let select = "SELECT 1 FROM alarm_change WHERE \(scope.sql) AND alarm_id = ? LIMIT 1"
+            if try rows.row(select, scope.values + [.text(call["id"])]) == nil { _ = try find(call, in: rows) }
+        }
+        return try page(of: .changes(alarmID: call["id"]), isOfAllProjects: call.rights.readsAll, call)
     }
 
     private func search(_ call: Call, isHistory: Bool) throws -> Reply {
@@ -153,17 +141,21 @@ struct AlarmHandlers: Sendable {
         func embedded(_ name: String) throws -> JSONValue {
             try JSONValue(embedded: body.optionalString(name, max: Limits.filterBytes) ?? "null")
         }
-        let filter = try Filter(embedded("filter"), fields: isHistory ? Self.changeFields : Self.alarmFields)
+        let subject: AlarmSearch.Subject = isHistory ? .changes(alarmID: nil) : .alarms
+        let search = AlarmSearch(
+            subject: subject, project: call.rights.readsAll ? nil : call.rights.project,
+            filter: try Filter(embedded("filter"), fields: subject.fields))
         let order = try (embedded("orderby").array ?? []).flatMap { try $0.entries() }.map {
             "\($0.name):\($0.value.plainText.lowercased())"
         }
-        let limit = min(try body.optionalInteger("limit", in: 1...Int.max) ?? .max, isHistory ? Limits.page : .max)
-        let found =
-            try isHistory
-            ? AlarmHistory(database: database, rights: call.rights).page(
-                order: order, limit: limit, where: filter.matches)
-            : alarms(call, all: call.rights.readsAll).filter(filter.matches)
-        let listing = Listing(key: isHistory ? "event_id" : "alarm_id", order: ["timestamp:desc"])
-        return Reply(200, .array(Array(try listing.sorted(found, by: order).prefix(limit))))
+        let asked = try body.optionalInteger("limit", in: 1...Int.max) ?? .max
+        let listing = try Listing(
+            key: subject.key, fields: subject.fields, sort: order.isEmpty ? AlarmSearch.order : order,
+            limit: min(asked, isHistory ? Limits.page : Limits.searchResults))
+        let page = try database.read { try search.page(listing, in: $0) }
+        guard isHistory || !page.hasMore || asked == listing.limit else {
+            throw Fault.invalid("The search matches more than \(listing.limit) alarms. Narrow it, or set a limit.")
+        }
+        return Reply(200, .array(page.documents))
     }
 }

@@ -8,24 +8,31 @@ struct Evaluator: Sendable {
     /// Seconds between two evaluations.
     let interval: Int
 
-    /// Evaluates every alarm, unless a node has done so in this interval.
+    /// Evaluates every alarm, unless a node has done so in this interval. Each project has a budget, so that its
+    /// alarms delay those of the others only so much.
     func run(leases: Leases, goesOn: () -> Bool) throws {
         let database = archive.database
-        let alarms = try database.read { try Alarm.all(where: "type != 'event'", in: $0) }.filter(\.isEnabled)
-        guard !alarms.isEmpty, let lease = try leases.acquire("alarms") else { return }
+        let owners = try database.read { try $0.rows("SELECT DISTINCT project_id FROM alarm WHERE type != 'event'") }
+        guard !owners.isEmpty, let lease = try leases.acquire("alarms") else { return }
         defer { lease.release() }
         guard try Round.claim("alarms", seconds: interval, in: database) else { return }
         var failure: (any Error)?
-        for alarm in alarms where goesOn() {
-            do { try evaluate(alarm, lease) } catch { failure = error }
+        for owner in owners where goesOn() {
+            let alarms = try database.read {
+                try Alarm.all(where: "project_id = ? AND type != 'event' ORDER BY id", [owner["project_id"]], in: $0)
+            }
+            let budget = Budget(requests: Limits.alarmRequestsPerProject)
+            for alarm in alarms where alarm.isEnabled && goesOn() {
+                do { try evaluate(alarm, lease, Budget(within: budget)) } catch { failure = error }
+            }
         }
         if let failure { throw failure }
     }
 
-    private func evaluate(_ alarm: Alarm, _ lease: Lease) throws {
+    private func evaluate(_ alarm: Alarm, _ lease: Lease, _ budget: Budget) throws {
         let periods = alarm.rule.field("evaluation_periods").integer ?? 1
         var (values, problem) = ([Double](), "")
-        do { values = try recent(alarm, periods: periods) } catch let fault as Fault {
+        do { values = try recent(alarm, periods: periods, budget) } catch let fault as Fault {
             guard fault.status < 500 else { throw fault }
             problem = " (\(fault.message))"
         }
@@ -56,19 +63,25 @@ struct Evaluator: Sendable {
     }
 
     /// The newest values, looking back one period more than needed because measures arrive late.
-    private func recent(_ alarm: Alarm, periods: Int) throws -> [Double] {
+    private func recent(_ alarm: Alarm, periods: Int, _ budget: Budget) throws -> [Double] {
         let (rule, rights) = (alarm.rule, alarm.rights)
         let (method, type) = (rule.field("aggregation_method").plainText, rule.field("resource_type").plainText)
         let references = (rule.field("metrics").array ?? [rule.field("metric")]).map {
             Expression.Reference(name: $0.plainText, method: method)
         }
         let sources = try archive.database.read { rows in
-            if alarm.type == AlarmRequest.byMetrics { return try AggregateQuery.sources(references, rights, in: rows) }
-            let resources =
-                try alarm.type == AlarmRequest.byResource
-                ? [Resource.require(rule.field("resource_id").plainText, rights, type: type, in: rows)]
-                : Resource.search(JSONValue(embedded: rule.field("query").plainText), type: type, rights, in: rows)
-            return try AggregateQuery.sources(references, of: resources, in: rows)
+            guard alarm.type != AlarmRequest.byMetrics else {
+                return try AggregateQuery.sources(references, rights, budget, in: rows)
+            }
+            let resources: [Resource]
+            if alarm.type == AlarmRequest.byResource {
+                resources = [try Resource.require(rule.field("resource_id").plainText, rights, type: type, in: rows)]
+            } else {
+                let query = try JSONValue(embedded: rule.field("query").plainText)
+                let search = try ResourceSearch(query, type: ResourceType.require(type, in: rows), rights)
+                resources = try search.all(budget, in: rows)
+            }
+            return try AggregateQuery.sources(references, of: resources, budget, in: rows)
         }
         // Series of rates are combined by the plain method: the mean of the rates, not the rate of their mean.
         let across = try Aggregation(
@@ -77,8 +90,7 @@ struct Evaluator: Sendable {
         let query = AggregateQuery(
             archive: archive, expression: .aggregate(across, .metrics(references)),
             start: now - (periods + 1) * seconds * Time.second, stop: now, granularity: seconds)
-        var budget = Limits.queryPoints
-        let values = try query.run(sources, budget: &budget).first?.frame.columns[0] ?? []
+        let values = try query.run(sources, budget).first?.frame.columns[0] ?? []
         return Array(values.filter(\.isFinite).suffix(periods))
     }
 }

@@ -47,8 +47,8 @@ struct Notification: Sendable {
 
     /// What event alarms can ask about: the common traits, and the subject's fields except those for administrators.
     var traits: JSONValue {
-        let hidden = (subject.members ?? []).map(\.name).filter { $0.contains(":") } + ["host", "node"]
-        return subject.without(hidden).merging([
+        let shown = (subject.members ?? []).filter { !$0.name.contains(":") && !["host", "node"].contains($0.name) }
+        return JSONValue.object(shown).merging([
             "project_id": .string(project), "tenant_id": .string(project), "resource_id": JSONValue(resourceID),
         ])
     }
@@ -102,12 +102,6 @@ struct Collector: Sendable {
         default: return
         }
         guard let id = event.resourceKey else { return }
-        // Users choose the ids of images, so an image must not take the place of anything else.
-        if type == "image", let other = try Resource.find(Resource.id(for: id, .collector), in: rows),
-            other.isCollected, other.type != type
-        {
-            return
-        }
         let names = try ResourceType.require(type, in: rows).names
         let resource = try upsert(id, type: type, since: event.time, in: rows) { resource in
             (resource.projectID, resource.userID) = (event.project, subject["user_id"]?.string)
@@ -121,20 +115,21 @@ struct Collector: Sendable {
         }
     }
 
-    /// A resource or an image that a user has created under the same id is replaced.
+    /// The resource that has been collected under a name. It is never one that a user has created.
+    private func collected(_ name: String, type: String, in rows: SQLConnection) throws -> Resource? {
+        try Resource.all(createdIn: Rights.collector.project, as: name, in: rows).first { $0.type == type }
+    }
+
     private func upsert(
         _ name: String, type: String, since time: Int, in rows: SQLConnection, _ change: (inout Resource) -> Void
     ) throws -> Resource {
-        let id = try Resource.id(for: name, .collector)
-        if let old = try Resource.find(id, in: rows) {
-            if old.isCollected, old.type == type {
-                var resource = old
-                change(&resource)
-                try resource.save(replacing: old, in: rows)
-                return resource
-            }
-            try old.remove(in: rows)
+        if let old = try collected(name, type: type, in: rows) {
+            var resource = old
+            change(&resource)
+            try resource.save(replacing: old, in: rows)
+            return resource
         }
+        let id = try Resource.newCollectedID(for: name, type: type, in: rows)
         var resource = Resource(
             id: id, type: type, originalID: name, creatorUser: Rights.collector.user,
             creatorProject: Rights.collector.project, startedAt: time)
@@ -147,9 +142,14 @@ struct Collector: Sendable {
         for (name, unit, value) in measures {
             guard let value else { continue }
             let fields: JSONValue = ["archive_policy_name": .string(Policy.collected), "unit": .string(unit)]
-            let metric =
+            var metric =
                 try Metric.named(name, of: resource.id, in: rows)
-                ?? Metric.create(name, fields, on: resource.id, by: .collector, in: rows)
+                ?? MetricFactory(.collector, in: rows).create(name, fields, on: resource)
+            // During an upgrade, a node of the previous version creates metrics without the resource's project.
+            if metric.resourceProject != resource.projectID {
+                metric.belong(to: resource)
+                try metric.update(in: rows)
+            }
             let frame = Frame(times: [time], columns: [[value]])
             try metric.add(frame, under: Policy.require(metric.policyID, in: rows), in: rows)
         }
@@ -161,7 +161,7 @@ struct Collector: Sendable {
     func record(_ guest: GuestStatistics, of id: String, node: String) throws {
         let now = Time.now
         try database.write { rows in
-            guard let server = try Resource.find(id, in: rows), server.isCollected, server.endedAt == nil else {
+            guard let server = try collected(id, type: "instance", in: rows), server.endedAt == nil else {
                 return
             }
             func advance(_ name: String, to reading: Int) throws -> (increase: Int, elapsed: Int?) {
@@ -172,7 +172,7 @@ struct Collector: Sendable {
             }
             func addDevice(_ type: String, _ name: String, _ measures: [(String, String, Int)]) throws {
                 let device = try upsert("\(id)-\(name)", type: type, since: now, in: rows) { device in
-                    (device.projectID, device.userID, device.parentID) = (server.projectID, server.userID, id)
+                    (device.projectID, device.userID, device.parentID) = (server.projectID, server.userID, server.id)
                     device.attributes = ["instance_id": .string(id), "name": .string(name)]
                 }
                 try add(measures.map { ($0.0, $0.1, Double(max(0, $0.2))) }, to: device, at: now, in: rows)
@@ -262,7 +262,10 @@ struct Collector: Sendable {
             try Resource.all(
                 where: "creator_project = '' AND ended_at < ?", [.int(now - Limits.endedResourceRetention)], in: $0)
         }
-        for resource in ended where goesOn() { try database.write { try resource.remove(in: $0) } }
+        for resource in ended where goesOn() {
+            // Meanwhile its id may have gone to another resource.
+            try database.write { if try Resource.find(resource.id, in: $0) == resource { try resource.remove(in: $0) } }
+        }
     }
 }
 

@@ -13,14 +13,16 @@ indirect enum Expression {
     struct Table {
         var frame: Frame
         var labels: [[String]]
-        var granularity: Int
+        var granularity: Period
+
+        var cells: Int { frame.times.count * labels.count }
     }
 
     case metrics([Reference])
     case aggregate(Aggregation, Expression)
-    case resample(Aggregation, seconds: Int, Expression)
-    /// Transforms each series.
-    case map(([Double]) -> [Double], Expression)
+    case resample(Aggregation, Period, Expression)
+    /// Transforms each series. `width` is how many points go into one.
+    case map(([Double]) -> [Double], Expression, width: Int = 1)
     case combine((Double, Double) -> Double, Expression, Expression)
 
     private static let unary: [String: @Sendable (Double) -> Double] = [
@@ -56,9 +58,10 @@ indirect enum Expression {
     }
 
     private static func parse(_ node: JSONValue, _ budget: inout Int) throws -> Expression {
-        let malformed = Fault.input("\(node.text.prefix(200)) is not a supported operation")
+        var malformed: Fault { .input("\(node.text.prefix(200)) is not a supported operation") }
         budget -= 1
-        guard budget >= 0, let name = node.array?.first?.string else { throw malformed }
+        guard budget >= 0 else { throw Fault.input("operations have at most \(Limits.filterTerms) terms") }
+        guard let name = node.array?.first?.string else { throw malformed }
         let rest = Array((node.array ?? []).dropFirst())
         switch (name, rest.count) {
         case ("metric", 1...Limits.queryMetrics):
@@ -70,18 +73,15 @@ indirect enum Expression {
                 })
         case ("aggregate", 2): return try .aggregate(Aggregation(rest[0].plainText), parse(rest[1], &budget))
         case ("resample", 3):
-            return try .resample(
-                Aggregation(rest[0].plainText), seconds: Time.seconds(rest[1]), parse(rest[2], &budget))
+            return try .resample(Aggregation(rest[0].plainText), Period(rest[1]), parse(rest[2], &budget))
         case ("rateofchange", 1): return try .map(Aggregation.differences, parse(rest[0], &budget))
         case ("rolling", 3):
             let method = try Aggregation(rest[0].plainText)
             guard let width = Int(rest[1].plainText), (1...100).contains(width), !method.isRate else { throw malformed }
-            // It costs as much as many terms.
-            budget -= width
             func roll(_ values: [Double]) -> [Double] {
                 values.indices.map { $0 + 1 < width ? Double.nan : method.apply(values[($0 + 1 - width)...$0]) }
             }
-            return try .map(roll, parse(rest[2], &budget))
+            return try .map(roll, parse(rest[2], &budget), width: width)
         case (_, 1):
             guard let function = unary[name] else { throw malformed }
             return try .map({ $0.map(function) }, parse(rest[0], &budget))
@@ -99,32 +99,37 @@ indirect enum Expression {
     var references: [Reference] {
         switch self {
         case .metrics(let references): references
-        case .aggregate(_, let inner), .resample(_, _, let inner), .map(_, let inner): inner.references
+        case .aggregate(_, let inner), .resample(_, _, let inner), .map(_, let inner, _): inner.references
         case .combine(_, let left, let right): left.references + right.references
         }
     }
 
-    func evaluate(_ select: ([Reference]) -> Table) throws -> Table {
+    /// Each operation is charged for its operands before it computes anything.
+    func evaluate(_ budget: Budget, _ select: ([Reference]) throws -> Table) throws -> Table {
+        func operand(_ inner: Expression, width: Int = 1) throws -> Table {
+            let table = try inner.evaluate(budget, select)
+            try budget.spend(table.cells * width, on: .pointsComputed)
+            return table
+        }
         switch self {
-        case .metrics(let references): return select(references)
-        case .map(let function, let inner):
-            var table = try inner.evaluate(select)
+        case .metrics(let references): return try select(references)
+        case .map(let function, let inner, let width):
+            var table = try operand(inner, width: width)
             table.frame.columns = table.frame.columns.map(function)
             return table
-        case .resample(let method, let seconds, let inner):
-            let table = try inner.evaluate(select)
-            return Table(
-                frame: table.frame.aggregated(by: [method], seconds: seconds), labels: table.labels,
-                granularity: seconds)
+        case .resample(let method, let period, let inner):
+            let table = try operand(inner)
+            let frame = table.frame.aggregated(by: [method], per: period)
+            return Table(frame: frame, labels: table.labels, granularity: period)
         case .aggregate(let method, let inner):
-            var table = try inner.evaluate(select)
+            var table = try operand(inner)
             let columns = table.frame.columns
             let values = table.frame.times.indices.map { row in method.apply(columns.map { $0[row] }[...]) }
             table.frame.columns = [method.isRate ? Aggregation.differences(values) : values]
             table.labels = [["aggregated"]]
             return table
         case .combine(let function, let first, let second):
-            let (left, right) = (try first.evaluate(select), try second.evaluate(select))
+            let (left, right) = (try operand(first), try operand(second))
             let (leftWidth, rightWidth) = (left.labels.count, right.labels.count)
             guard left.frame.times == right.frame.times, leftWidth == rightWidth || min(leftWidth, rightWidth) == 1
             else {

@@ -39,10 +39,13 @@ struct Wildcard: Sendable {
         (self.pattern, self.many, self.one) = (Array(pattern.unicodeScalars), many, one)
     }
 
-    func matches(_ subject: String) -> Bool {
+    /// Sixteen characters count as one comparison.
+    func matches(_ subject: String, _ budget: Budget) throws -> Bool {
         let text = Array(subject.unicodeScalars)
+        try budget.spend(1 + (text.count + pattern.count) / 16, on: .comparisons)
         var (position, index) = (0, 0)
         var retry: (position: Int, index: Int)?
+        var repeated = 0
         while index < text.count {
             if position < pattern.count, pattern[position] == many {
                 position += 1
@@ -50,6 +53,12 @@ struct Wildcard: Sendable {
             } else if position < pattern.count, pattern[position] == one || pattern[position] == text[index] {
                 (position, index) = (position + 1, index + 1)
             } else if let last = retry {
+                // What was compared since the last retry is compared again.
+                repeated += position - last.position
+                if repeated >= 16 {
+                    try budget.spend(repeated / 16, on: .comparisons)
+                    repeated %= 16
+                }
                 (position, index) = (last.position, last.index + 1)
                 retry = (position, index)
             } else {
@@ -62,11 +71,22 @@ struct Wildcard: Sendable {
 
 /// A condition on documents: `{"=": {"host": "a"}}`, or the string `host = 'a'`.
 struct Filter: Sendable {
+    typealias Equality = (field: String, value: String)
+    private typealias Test = @Sendable (JSONValue, Budget) throws -> Bool
+
+    static let everything = Filter()
     private static let timeFields = [
         "started_at", "ended_at", "revision_start", "revision_end", "timestamp", "state_timestamp",
     ]
+    /// Parsing a document's time costs as much as this many comparisons.
+    private static let timeCost = 10
+    private static let maxValueBytes = 1024
 
-    let matches: @Sendable (JSONValue) -> Bool
+    /// Strings that the fields of every match are equal to.
+    private(set) var equalities: [Equality] = []
+    private var test: Test?
+
+    private init() {}
 
     init(_ query: JSONValue, fields: [String]) throws {
         var tree = query
@@ -74,49 +94,86 @@ struct Filter: Sendable {
             var parser = try FilterParser(text)
             tree = try parser.parse()
         }
-        var budget = Limits.filterTerms
-        if tree == .null || tree == .object([]) {
-            matches = { _ in true }
-        } else {
-            matches = try Self.compile(tree, fields, &budget)
-        }
+        guard tree != .null, tree != .object([]) else { return }
+        var terms = Limits.filterTerms
+        test = try Self.compile(tree, fields, &terms)
+        equalities = Self.equalities(in: tree)
     }
 
-    private static func compile(_ node: JSONValue, _ fields: [String], _ budget: inout Int) throws
-        -> @Sendable (JSONValue) -> Bool
-    {
-        budget -= 1
-        guard budget >= 0 else { throw Fault.input("a query has at most \(Limits.filterTerms) terms") }
+    var isEmpty: Bool { test == nil }
+
+    func matches(_ document: JSONValue, _ budget: Budget) throws -> Bool { try test?(document, budget) ?? true }
+
+    private static func equalities(in node: JSONValue) -> [Equality] {
+        guard let term = node.members?.first else { return [] }
+        let name = term.name.lowercased()
+        if name == "and" || name == "∧" { return (term.value.array ?? []).flatMap(equalities(in:)) }
+        guard Comparison.named(name) == .eq, let pair = term.value.members?.first, let text = pair.value.string
+        else { return [] }
+        return [(pair.name, text)]
+    }
+
+    /// `terms` is how many more the query may have.
+    private static func compile(_ node: JSONValue, _ fields: [String], _ terms: inout Int) throws -> Test {
         guard let members = node.members, members.count == 1 else { throw Fault.input("a term has one operator") }
         let (name, argument) = (members[0].name.lowercased(), members[0].value)
+        terms -= 1 + (name == "in" ? argument.members?.first?.value.array?.count ?? 0 : 0) / 10
+        guard terms >= 0 else { throw Fault.input("a query has at most \(Limits.filterTerms) terms") }
         if name == "not" {
-            let inner = try compile(argument, fields, &budget)
-            return { !inner($0) }
+            let inner = try compile(argument, fields, &terms)
+            return { document, budget in try !inner(document, budget) }
         }
         if ["and", "∧", "or", "∨"].contains(name) {
             guard let items = argument.array, !items.isEmpty else { throw Fault.input("\(name) takes a list of terms") }
-            let terms = try items.map { try compile($0, fields, &budget) }
-            if name == "and" || name == "∧" { return { document in terms.allSatisfy { $0(document) } } }
-            return { document in terms.contains { $0(document) } }
+            let tests = try items.map { try compile($0, fields, &terms) }
+            let needsAll = name == "and" || name == "∧"
+            return { document, budget in
+                try needsAll
+                    ? tests.allSatisfy { try $0(document, budget) } : tests.contains { try $0(document, budget) }
+            }
         }
         guard let pair = argument.members, pair.count == 1, fields.contains(pair[0].name) else {
             throw Fault.input("\(name.prefix(100)) takes one of the fields \(fields.joined(separator: ", "))")
         }
-        let (field, value) = (pair[0].name, pair[0].value)
+        return try comparison(name, field: pair[0].name, with: pair[0].value)
+    }
+
+    private static func comparison(_ name: String, field: String, with value: JSONValue) throws -> Test {
+        let sizes = (value.array ?? [value]).map { $0.plainText.utf8.count }
+        guard sizes.allSatisfy({ $0 <= maxValueBytes }) else {
+            throw Fault.input("a value in a query has at most \(maxValueBytes) bytes")
+        }
+        let cost = sizes.reduce(0) { $0 + 1 + $1 / 64 }
         if name == "like", let text = value.string, text.utf8.count <= 255 {
             let pattern = Wildcard(text, many: "%", one: "_")
-            return { $0.field(field).string.map(pattern.matches) ?? false }
+            return { document, budget in
+                try budget.spend(1, on: .comparisons)
+                return try document.field(field).string.map { try pattern.matches($0, budget) } ?? false
+            }
         }
         if name == "in", let choices = value.array, choices.count <= Limits.page {
-            budget -= choices.count / 10
-            guard budget >= 0 else { throw Fault.input("a query has at most \(Limits.filterTerms) terms") }
-            return { document in choices.contains { Comparison.eq.holds(document.field(field), $0) } }
+            let texts = Set(choices.filter { $0 != .null }.map(\.plainText))
+            let allowsNull = choices.contains(.null)
+            return { document, budget in
+                let actual = document.field(field)
+                try budget.spend(actual.string != nil || actual == .null ? 1 : cost, on: .comparisons)
+                if let text = actual.string { return texts.contains(text) }
+                return actual == .null ? allowsNull : choices.contains { Comparison.eq.holds(actual, $0) }
+            }
         }
         guard let comparison = Comparison.named(name), value.array == nil, value.members == nil else {
             throw Fault.invalid("Unknown operator \(name.prefix(100)), or a value that it does not take")
         }
-        guard timeFields.contains(field), value != .null else { return { comparison.holds($0.field(field), value) } }
+        guard timeFields.contains(field), value != .null else {
+            return { document, budget in
+                try budget.spend(cost, on: .comparisons)
+                return comparison.holds(document.field(field), value)
+            }
+        }
         let time = try Time.parse(value)
-        return { document in (try? Time.parse(document.field(field))).map { comparison.compare($0, time) } ?? false }
+        return { document, budget in
+            try budget.spend(timeCost, on: .comparisons)
+            return (try? Time.parse(document.field(field))).map { comparison.compare($0, time) } ?? false
+        }
     }
 }

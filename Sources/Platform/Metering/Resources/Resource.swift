@@ -1,5 +1,3 @@
-import CCrypto
-import Encoding
 import JSON
 import PlatformKit
 import SQL
@@ -7,8 +5,8 @@ import SQL
 /// Something that has metrics, such as a server.
 struct Resource: Record, Equatable {
     static let table = "resource"
-    /// Takes a project's id twice.
-    static let visibility = "(project_id = ? OR creator_project = ?)"
+    /// The field that identifies a revision in a list. It is not shown.
+    static let revisionKey = "marker"
     static let commonFields = [
         "id", "type", "original_resource_id", "project_id", "user_id", "creator", "created_by_user_id",
         "created_by_project_id", "started_at", "ended_at", "revision_start", "revision_end", "revision", "metrics",
@@ -53,32 +51,12 @@ struct Resource: Record, Equatable {
         }
     }
 
-    /// A UUID stands for itself. Any other name becomes a version 5 UUID, together with its creator.
-    static func id(for name: String, _ rights: Rights) throws -> String {
-        guard (1...255).contains(name.utf8.count), !name.utf8.contains(UInt8(ascii: "/")) else {
-            throw Fault.input("a resource's id has 1 to 255 bytes and no '/'")
-        }
-        if UUIDText.isOne(name) { return name.lowercased() }
-        var bytes = name.utf8.count == 32 ? ByteText.bytes(hex: name.utf8) ?? [] : []
-        if bytes.isEmpty {
-            let namespace = ByteText.bytes(hex: "0a7a15ffaa134ac2897c9bdf30ce175b".utf8) ?? []
-            let input = namespace + Array("\(name)\0\(rights.user):\(rights.project)".utf8)
-            bytes = [UInt8](repeating: 0, count: 20)
-            guard EVP_Digest(input, input.count, &bytes, nil, EVP_sha1(), nil) == 1 else {
-                throw Fault(500, "The resource's id could not be computed.", detail: "SHA-1 is not available")
-            }
-            (bytes[6], bytes[8]) = (bytes[6] & 0x0F | 0x50, bytes[8] & 0x3F | 0x80)
-        }
-        let groups: [Range<Int>] = [0..<4, 4..<6, 6..<8, 8..<10, 10..<16]
-        return groups.map { String(decoding: ByteText.hex(Array(bytes[$0])), as: UTF8.self) }.joined(separator: "-")
-    }
-
     static func require(
         _ name: String, _ rights: Rights, type: String = "generic", status: UInt16 = 404, in rows: SQLConnection
     ) throws -> Resource {
-        guard let resource = try find(id(for: name, rights), in: rows), resource.isVisible(to: rights),
-            type == "generic" || type == resource.type
-        else { throw Fault.absent("Resource", name, status: status) }
+        guard let resource = try find(named: name, rights, type: type, in: rows) else {
+            throw Fault.absent("Resource", name, status: status)
+        }
         return resource
     }
 
@@ -87,20 +65,16 @@ struct Resource: Record, Equatable {
         return try require(call["id"], call.rights, type: call["type"], in: rows)
     }
 
-    /// The visible resources of a type.
-    static func all(of type: ResourceType, _ rights: Rights, in rows: SQLConnection) throws -> [Resource] {
-        var (condition, values) = ("1 = 1", [SQLValue]())
-        if !rights.readsAll { (condition, values) = (visibility, [.text(rights.project), .text(rights.project)]) }
-        if type.id != "generic" { (condition, values) = (condition + " AND type = ?", values + [.text(type.id)]) }
-        return try all(where: condition + " ORDER BY id", values, in: rows)
+    /// The ids of a resource's metrics by name.
+    static func metrics(of id: String, in rows: SQLConnection) throws -> [JSONMember] {
+        try rows.rows("SELECT id, name FROM metric WHERE resource_id = ? ORDER BY name", [.text(id)]).compactMap {
+            row in
+            row.text("name").map { JSONMember($0, JSONValue(row.text("id"))) }
+        }
     }
 
-    /// The visible resources of a type that match a query in either syntax.
-    static func search(_ query: JSONValue, type: String, _ rights: Rights, in rows: SQLConnection) throws -> [Resource]
-    {
-        let type = try ResourceType.require(type, in: rows)
-        let filter = try Filter(query, fields: type.fields)
-        return try all(of: type, rights, in: rows).filter { filter.matches($0.view) }
+    func viewWithMetrics(in rows: SQLConnection) throws -> JSONValue {
+        view.merging(["metrics": .object(try Self.metrics(of: id, in: rows))])
     }
 
     /// Stores the changes since `old` as a new revision, if there are any.
@@ -112,41 +86,56 @@ struct Resource: Record, Equatable {
         try rows.run(
             "DELETE FROM revision WHERE resource_id = ? AND number < ?", [.text(id), .int(revision - Limits.revisions)])
         try update(in: rows)
+        guard projectID != old.projectID else { return }
+        try rows.run("UPDATE metric SET resource_project = ? WHERE resource_id = ?", [SQLValue(projectID), .text(id)])
     }
 
     /// Views of all revisions, oldest first.
-    func history(in rows: SQLConnection) throws -> [JSONValue] {
+    func history(_ budget: Budget, in rows: SQLConnection) throws -> [JSONValue] {
+        func numbered(_ view: JSONValue, _ number: Int) -> JSONValue {
+            view.with([
+                JSONMember("id", .string(id)), JSONMember("revision", .integer(number)),
+                JSONMember(Self.revisionKey, .string("\(id)@\(number)")),
+            ])
+        }
+        guard revision > 0 else { return [numbered(view, 0)] }
         let earlier = try rows.rows("SELECT * FROM revision WHERE resource_id = ? ORDER BY number", [.text(id)])
-        return try earlier.map {
-            try JSONValue(embedded: $0.text("document") ?? "").merging(["revision": .integer($0.int("number"))])
-        } + [view.merging(["revision": .integer(revision)])]
+        try budget.spend(earlier.reduce(0) { $0 + $1.weight }, on: .rows)
+        return try earlier.map { numbered(try $0.document(), $0.int("number")) } + [numbered(view, revision)]
     }
 
     /// Adds metrics by name. Each is the id of an existing metric or the fields of a new one.
     @discardableResult
     func attach(_ metrics: JSONValue, by rights: Rights, in rows: SQLConnection) throws -> [Metric] {
         guard metrics.members?.count ?? 0 <= 100 else { throw Fault.input("a request attaches at most 100 metrics") }
+        let factory = MetricFactory(rights, in: rows)
         return try metrics.entries().map { entry in
             guard let metricID = entry.value.string else {
                 try entry.value.allow(["name", "archive_policy_name", "unit"])
-                return try Metric.create(entry.name, entry.value, on: id, by: rights, in: rows)
+                return try factory.create(entry.name, entry.value, on: self)
             }
-            let metric = try Metric.require(metricID, rights, status: 400, in: rows)
+            var metric = try Metric.require(metricID, rights, status: 400, in: rows)
             try metric.requireWritable(by: rights)
             guard metric.resourceID == nil || metric.resourceID == id else {
                 throw Fault.invalid("Metric \(metric.id) belongs to another resource")
             }
             try Metric.check(name: entry.name, on: id, in: rows)
-            try rows.run(
-                "UPDATE metric SET name = ?, resource_id = ? WHERE id = ?",
-                [.text(entry.name), .text(id), .text(metric.id)])
-            return try Metric.require(metric.id, rights, in: rows)
+            metric.name = entry.name
+            metric.belong(to: self)
+            try metric.update(in: rows)
+            return metric
         }
+    }
+
+    /// The metrics lose their resource, not their measures.
+    func detachMetrics(in rows: SQLConnection) throws {
+        let cleared = "resource_id = NULL, resource_project = NULL, resource_creator = NULL"
+        try rows.run("UPDATE metric SET \(cleared) WHERE resource_id = ?", [.text(id)])
     }
 
     /// Deletes the resource with its history and metrics.
     func remove(in rows: SQLConnection) throws {
-        for metric in try Metric.all(of: id, in: rows) { try metric.remove(in: rows) }
+        try Metric.remove(where: "resource_id", is: id, in: rows)
         try rows.run("DELETE FROM revision WHERE resource_id = ?", [.text(id)])
         try delete(in: rows)
     }

@@ -22,18 +22,10 @@ struct ResourceHandlers: Sendable {
         ]
     }
 
-    private func withMetrics(_ view: JSONValue, in rows: SQLConnection) throws -> JSONValue {
-        let metrics = try rows.rows(
-            "SELECT id, name FROM metric WHERE resource_id = ? ORDER BY name", [.text(view.field("id").plainText)])
-        return view.merging([
-            "metrics": .object(metrics.map { JSONMember($0.text("name") ?? "", JSONValue($0.text("id"))) })
-        ])
-    }
-
     private func tag(_ resource: Resource) -> String { "\"\(resource.id)-\(resource.revisedAt)\"" }
 
     private func reply(_ resource: Resource, in rows: SQLConnection) throws -> Reply {
-        Reply(200, try withMetrics(resource.view, in: rows), headers: [("ETag", tag(resource))])
+        Reply(200, try resource.viewWithMetrics(in: rows), headers: [("ETag", tag(resource))])
     }
 
     private func lists(_ header: String, _ resource: Resource) -> Bool {
@@ -61,38 +53,57 @@ struct ResourceHandlers: Sendable {
         call.isWanted(option) || call.header("accept")?.lowercased().contains("\(option)=true") == true
     }
 
-    private func page(_ views: [JSONValue], _ call: Call, hasHistory: Bool, in rows: SQLConnection) throws -> Reply {
-        let keyed = views.map { view in
-            let suffix = hasHistory ? "@" + view.field("revision").text : ""
-            return view.merging(["marker": .string(view.field("id").plainText + suffix)])
+    private func listing(_ call: Call, of type: ResourceType, key: String, in rows: SQLConnection) throws -> Listing {
+        var fields = type.fields
+        if type.id == "generic", call.query("sort") != nil {
+            fields += try (ResourceType.builtIn + ResourceType.all(in: rows)).flatMap(\.names)
         }
-        var reply = try Listing(key: "marker", order: ["revision_start:asc", "started_at:asc"]).page(keyed, call)
+        return try Listing(call, key: key, fields: fields, order: ResourceSearch.order)
+    }
+
+    /// A page ends early once its resources have as many metrics as a request may read rows.
+    private func reply(_ found: Listing.Page, _ listing: Listing, _ call: Call, in rows: SQLConnection) throws -> Reply
+    {
         let isBrief = call["type"] == "generic" && !isWanted("details", call)
-        let wanted = call.values("attrs").isEmpty && isBrief ? Resource.commonFields : call.values("attrs")
-        reply.body = .array(
-            try (reply.body?.array ?? []).map { view in
-                let members = try withMetrics(view.without(["marker", "revision"]), in: rows).members ?? []
-                return .object(members.filter { wanted.isEmpty || wanted.contains($0.name) })
-            })
-        return reply
+        let wanted = Set(call.values("attrs").isEmpty && isBrief ? Resource.commonFields : call.values("attrs"))
+        var page = found
+        if wanted.isEmpty || wanted.contains("metrics") {
+            var count = 0
+            page.documents = []
+            for view in found.documents where count < Budget.Work.rows.limit {
+                let metrics = try Resource.metrics(of: view.field("id").plainText, in: rows)
+                count += metrics.count
+                page.documents.append(view.merging(["metrics": .object(metrics)]))
+            }
+            page.hasMore = found.hasMore || page.documents.count < found.documents.count
+        }
+        return listing.reply(page, to: call) { view in
+            let members = view.without([Resource.revisionKey, "revision"]).members ?? []
+            return .object(members.filter { wanted.isEmpty || wanted.contains($0.name) })
+        }
     }
 
     private func search(_ call: Call) throws -> Reply {
         try database.read { rows in
             let (type, hasHistory) = (try ResourceType.require(call["type"], in: rows), isWanted("history", call))
-            let filter = try Filter(call.search, fields: type.fields)
-            let views = try Resource.all(of: type, call.rights, in: rows).flatMap { resource in
-                try (hasHistory ? resource.history(in: rows) : [resource.view]).filter(filter.matches)
-            }
-            return try page(views, call, hasHistory: hasHistory, in: rows)
+            let search = try ResourceSearch(call.search, type: type, call.rights)
+            let listing = try listing(call, of: type, key: hasHistory ? Resource.revisionKey : "id", in: rows)
+            let page = try hasHistory ? search.history(of: nil, listing, in: rows) : search.page(listing, in: rows)
+            return try reply(page, listing, call, in: rows)
         }
     }
 
     private func history(_ call: Call) throws -> Reply {
-        try database.read { try page(Resource.require(call, in: $0).history(in: $0), call, hasHistory: true, in: $0) }
+        try database.read { rows in
+            let resource = try Resource.require(call, in: rows)
+            let type = try ResourceType.require(resource.type, in: rows)
+            let listing = try listing(call, of: type, key: Resource.revisionKey, in: rows)
+            let page = try ResourceSearch(.null, type: type, call.rights).history(of: resource.id, listing, in: rows)
+            return try reply(page, listing, call, in: rows)
+        }
     }
 
-    private func apply(_ call: Call, to resource: inout Resource, _ type: ResourceType) throws {
+    private func apply(_ call: Call, to resource: inout Resource, _ type: ResourceType, in rows: SQLConnection) throws {
         let body = call.body
         if body.has("user_id") { resource.userID = try body.optionalString("user_id") }
         if body.has("project_id") {
@@ -101,6 +112,12 @@ struct ResourceHandlers: Sendable {
             guard call.rights.writesAll || [nil, call.rights.project].contains(resource.projectID) else {
                 throw Fault.forbidden("metric:change_resource:project_id")
             }
+        }
+        // Otherwise its measures would count among the disks or ports of another project's server.
+        if !call.rights.writesAll, let id = body["instance_id"]?.string, let server = try Resource.find(id, in: rows),
+            server.isCollected, server.type == "instance", !server.isVisible(to: call.rights)
+        {
+            throw Fault.forbidden("metric:change_resource:instance_id")
         }
         if let start = body.given("started_at") { resource.startedAt = try Time.parse(start) }
         if body.has("ended_at") { resource.endedAt = try body.given("ended_at").map(Time.parse) }
@@ -116,12 +133,10 @@ struct ResourceHandlers: Sendable {
             try call.body.allow(["id"] + Self.changeable + type.names)
             let name = try call.body.requiredString("id")
             var resource = Resource(
-                id: try Resource.id(for: name, rights), type: type.id, originalID: name, creatorUser: rights.user,
+                id: try Resource.newID(for: name, rights, in: rows), type: type.id, originalID: name,
+                creatorUser: rights.user,
                 creatorProject: rights.project, startedAt: Time.now)
-            try apply(call, to: &resource, type)
-            guard try Resource.find(resource.id, in: rows) == nil else {
-                throw Fault.conflict("Resource \(resource.id) already exists")
-            }
+            try apply(call, to: &resource, type, in: rows)
             let count = try Resource.count(where: "creator_project = ?", [.text(rights.project)], in: rows)
             guard rights.writesAll || count < Limits.resourcesPerProject else {
                 throw Fault(403, "A project can create at most \(Limits.resourcesPerProject) resources")
@@ -129,7 +144,7 @@ struct ResourceHandlers: Sendable {
             try resource.insert(in: rows)
             if let metrics = call.body.given("metrics") { try resource.attach(metrics, by: rights, in: rows) }
             var reply = call.created(
-                try withMetrics(resource.view, in: rows), at: "v1", "resource", type.id, resource.id)
+                try resource.viewWithMetrics(in: rows), at: "v1", "resource", type.id, resource.id)
             reply.headers.append(("ETag", tag(resource)))
             return reply
         }
@@ -141,10 +156,10 @@ struct ResourceHandlers: Sendable {
             let old = try writable(call, in: rows)
             var (resource, type) = (old, try ResourceType.require(old.type, in: rows))
             try call.body.allow(Self.changeable + type.names)
-            try apply(call, to: &resource, type)
+            try apply(call, to: &resource, type, in: rows)
             try resource.save(replacing: old, in: rows)
             if let metrics = call.body.given("metrics") {
-                try rows.run("UPDATE metric SET resource_id = NULL WHERE resource_id = ?", [.text(resource.id)])
+                try resource.detachMetrics(in: rows)
                 try resource.attach(metrics, by: call.rights, in: rows)
             }
             return try reply(resource, in: rows)
@@ -159,7 +174,8 @@ struct ResourceHandlers: Sendable {
     private func deleteAll(_ call: Call) throws -> Reply {
         guard call.search != .null, call.search != .object([]) else { throw Fault.input("a filter is required") }
         return try database.write { rows in
-            let found = try Resource.search(call.search, type: call["type"], call.rights, in: rows)
+            let type = try ResourceType.require(call["type"], in: rows)
+            let found = try ResourceSearch(call.search, type: type, call.rights).all(Budget(), in: rows)
             let own = found.filter { call.rights.writesAll || $0.creatorProject == call.rights.project }
             for resource in own { try resource.remove(in: rows) }
             return Reply(200, ["deleted": .integer(own.count)])

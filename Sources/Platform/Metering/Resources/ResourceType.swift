@@ -5,7 +5,7 @@ import SQL
 /// The attributes that resources of one kind have.
 struct ResourceType: Record {
     static let table = "resource_type"
-    private static let maxAttributes = 64
+    static let maxAttributes = 64
 
     /// `generic`, and the types of what the service collects. They cannot be changed.
     static let builtIn: [ResourceType] = [
@@ -41,13 +41,17 @@ struct ResourceType: Record {
         }
     }
 
+    /// Adds an attribute, or changes the bounds of one or whether it is required.
     mutating func define(_ name: String, _ given: JSONValue) throws {
         try Self.check(name: name)
-        guard !fields.contains(name), names.count < Self.maxAttributes else {
+        guard !Resource.commonFields.contains(name), attributes.has(name) || names.count < Self.maxAttributes else {
             throw Fault.input("\(name) is taken, or the type has \(Self.maxAttributes) attributes")
         }
         _ = try given.requiredString("type")
         let kind = try given.choice("type", ["string", "uuid", "number", "bool", "datetime"])
+        guard !attributes.has(name) || attributes.field(name).field("type") == .string(kind) else {
+            throw Fault.input("the type of \(name) cannot be changed")
+        }
         var schema: JSONValue = ["type": .string(kind), "required": .bool(try given.flag("required", or: true))]
         if kind == "string" {
             schema = schema.merging([
@@ -59,6 +63,11 @@ struct ResourceType: Record {
                 throw Fault.input("min and max must be numbers")
             }
             schema = schema.merging(["min": given.field("min"), "max": given.field("max")])
+        }
+        for (low, high) in [("min", "max"), ("min_length", "max_length")] {
+            if let least = schema[low]?.double, let most = schema[high]?.double, least > most {
+                throw Fault.input("\(low) of \(name) is greater than \(high)")
+            }
         }
         try given.allow((schema.members ?? []).map(\.name))
         attributes = attributes.with([JSONMember(name, schema)])
@@ -133,27 +142,55 @@ struct ResourceTypeHandlers: Sendable {
         return call.created(type.view, at: "v1", "resource_type", type.id)
     }
 
-    /// Takes a JSON patch. Existing resources get `options.fill` for a new attribute.
+    /// Takes a JSON patch. Existing resources and their history get `options.fill` for a new attribute.
     private func update(_ call: Call) throws -> Reply {
-        guard let operations = call.body.array else { throw Fault.input("expected a JSON patch") }
+        guard let operations = call.body.array, operations.count <= 2 * ResourceType.maxAttributes else {
+            throw Fault.input("expected a JSON patch of at most \(2 * ResourceType.maxAttributes) operations")
+        }
         return try database.write { rows in
             var type = try changeable(call, in: rows)
             var fills: JSONValue = [:]
+            var removed: [String] = []
             for operation in operations {
                 let (path, verb) = (try operation.requiredString("path"), try operation.requiredString("op"))
                 let (name, value) = (String(path.dropFirst("/attributes/".count)), operation.field("value"))
-                guard path.hasPrefix("/attributes/"), verb == "add" || verb == "remove" && type.names.contains(name)
-                else { throw Fault.input("only attributes can be added, and existing ones removed") }
-                if verb == "add" { try type.define(name, value.without(["options"])) }
-                if verb == "remove" { type.attributes = type.attributes.without([name]) }
-                fills = fills.with([JSONMember(name, value.field("options").field("fill"))])
+                let isNew = !type.attributes.has(name)
+                guard path.hasPrefix("/attributes/"), verb == "add" || verb == "remove" && !isNew else {
+                    throw Fault.input("only attributes can be added, and existing ones removed")
+                }
+                guard verb == "add" else {
+                    type.attributes = type.attributes.without([name])
+                    fills = fills.without([name])
+                    removed.append(name)
+                    continue
+                }
+                try type.define(name, value.without(["options"]))
+                guard isNew else { continue }
+                let alone = ResourceType(
+                    id: type.id, attributes: .object([JSONMember(name, type.attributes.field(name))]))
+                fills = fills.merging(
+                    try alone.validated(.object([JSONMember(name, value.field("options").field("fill"))])))
             }
-            for var resource in try Resource.all(of: type, call.rights, in: rows) {
-                resource.attributes = try type.validated(resource.attributes.merging(fills))
-                try resource.update(in: rows)
-            }
+            try rewriteResources(of: type, in: rows) { $0.without(removed).merging(fills) }
             try type.update(in: rows)
             return Reply(200, type.view)
+        }
+    }
+
+    /// Throws if a resource does not meet the type after the change.
+    private func rewriteResources(of type: ResourceType, in rows: SQLConnection, _ change: (JSONValue) -> JSONValue)
+        throws
+    {
+        try Scan(table: Resource.table, scopes: [Condition("type", is: type.id)]).run(nil, in: rows) { row in
+            var resource = try Resource(row)
+            resource.attributes = try type.validated(change(resource.attributes))
+            try resource.update(in: rows)
+            for revision in try rows.rows("SELECT * FROM revision WHERE resource_id = ?", [row["id"]]) {
+                try rows.run(
+                    "UPDATE revision SET document = ? WHERE resource_id = ? AND number = ?",
+                    [.text(change(revision.document()).text), row["id"], revision["number"]])
+            }
+            return true
         }
     }
 

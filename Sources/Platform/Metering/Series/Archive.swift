@@ -13,11 +13,23 @@ struct Chunk: Record {
     let id, metricID: String
     let granularity, startsAt, place, size: Int
 
-    var endsAt: Int { startsAt + min(granularity * Self.periods, Time.maxSeconds) * Time.second }
+    /// The seconds that a chunk of this granularity covers.
+    static func span(_ granularity: Int) -> Int { min(granularity * periods, Time.maxSeconds) }
 
-    func discard(in rows: SQLConnection) throws {
-        try delete(in: rows)
-        try rows.run("INSERT INTO garbage VALUES (?, ?, ?)", [.text(id), .int(place), .int(Time.now + Self.grace)])
+    /// Up to `limit` chunks of one level that begin in a range of times, oldest first.
+    static func all(
+        of metric: Metric, granularity: Int, from start: Int, to stop: Int, limit: Int, in rows: SQLConnection
+    ) throws -> [Chunk] {
+        try all(
+            where: "metric_id = ? AND granularity = ? AND starts_at >= ? AND starts_at < ? ORDER BY starts_at LIMIT ?",
+            [.text(metric.id), .int(granularity), .int(start), .int(stop), .int(limit)], in: rows)
+    }
+
+    static func discard(where condition: Condition, in rows: SQLConnection) throws {
+        try rows.run(
+            "INSERT INTO garbage SELECT id, place, ? FROM chunk WHERE \(condition.sql)",
+            [.int(Time.now + grace)] + condition.values)
+        try rows.run("DELETE FROM chunk WHERE \(condition.sql)", condition.values)
     }
 }
 
@@ -25,11 +37,14 @@ struct Chunk: Record {
 struct Archive: Sendable {
     /// A metric is archived when its backlog reaches this.
     static let threshold = 1024
+    /// Chunks of one level that a metric gets in one pass, so that scattered measures do not hold up other metrics.
+    private static let chunksPerPass = 100
 
     /// A metric as of one moment.
-    struct Snapshot: Sendable {
+    private struct Snapshot: Sendable {
         let metric: Metric
         let policy: Policy
+        /// Those that the reader has asked for.
         let chunks: [Chunk]
         let batches: [[UInt8]]
 
@@ -46,39 +61,62 @@ struct Archive: Sendable {
     let database: Database
     let stores: any BulkStores
 
-    func snapshot(_ id: String) throws -> Snapshot? {
-        try database.read { rows in
-            guard let metric = try Metric.find(id, in: rows) else { return nil }
-            let batches = try rows.rows("SELECT points FROM batch WHERE metric_id = ? ORDER BY number", [.text(id)])
-            return Snapshot(
-                metric: metric, policy: try Policy.require(metric.policyID, in: rows),
-                chunks: try Chunk.all(where: "metric_id = ? ORDER BY starts_at", [.text(id)], in: rows),
-                batches: batches.compactMap { $0["points"].blob })
+    /// For each granularity, the aggregates of the periods from the one that contains `start` to the last that begins
+    /// before `stop`. A metric that has been deleted has none.
+    func read(_ id: String, _ method: String, granularities: [Int], start: Int?, stop: Int?, _ budget: Budget) throws
+        -> [Frame]
+    {
+        let end = stop ?? Time.end
+        func first(_ level: Policy.Level, of metric: Metric) -> Int {
+            max(Time.floor(start ?? 0, to: level.seconds), Policy.oldest(level, newest: metric.newest))
+        }
+        let snapshot = try snapshot(id) { metric, policy, rows in
+            try budget.spend(min(metric.buffered, Limits.bufferedPoints), on: .pointsRead)
+            return try policy.levels.filter { granularities.contains($0.seconds) }.flatMap { level in
+                let from = Time.floor(first(level, of: metric), to: Chunk.span(level.seconds))
+                let chunks = try Chunk.all(
+                    of: metric, granularity: level.seconds, from: from, to: end, limit: Budget.Work.chunks.limit + 1,
+                    in: rows)
+                try budget.spend(chunks.count, on: .chunks)
+                return chunks
+            }
+        }
+        guard let snapshot else { return granularities.map { _ in Frame() } }
+        let measures = try snapshot.measures()
+        return try granularities.map { seconds in
+            guard let column = snapshot.policy.methodNames.firstIndex(of: method),
+                let level = snapshot.policy.levels.first(where: { $0.seconds == seconds })
+            else {
+                throw Fault(
+                    404,
+                    "Aggregation method '\(method.prefix(100))' at granularity '\(seconds).0' for metric \(id) "
+                        + "does not exist")
+            }
+            let from = first(level, of: snapshot.metric)
+            var result = Frame()
+            for chunk in snapshot.chunks where chunk.granularity == seconds {
+                let frame = try load(chunk)
+                let part = Frame(times: frame.times, columns: [frame.columns[column]]).slice(from: from, to: end)
+                try budget.spend(part.times.count, on: .pointsRead)
+                result.append(part)
+            }
+            try budget.spend(measures.times.count, on: .pointsComputed)
+            let recent = try measures.aggregated(by: [Aggregation(method)], per: .seconds(seconds))
+            result.append(
+                recent.slice(from: max(from, Time.floor(snapshot.metric.archivedUntil, to: seconds)), to: end))
+            return result
         }
     }
 
-    /// The aggregates of the periods from the one that contains `start` to the last that begins before `stop`.
-    func read(_ snapshot: Snapshot, _ method: String, granularity: Int, start: Int?, stop: Int?) throws -> Frame {
-        guard let column = snapshot.policy.methodNames.firstIndex(of: method),
-            let level = snapshot.policy.levels.first(where: { $0.seconds == granularity })
-        else {
-            throw Fault(
-                404,
-                "Aggregation method '\(method.prefix(100))' at granularity '\(granularity).0' for metric "
-                    + "\(snapshot.metric.id) does not exist")
+    private func snapshot(_ id: String, chunks: (Metric, Policy, SQLConnection) throws -> [Chunk]) throws -> Snapshot? {
+        try database.read { rows in
+            guard let metric = try Metric.find(id, in: rows) else { return nil }
+            let policy = try Policy.require(metric.policyID, in: rows)
+            let wanted = try chunks(metric, policy, rows)
+            let batches = try rows.rows("SELECT points FROM batch WHERE metric_id = ? ORDER BY number", [.text(id)])
+            return Snapshot(
+                metric: metric, policy: policy, chunks: wanted, batches: batches.compactMap { $0["points"].blob })
         }
-        let from = max(Time.floor(start ?? 0, to: granularity), Policy.oldest(level, newest: snapshot.metric.newest))
-        let to = stop ?? Time.end
-        var result = Frame()
-        for chunk in snapshot.chunks
-        where chunk.granularity == granularity && chunk.startsAt < to && chunk.endsAt > from {
-            let frame = try load(chunk)
-            result.append(Frame(times: frame.times, columns: [frame.columns[column]]).slice(from: from, to: to))
-            guard result.times.count <= Limits.queryPoints else { throw Fault.tooManyPoints }
-        }
-        let recent = try snapshot.measures().aggregated(by: [Aggregation(method)], seconds: granularity)
-        result.append(recent.slice(from: max(from, Time.floor(snapshot.metric.archivedUntil, to: granularity)), to: to))
-        return result
     }
 
     // MARK: Background work
@@ -93,7 +131,9 @@ struct Archive: Sendable {
         var failure: (any Error)?
         for row in due where goesOn() && lease.isHeld {
             do {
-                if let snapshot = try snapshot(row.text("id") ?? "") { try archive(snapshot, lease) }
+                if let snapshot = try snapshot(row.text("id") ?? "", chunks: Self.unfinishedChunks) {
+                    try archive(snapshot, lease)
+                }
             } catch {
                 failure = error
             }
@@ -109,25 +149,53 @@ struct Archive: Sendable {
         }
     }
 
+    /// The chunk of each level that further periods may be added to.
+    private static func unfinishedChunks(of metric: Metric, _ policy: Policy, in rows: SQLConnection) throws -> [Chunk]
+    {
+        try policy.levels.flatMap { level in
+            let start = Time.floor(metric.archivedUntil, to: Chunk.span(level.seconds))
+            return try Chunk.all(of: metric, granularity: level.seconds, from: start, to: start + 1, limit: 1, in: rows)
+        }
+    }
+
+    /// The time before which the measures fill no more than `chunksPerPass` chunks of any level.
+    private static func endOfPass(_ measures: Frame, _ snapshot: Snapshot) -> Int {
+        let ends = snapshot.policy.levels.map { level -> Int in
+            let span = Chunk.span(level.seconds)
+            var end = max(snapshot.metric.archivedUntil, Policy.oldest(level, newest: snapshot.metric.newest))
+            for _ in 0..<chunksPerPass {
+                let next = measures.index(of: end)
+                guard next < measures.times.count else { return Time.end }
+                end = Time.floor(measures.times[next], to: span) + span * Time.second
+            }
+            return end
+        }
+        return ends.min() ?? Time.end
+    }
+
     private func archive(_ snapshot: Snapshot, _ lease: Lease) throws {
         let (metric, policy, measures) = (snapshot.metric, snapshot.policy, try snapshot.measures())
-        let until = max(metric.archivedUntil, policy.cutoff(newest: metric.newest))
+        let closedUntil = max(metric.archivedUntil, policy.cutoff(newest: metric.newest))
+        let until = min(closedUntil, Self.endOfPass(measures, snapshot))
         let methods = try policy.methodNames.map { try Aggregation($0) }
-        var (written, obsolete) = ([Chunk](), [Chunk]())
+        var (written, obsolete) = ([Chunk](), [Condition]())
         for level in policy.levels {
             let (seconds, oldest) = (level.seconds, Policy.oldest(level, newest: metric.newest))
             let existing = snapshot.chunks.filter { $0.granularity == seconds }
-            obsolete += existing.filter { $0.endsAt <= oldest }
-            let closed = measures.aggregated(by: methods, seconds: seconds).slice(
+            let span = Chunk.span(seconds)
+            obsolete.append(
+                Condition(
+                    "metric_id = ? AND granularity = ? AND starts_at <= ?",
+                    [.text(metric.id), .int(seconds), .int(oldest - span * Time.second)]))
+            let closed = measures.slice(from: 0, to: until).aggregated(by: methods, per: .seconds(seconds)).slice(
                 from: max(oldest, Time.floor(metric.archivedUntil, to: seconds)), to: Time.floor(until, to: seconds))
-            let span = min(seconds * Chunk.periods, Time.maxSeconds)
             for start in Set(closed.times.map { Time.floor($0, to: span) }) {
                 var frame = closed.slice(from: start, to: start + span * Time.second)
                 if let old = existing.first(where: { $0.startsAt == start }) {
                     var joined = try load(old).slice(from: oldest, to: Time.end)
                     joined.append(frame)
                     frame = joined
-                    obsolete.append(old)
+                    obsolete.append(Condition("id", is: old.id))
                 }
                 written.append(try store(frame, of: metric, granularity: seconds, start: start))
             }
@@ -139,7 +207,7 @@ struct Archive: Sendable {
         try database.write { rows in
             try lease.check(in: rows)
             guard var current = try Metric.find(metric.id, in: rows) else { return }
-            for chunk in obsolete { try chunk.discard(in: rows) }
+            for condition in obsolete { try Chunk.discard(where: condition, in: rows) }
             for chunk in written {
                 // Only an entry that is not due yet proves that the object is still there.
                 let condition = "id = ? AND due_at > ?"
@@ -151,7 +219,8 @@ struct Archive: Sendable {
             try rows.run("DELETE FROM batch WHERE metric_id = ? AND number <= ?", key)
             try rows.run("INSERT INTO batch VALUES (?, ?, ?)", key + [.blob(encoded)])
             current.archivedUntil = until
-            current.backlog -= metric.backlog
+            // After a partial pass the metric stays due.
+            if until == closedUntil { current.backlog -= metric.backlog }
             current.buffered += rest.times.count - metric.buffered
             try current.update(in: rows)
         }
@@ -180,10 +249,4 @@ struct Archive: Sendable {
         try stores.objects(chunk.place).read(chunk.id, 0..<Int64(chunk.size)) { bytes += $0.readableBytesView }
         return try Frame(decoding: bytes)
     }
-}
-
-extension Fault {
-    static let tooManyPoints = Fault.invalid(
-        "The request reads more than \(Limits.queryPoints) points or returns more than \(Limits.responsePoints). "
-            + "Narrow it with start, stop or granularity.")
 }

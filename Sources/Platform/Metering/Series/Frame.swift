@@ -42,14 +42,14 @@ struct Frame: Sendable {
     }
 
     /// One row for each period that has points, and one column for each of `methods` and each column.
-    func aggregated(by methods: [Aggregation], seconds: Int) -> Frame {
+    func aggregated(by methods: [Aggregation], per period: Period) -> Frame {
         var (starts, ranges) = ([Int](), [Range<Int>]())
         var first = 0
         while first < times.count {
-            let start = Time.floor(times[first], to: seconds)
+            let range = period.range(containing: times[first])
             var last = first + 1
-            while last < times.count, times[last] < start + seconds * Time.second { last += 1 }
-            starts.append(start)
+            while last < times.count, times[last] < range.upperBound { last += 1 }
+            starts.append(range.lowerBound)
             ranges.append(first..<last)
             first = last
         }

@@ -9,9 +9,12 @@ struct Metric: Record {
     private static let batchWeight = 3
 
     let id: String
-    let name, unit: String?
+    var name: String?
+    let unit: String?
     let policyID: String
     var resourceID: String?
+    /// Copies of the resource's project and creator, so that an index has the metrics that a project may see.
+    var resourceProject, resourceCreator: String?
     let creatorUser, creatorProject: String
     /// The time of the newest measure.
     var newest = 0
@@ -30,33 +33,20 @@ struct Metric: Record {
         return own.merging(Resource.creatorView(creatorUser, creatorProject))
     }
 
-    /// Creates a metric from the fields `archive_policy_name` and `unit`.
-    static func create(
-        _ name: String?, _ fields: JSONValue, on resourceID: String?, by rights: Rights, in rows: SQLConnection
-    ) throws -> Metric {
-        if let name {
-            try check(name: name, on: resourceID, in: rows)
-        } else if resourceID != nil {
-            throw Fault.input("a metric of a resource needs a name")
+    mutating func belong(to resource: Resource) {
+        resourceID = resource.id
+        resourceProject = resource.projectID
+        resourceCreator = resource.creatorProject
+    }
+
+    /// Returns a function that adds the whole archive policy to the view of a metric.
+    static func policyExpander(in rows: SQLConnection) -> (JSONValue) throws -> JSONValue {
+        var policies: [String: JSONValue] = [:]
+        return { view in
+            let name = view.field("archive_policy_name").plainText
+            if !policies.keys.contains(name) { policies[name] = .some(try Policy.require(name, in: rows).view) }
+            return view.merging(["archive_policy": policies[name, default: .null]])
         }
-        var policyID = try fields.optionalString("archive_policy_name")
-        if policyID == nil, let name {
-            policyID = try PolicyRule.ordered(in: rows).first { Wildcard($0.pattern).matches(name) }?.policyID
-        }
-        guard let policyID else {
-            throw Fault.invalid("No archive policy name was given, and no archive policy rule matches the metric")
-        }
-        _ = try Policy.require(policyID, status: 400, in: rows)
-        if !rights.writesAll,
-            try count(where: "creator_project = ?", [.text(rights.project)], in: rows) >= Limits.metricsPerProject
-        {
-            throw Fault(403, "A project can create at most \(Limits.metricsPerProject) metrics")
-        }
-        let metric = Metric(
-            id: UUIDText.make(), name: name, unit: try fields.optionalString("unit", max: 31), policyID: policyID,
-            resourceID: resourceID, creatorUser: rights.user, creatorProject: rights.project)
-        try metric.insert(in: rows)
-        return metric
     }
 
     /// Throws unless a metric can get this name.
@@ -71,10 +61,6 @@ struct Metric: Record {
 
     static func named(_ name: String, of resourceID: String, in rows: SQLConnection) throws -> Metric? {
         try all(where: "resource_id = ? AND name = ?", [.text(resourceID), .text(name)], in: rows).first
-    }
-
-    static func all(of resourceID: String, in rows: SQLConnection) throws -> [Metric] {
-        try all(where: "resource_id = ? ORDER BY name", [.text(resourceID)], in: rows)
     }
 
     /// A metric is visible to the project that created it, and to those that see its resource.
@@ -114,11 +100,12 @@ struct Metric: Record {
             ])
     }
 
-    /// Deletes the metric with its measures.
-    func remove(in rows: SQLConnection) throws {
-        for chunk in try Chunk.all(where: "metric_id = ?", [.text(id)], in: rows) { try chunk.discard(in: rows) }
-        try rows.run("DELETE FROM batch WHERE metric_id = ?", [.text(id)])
-        try delete(in: rows)
+    /// Deletes the metrics that have a value in a column, with their measures.
+    static func remove(where column: String, is value: String, in rows: SQLConnection) throws {
+        let owned = Condition("metric_id IN (SELECT id FROM metric WHERE \(column) = ?)", [.text(value)])
+        try Chunk.discard(where: owned, in: rows)
+        try rows.run("DELETE FROM batch WHERE \(owned.sql)", owned.values)
+        try rows.run("DELETE FROM metric WHERE \(column) = ?", [.text(value)])
     }
 }
 
@@ -128,4 +115,12 @@ extension SQLValue {
 
 extension SQLRow {
     func int(_ name: String) -> Int { Int(integer(name) ?? 0) }
+
+    /// The JSON in the column `document`.
+    func document() throws -> JSONValue {
+        guard let text = text("document"), let value = try? JSONValue(embedded: text) else {
+            throw Fault(500, "A stored record is not readable.", detail: "a document is not JSON")
+        }
+        return value
+    }
 }

@@ -4,6 +4,19 @@ import SQL
 
 /// Metrics and their measures, by id or by resource and name.
 struct MetricHandlers: Sendable {
+    private static let sortColumns: [String: Listing.Column] = [
+        "id": .indexed("id"), "name": .optional("name", zero: "''"), "unit": .optional("unit", zero: "''"),
+        "archive_policy_name": .required("policy_id"), "resource_id": .optional("resource_id", zero: "''"),
+        "creator": .required("(creator_user || ':' || creator_project)"),
+        "created_by_user_id": .required("creator_user"), "created_by_project_id": .required("creator_project"),
+    ]
+    private static let filterColumns = [
+        "id": "id", "name": "name", "unit": "unit", "archive_policy_name": "policy_id", "resource_id": "resource_id",
+        "user_id": "creator_user", "project_id": "creator_project", "creator": "creator_user || ':' || creator_project",
+        // A deleted metric is gone at once, so none has the status `delete`.
+        "status": "'active'",
+    ]
+
     let archive: Archive
     private var database: Database { archive.database }
 
@@ -33,48 +46,36 @@ struct MetricHandlers: Sendable {
         return metric
     }
 
-    private func expanded(_ views: [JSONValue], in rows: SQLConnection) throws -> JSONValue {
-        let policies = Dictionary(try Policy.all(in: rows).map { ($0.id, $0.view) }) { $1 }
-        return .array(
-            views.map { view in
-                let policy = policies[view.field("archive_policy_name").plainText] ?? JSONValue.null
-                return view.without(["archive_policy_name"]).merging(["archive_policy": policy])
-            })
+    /// Shows metrics as lists have them.
+    private func presenter(in rows: SQLConnection) -> (JSONValue) throws -> JSONValue {
+        let expand = Metric.policyExpander(in: rows)
+        return { try expand($0).without(["archive_policy_name"]) }
+    }
+
+    private func page(of scan: Scan, order: String, _ call: Call, in rows: SQLConnection) throws -> Reply {
+        let listing = try Listing(call, key: "id", fields: Array(Self.sortColumns.keys), order: [order])
+        let page = try listing.page(of: scan, columns: Self.sortColumns, in: rows) { try Metric($0).view }
+        return try listing.reply(page, to: call, show: presenter(in: rows))
     }
 
     private func list(_ call: Call) throws -> Reply {
-        var (conditions, values) = (["1 = 1"], [SQLValue]())
-        if !call.rights.readsAll {
-            conditions = [
-                "(creator_project = ? OR resource_id IN (SELECT id FROM resource WHERE \(Resource.visibility)))"
-            ]
-            values = Array(repeating: .text(call.rights.project), count: 3)
+        let own = ["creator_project", "resource_project", "resource_creator"].map {
+            Condition($0, is: call.rights.project)
         }
-        let columns = [
-            "id": "id", "name": "name", "unit": "unit", "archive_policy_name": "policy_id",
-            "resource_id": "resource_id",
-            "user_id": "creator_user", "project_id": "creator_project",
-            "creator": "creator_user || ':' || creator_project",
-            // A deleted metric is gone at once, so none has the status `delete`.
-            "status": "'active'",
-        ]
+        var scan = Scan(table: Metric.table, scopes: call.rights.readsAll ? [.always] : own)
         for (name, value) in call.query where !["limit", "marker", "sort", "details"].contains(name) {
-            guard let column = columns[name] else { throw Fault.input("metrics have no filter \(name.prefix(100))") }
-            conditions.append("\(column) = ?")
-            values.append(.text(value))
+            guard let column = Self.filterColumns[name] else {
+                throw Fault.input("metrics have no filter \(name.prefix(100))")
+            }
+            scan.conditions.append(Condition(column, is: value))
         }
-        return try database.read { rows in
-            let all = try Metric.all(where: conditions.joined(separator: " AND "), values, in: rows).map(\.view)
-            var reply = try Listing(key: "id", order: []).page(all, call)
-            reply.body = try expanded(reply.body?.array ?? [], in: rows)
-            return reply
-        }
+        return try database.read { try page(of: scan, order: "id:asc", call, in: $0) }
     }
 
     private func listOfResource(_ call: Call) throws -> Reply {
         try database.read { rows in
-            Reply(
-                200, try expanded(Metric.all(of: Resource.require(call, in: rows).id, in: rows).map(\.view), in: rows))
+            let scope = Condition("resource_id", is: try Resource.require(call, in: rows).id)
+            return try page(of: Scan(table: Metric.table, scopes: [scope]), order: "name:asc", call, in: rows)
         }
     }
 
@@ -97,8 +98,8 @@ struct MetricHandlers: Sendable {
                 try Resource.require($0, call.rights, status: 400, in: rows)
             }
             try resource?.requireWritable(by: call.rights)
-            return try Metric.create(
-                call.body.optionalString("name"), call.body, on: resource?.id, by: call.rights, in: rows)
+            return try MetricFactory(call.rights, in: rows).create(
+                call.body.optionalString("name"), call.body, on: resource)
         }
         return call.created(metric.view, at: "v1", "metric", metric.id)
     }
@@ -109,8 +110,11 @@ struct MetricHandlers: Sendable {
             let resource = try Resource.require(call, in: rows)
             try resource.requireWritable(by: call.rights)
             let added = try resource.attach(call.body, by: call.rights, in: rows)
-            let others = try Metric.all(of: resource.id, in: rows).filter { !call.body.has($0.name ?? "") }
-            return Reply(200, try expanded((added + others).map(\.view), in: rows))
+            let ids = Set(added.map(\.id))
+            let first = try Metric.all(
+                where: "resource_id = ? ORDER BY name LIMIT \(Limits.page)", [.text(resource.id)], in: rows)
+            let shown = added + first.filter { !ids.contains($0.id) }
+            return Reply(200, .array(try shown.map(\.view).map(presenter(in: rows))))
         }
     }
 
@@ -118,37 +122,46 @@ struct MetricHandlers: Sendable {
         try database.write { rows in
             let metric = try find(call, in: rows)
             try metric.requireWritable(by: call.rights)
-            try metric.remove(in: rows)
+            try Metric.remove(where: "id", is: metric.id, in: rows)
         }
         return .done
     }
 
     private func status(_ call: Call) throws -> Reply {
-        let due = try database.read { try Metric.all(where: "backlog >= ?", [.int(Archive.threshold)], in: $0) }
-        let summary: JSONValue = [
-            "metrics": .integer(due.count), "measures": .integer(due.reduce(0) { $0 + $1.buffered }),
-        ]
-        let waiting = JSONValue.object(due.prefix(Limits.page).map { JSONMember($0.id, .integer($0.buffered)) })
-        return Reply(
-            200, ["storage": ["summary": summary, "measures_to_process": waiting], "metricd": ["processors": .null]])
+        let due = "backlog >= \(Archive.threshold)"
+        let (totals, first) = try database.read { rows in
+            (
+                try rows.row("SELECT count(*) AS metrics, sum(buffered) AS measures FROM metric WHERE \(due)"),
+                try Metric.all(where: "\(due) LIMIT \(Limits.page)", in: rows)
+            )
+        }
+        let summary = ["metrics", "measures"].map { JSONMember($0, .integer(totals?.int($0) ?? 0)) }
+        var storage: JSONValue = ["summary": .object(summary)]
+        if call.query("details") == nil || call.isWanted("details") {
+            let waiting = first.map { JSONMember($0.id, .integer($0.buffered)) }
+            storage = storage.merging(["measures_to_process": .object(waiting)])
+        }
+        return Reply(200, ["storage": storage, "metricd": ["processors": .null, "statistics": [:]]])
     }
 
     // MARK: Measures
 
     private func measures(_ call: Call) throws -> Reply {
-        let id = try database.read { try find(call, in: $0).id }
-        guard let snapshot = try archive.snapshot(id) else { throw Fault.absent("Metric", id) }
+        let (id, policy) = try database.read { rows in
+            let metric = try find(call, in: rows)
+            return (metric.id, try Policy.require(metric.policyID, in: rows))
+        }
         let method = call.query("aggregation") ?? "mean"
-        let (aggregation, resample) = (try Aggregation(method), try call.seconds("resample"))
+        let (aggregation, resample) = (try Aggregation(method), try call.period("resample"))
         let granularity = try call.seconds("granularity")
         guard resample == nil || granularity != nil else { throw Fault.input("resample needs a granularity") }
-        var points: [JSONValue] = []
-        for seconds in granularity.map({ [$0] }) ?? snapshot.policy.levels.reversed().map({ $0.seconds }) {
-            var frame = try archive.read(
-                snapshot, method, granularity: seconds, start: call.time("start"), stop: call.time("stop"))
-            if let resample { frame = frame.aggregated(by: [aggregation], seconds: resample) }
-            guard points.count + frame.times.count <= Limits.responsePoints else { throw Fault.tooManyPoints }
-            points += frame.view(column: 0, granularity: resample ?? seconds)
+        let granularities = granularity.map { [$0] } ?? policy.levels.reversed().map { $0.seconds }
+        let budget = Budget()
+        let frames = try archive.read(
+            id, method, granularities: granularities, start: call.time("start"), stop: call.time("stop"), budget)
+        let points = try zip(granularities, frames).flatMap { seconds, frame in
+            let shown = resample.map { frame.aggregated(by: [aggregation], per: $0) } ?? frame
+            return try shown.view(column: 0, granularity: resample ?? .seconds(seconds), budget)
         }
         return Reply(200, .array(points))
     }
@@ -191,9 +204,10 @@ struct MetricHandlers: Sendable {
         }
         try database.write { rows in
             var unknown: [JSONValue] = []
+            let factory = MetricFactory(call.rights, in: rows)
             for (name, metrics) in batches {
-                let id = try Resource.id(for: name, call.rights)
-                guard let resource = try Resource.find(id, in: rows), resource.isVisible(to: call.rights) else {
+                guard let resource = try Resource.find(named: name, call.rights, in: rows) else {
+                    let id = try Resource.id(for: name, call.rights)
                     unknown.append(["resource_id": .string(id), "original_resource_id": .string(name)])
                     continue
                 }
@@ -201,12 +215,14 @@ struct MetricHandlers: Sendable {
                     if entry.value.members != nil {
                         try entry.value.allow(["measures", "archive_policy_name", "unit"])
                     }
-                    var metric = try Metric.named(entry.name, of: id, in: rows)
+                    var metric = try Metric.named(entry.name, of: resource.id, in: rows)
                     if metric == nil, call.isWanted("create_metrics") {
                         try resource.requireWritable(by: call.rights)
-                        metric = try Metric.create(entry.name, entry.value, on: id, by: call.rights, in: rows)
+                        metric = try factory.create(entry.name, entry.value, on: resource)
                     }
-                    guard let metric else { throw Fault.invalid("Unknown metrics: \(id)/\(entry.name.prefix(255))") }
+                    guard let metric else {
+                        throw Fault.invalid("Unknown metrics: \(resource.id)/\(entry.name.prefix(255))")
+                    }
                     try record(frame, in: metric, call, rows)
                 }
             }
@@ -222,9 +238,10 @@ struct MetricHandlers: Sendable {
 
 extension Frame {
     /// Triples of time, granularity and value.
-    func view(column: Int, granularity: Int) -> [JSONValue] {
-        zip(times, columns[column]).filter { $0.1.isFinite }.map {
-            .array([Time.view($0.0), .number(Double(granularity)), .number($0.1)])
+    func view(column: Int, granularity: Period, _ budget: Budget) throws -> [JSONValue] {
+        try budget.spend(columns[column].count(where: \.isFinite), on: .pointsReturned)
+        return zip(times, columns[column]).filter { $0.1.isFinite }.map {
+            .array([Time.view($0.0), granularity.view, .number($0.1)])
         }
     }
 }

@@ -4,7 +4,8 @@ import SQL
 
 /// An archive policy: which aggregates of a metric are kept, and for how long.
 struct Policy: Record {
-    typealias Level = (seconds: Int, points: Int)
+    /// Without a number of points, a level keeps them all.
+    typealias Level = (seconds: Int, points: Int?)
 
     static let table = "policy"
     static let maxMethods = 32
@@ -16,14 +17,14 @@ struct Policy: Record {
     let id: String
     /// How many periods of the coarsest granularity before the newest one still accept measures.
     var backWindow: Int
-    /// Pairs of granularity and number of points, finest first.
+    /// Pairs of granularity and number of points or null, finest first.
     var definition: JSONValue
     /// Separated by spaces.
     let methods: String
 
     var methodNames: [String] { methods.split(separator: " ").map(String.init) }
     var levels: [Level] {
-        (definition.array ?? []).map { (seconds: $0.array?.first?.integer ?? 1, points: $0.array?.last?.integer ?? 1) }
+        (definition.array ?? []).map { (seconds: $0.array?.first?.integer ?? 1, points: $0.array?.last?.integer) }
     }
 
     /// Measures before this time are dropped.
@@ -34,14 +35,19 @@ struct Policy: Record {
 
     /// The first period that a level keeps.
     static func oldest(_ level: Level, newest: Int) -> Int {
-        Time.floor(newest, to: level.seconds) - (level.points - 1) * level.seconds * Time.second
+        guard let points = level.points else { return 0 }
+        return Time.floor(newest, to: level.seconds) - (points - 1) * level.seconds * Time.second
     }
 
     var view: JSONValue {
         let items = levels.map { level -> JSONValue in
-            [
-                "granularity": Time.spanView(level.seconds), "points": .integer(level.points),
-                "timespan": Time.spanView(level.seconds * level.points),
+            let granularity = Time.spanView(level.seconds)
+            guard let points = level.points else {
+                return ["granularity": granularity, "points": .null, "timespan": .null]
+            }
+            return [
+                "granularity": granularity, "points": .integer(points),
+                "timespan": Time.spanView(level.seconds * points),
             ]
         }
         return [
@@ -79,7 +85,11 @@ struct Policy: Record {
         guard !levels.isEmpty, Set(levels.map { $0.seconds }).count == levels.count else {
             throw Fault.input("definition needs at least one item, and each granularity only once")
         }
-        return .array(levels.map { .array([.integer($0.seconds), .integer($0.points)]) })
+        return .array(
+            levels.map { level in
+                guard let points = level.points else { return .array([.integer(level.seconds), .null]) }
+                return .array([.integer(level.seconds), .integer(points)])
+            })
     }
 
     private static func level(_ item: JSONValue) throws -> Level {
@@ -87,15 +97,16 @@ struct Policy: Record {
         let granularity = try item.given("granularity").map(Time.seconds)
         let timespan = try item.given("timespan").map(Time.seconds)
         let points = try item.optionalInteger("points", in: 1...100_000_000)
-        var level: Level = (granularity ?? 0, points ?? 0)
+        if let granularity, points == nil, timespan == nil { return (granularity, nil) }
+        var level = (seconds: granularity ?? 0, points: points ?? 0)
         if let timespan, let points, granularity == nil { level.seconds = (timespan + points / 2) / points }
         if let timespan, let granularity, points == nil { level.points = timespan / granularity }
         let span = level.seconds * level.points
         guard span > 0, span <= Time.maxSeconds, granularity == nil || points == nil || span == (timespan ?? span)
         else {
-            throw Fault.input("a definition needs two of granularity, points and timespan, and they must agree")
+            throw Fault.input("a definition needs a granularity, or points and a timespan, and they must agree")
         }
-        return level
+        return (level.seconds, level.points)
     }
 }
 

@@ -93,7 +93,12 @@ struct PolicyHandlers: Sendable {
         let rule = try PolicyRule(
             id: call.body.requiredString("name"), pattern: call.body.requiredString("metric_pattern"),
             policyID: call.body.requiredString("archive_policy_name"))
-        try database.write { try add(rule, in: $0) }
+        try database.write { rows in
+            guard try PolicyRule.count(where: "1 = 1", [], in: rows) < Limits.policyRules else {
+                throw Fault(403, "There can be at most \(Limits.policyRules) archive policy rules")
+            }
+            try add(rule, in: rows)
+        }
         return call.created(rule.view, at: "v1", "archive_policy_rule", rule.id)
     }
 
