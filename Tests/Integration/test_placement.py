@@ -134,6 +134,14 @@ class AllocationTests(PlacementTestCase):
         )
         self.assertEqual((self.usages(host), self.usages(card)), ({}, {"VGPU": 1}))
 
+    def test_reshaped_allocations_must_fit_the_new_inventory(self):
+        host, consumer = self.provider(DISK_GB=2048), new_id()
+        self.api("PUT", f"allocations/{consumer}", claim({host: {"DISK_GB": 1000}}))
+        for change in ({"max_unit": 600}, {"min_unit": 1001}, {"step_size": 3}, {"total": 999}, {}):
+            inventories = {"resource_provider_generation": 2, "inventories": {"DISK_GB": {"total": 1000, **change}}}
+            body = {"inventories": {host: inventories}, "allocations": {consumer: claim({host: {"DISK_GB": 1000}}, 1)}}
+            self.api("POST", "reshaper", body, status=409 if change else 204)
+
     def test_candidates_follow_capacity_traits_and_aggregates(self):
         zone, rack = new_id(), new_id()
         self.api("PUT", "traits/CUSTOM_GOLD", status=201)
@@ -189,6 +197,17 @@ class RuleTests(PlacementTestCase):
         self.api("DELETE", f"resource_providers/{first}", status=409)
         self.api("PUT", f"resource_providers/{first}", {"name": "alone", "parent_provider_uuid": None})
         self.assertEqual(self.api("GET", f"resource_providers/{card}")["root_provider_uuid"], first)
+
+    def test_a_search_counts_the_work_of_checking_its_combinations(self):
+        """There are only 10,000 combinations, but each is compared with many sets of traits."""
+        host, zone = self.provider(), new_id()
+        classes = ("NUMA_CORE", "NUMA_SOCKET", "NUMA_THREAD", "NUMA_MEMORY_MB")
+        for _ in range(10):
+            self.provider(host, aggregates=[zone], **dict.fromkeys(classes, 1))
+        query = f"allocation_candidates?member_of={zone}&resources=" + ",".join(f"{name}:1" for name in classes)
+        self.assertEqual(len(self.api("GET", f"{query}&limit=5")["allocation_requests"]), 5)
+        refusal = self.api("GET", query + "&required=HW_NUMA_ROOT" * 150, status=400)
+        self.assertIn("too many combinations", refusal["errors"][0]["detail"])
 
     def test_bad_requests_change_nothing(self):
         host = self.provider(VCPU=4)

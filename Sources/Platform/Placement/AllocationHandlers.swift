@@ -55,7 +55,8 @@ struct AllocationHandlers {
             guard let consumer = try Consumer.find(call["consumer"].lowercased(), in: rows) else {
                 throw Fault(404, "No allocations for consumer '\(call["consumer"].prefix(100))'.")
             }
-            try Claim.apply([Claim(consumer: consumer.id)], in: rows)
+            // As in Placement, this makes no client's copy of a provider outdated.
+            try Claim.apply([Claim(consumer: consumer.id)], advancesGenerations: false, in: rows)
         }
         return .done
     }
@@ -64,6 +65,7 @@ struct AllocationHandlers {
     func reshape(_ call: Call) throws -> Reply {
         let body = try Input(call.body).allowing(["inventories", "allocations"])
         let claims = try claims(body.required("allocations"), call, allowEmpty: true)
+        let claimed = Set(claims.flatMap(\.amounts.keys))
         try database.write { rows in
             var changed: [String: Provider] = [:]
             for (id, inventories) in try body.required("inventories").members(allowEmpty: false) {
@@ -72,6 +74,8 @@ struct AllocationHandlers {
                         .coded("resource_provider.not_found")
                 }
                 try InventoryHandlers.replace(&provider, with: inventories, call, rows)
+                // Placement reshapes in up to three steps, each with a generation. `Claim.apply` adds the last.
+                provider.generation += (provider.inventories.isEmpty ? 0 : 1) + (claimed.contains(provider.id) ? 1 : 0)
                 changed[provider.id] = provider
             }
             try Claim.apply(claims, changed: changed, in: rows)
@@ -83,6 +87,9 @@ struct AllocationHandlers {
         try call.allowQuery(["project_id": 0, "user_id": 0, "consumer_type": 38])
         guard let project = call.query("project_id"), !project.isEmpty else {
             throw Fault.invalid("Invalid query string parameters: 'project_id' is a required property.")
+        }
+        for (name, value) in call.query where !(1...255).contains(value.unicodeScalars.count) {
+            throw Fault.invalid("Invalid query string parameters: '\(name)' must have 1 to 255 characters.")
         }
         var (condition, values) = ("project_id = ?", [SQLValue.text(project)])
         if let user = call.query("user_id") {

@@ -5,6 +5,8 @@ import SQL
 /// `GET /allocation_candidates`
 struct CandidateHandlers {
     private static let maxSlots = 64
+    /// Bounds the size of a response: its candidates times the groups and resources of the query.
+    private static let maxFilledSlots = 100_000
 
     let database: Database
     let cache: ProviderCache
@@ -55,6 +57,7 @@ struct CandidateHandlers {
         guard count + named.count <= Self.maxSlots else {
             throw Fault.invalid("A query has at most \(Self.maxSlots) groups and resources.")
         }
+        query.limit = min(query.limit, Self.maxFilledSlots / (count + named.count))
         for group in query.groups where group.resources.isEmpty {
             guard query.sameSubtrees.contains(where: { $0.contains(group.suffix) }) else {
                 throw Fault.invalid("Request group '\(group.suffix)' has no resources, and is not in same_subtree.")
@@ -116,7 +119,7 @@ struct CandidateHandlers {
                 name, ["capacity": .integer(inventory.capacity), "used": .integer(provider.used[name] ?? 0)])
         }
         let summary: JSONValue = ["resources": .object(resources)]
-        return summary.adding("traits", .array(provider.traits.map { .string($0) }), if: call.has(17))
+        return summary.adding("traits", .array(provider.traits.sorted().map { .string($0) }), if: call.has(17))
             .adding("parent_provider_uuid", JSONValue(provider.parent), if: call.has(29))
             .adding("root_provider_uuid", .string(provider.root), if: call.has(29))
     }

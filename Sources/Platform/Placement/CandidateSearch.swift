@@ -19,8 +19,8 @@ struct CandidateQuery {
 /// with a suffix, and one for each resource class of the group without.
 struct CandidateSearch {
     static let maxCandidates = 10_000
-    /// Bounds the work for queries with very many combinations.
-    private static let maxSteps = 1_000_000
+    /// Bounds the work of a query. A step is one look at a provider, or at one of its resources, traits or aggregates.
+    private static let maxSteps = 5_000_000
 
     /// A part of the query that one provider must satisfy.
     struct Slot {
@@ -36,6 +36,8 @@ struct CandidateSearch {
     private(set) var candidates: [[Int]] = []
 
     private let query: CandidateQuery
+    /// The position of each provider's parent.
+    private let parents: [Int?]
     private var seen: Set<[Int]> = []
     private var steps = 0
 
@@ -48,42 +50,65 @@ struct CandidateSearch {
             }
         }
         trees = Dictionary(grouping: providers.indices) { providers[$0].root }
-        let sharing = providers.indices.filter { providers[$0].traits.contains("MISC_SHARES_VIA_AGGREGATE") }
-        for root in providers where root.parent == nil && query.rootTraits.isMet(by: root.traits) {
-            guard candidates.count < query.limit else { break }
-            let tree = trees[root.id] ?? []
-            let shared = sharing.filter { index in
-                providers[index].root != root.id
-                    && tree.contains { !providers[$0].aggregates.isDisjoint(with: providers[index].aggregates) }
-            }
-            let pool = tree + shared
+        let positions = Dictionary(uniqueKeysWithValues: providers.indices.map { (providers[$0].id, $0) })
+        parents = providers.map { $0.parent.flatMap { positions[$0] } }
+        var sharing: [String: [Int]] = [:]
+        for index in providers.indices where providers[index].traits.contains("MISC_SHARES_VIA_AGGREGATE") {
+            try spend(providers[index].aggregates.count)
+            for aggregate in providers[index].aggregates { sharing[aggregate, default: []].append(index) }
+        }
+        let rootCost = 1 + query.rootTraits.size
+        let fitCost = slots.reduce(0) { $0 + 1 + $1.resources.count + $1.group.traits.size + $1.group.aggregates.size }
+        for root in providers where root.parent == nil && candidates.count < query.limit {
+            try spend(rootCost)
+            guard query.rootTraits.isMet(by: root.traits) else { continue }
+            let pool = try pool(of: root, sharing: sharing)
+            try spend(pool.count * fitCost)
             let options = slots.map { slot in pool.filter { fits($0, slot, root: root) } }
             var chosen: [Int] = []
             if !options.contains(where: \.isEmpty) { try extend(&chosen, options) }
         }
     }
 
+    private mutating func spend(_ count: Int) throws {
+        steps += count
+        guard steps <= Self.maxSteps else {
+            throw Fault.invalid("The query has too many combinations of providers. Narrow it, or set a limit.")
+        }
+    }
+
+    /// The members of a tree, and then the providers that share with it. `sharing` has those by aggregate.
+    private mutating func pool(of root: Provider, sharing: [String: [Int]]) throws -> [Int] {
+        let tree = trees[root.id] ?? []
+        guard !sharing.isEmpty else { return tree }
+        var shared: Set<Int> = []
+        for aggregate in tree.lazy.flatMap({ [providers] in providers[$0].aggregates }) {
+            let members = sharing[aggregate] ?? []
+            try spend(1 + members.count)
+            shared.formUnion(members)
+        }
+        return tree + shared.filter { providers[$0].root != root.id }.sorted()
+    }
+
     private func fits(_ index: Int, _ slot: Slot, root: Provider) -> Bool {
         let (provider, group) = (providers[index], slot.group)
         guard group.suffix.isEmpty else { return group.isMet(by: provider) }
         guard slot.resources.allSatisfy({ provider.hasRoom(for: $0.amount, of: $0.name) }),
-            (group.tree ?? provider.root) == provider.root, group.traits.forbidden.isDisjoint(with: provider.traits)
+            (group.tree ?? provider.root) == provider.root,
+            !group.traits.forbidden.contains(where: provider.traits.contains)
         else { return false }
         // The aggregates of a root count for its whole tree.
         let inherits = provider.parent != nil && provider.root == root.id
-        return group.aggregates.isMet(by: inherits ? provider.aggregates.union(root.aggregates) : provider.aggregates)
+        return group.aggregates.isMet { provider.aggregates.contains($0) || inherits && root.aggregates.contains($0) }
     }
 
     private mutating func extend(_ chosen: inout [Int], _ options: [[Int]]) throws {
         guard chosen.count < slots.count else {
-            if isCandidate(chosen), seen.insert(chosen).inserted { candidates.append(chosen) }
+            if try isCandidate(chosen), seen.insert(chosen).inserted { candidates.append(chosen) }
             return
         }
         for index in options[chosen.count] where candidates.count < query.limit {
-            steps += 1
-            guard steps <= Self.maxSteps else {
-                throw Fault.invalid("The query has too many combinations of providers. Narrow it, or set a limit.")
-            }
+            try spend(1 + chosen.count)
             guard canAdd(index, to: chosen) else { continue }
             chosen.append(index)
             try extend(&chosen, options)
@@ -108,24 +133,24 @@ struct CandidateSearch {
         }
     }
 
-    private func isCandidate(_ chosen: [Int]) -> Bool {
+    private mutating func isCandidate(_ chosen: [Int]) throws -> Bool {
+        let filled = Array(zip(slots.map(\.group.suffix), chosen))
         // The providers of the group without a suffix have its required traits between them.
-        for any in query.groups.first(where: \.suffix.isEmpty)?.traits.required ?? [] {
-            guard
-                zip(slots, chosen).contains(where: {
-                    $0.group.suffix.isEmpty && !any.isDisjoint(with: providers[$1].traits)
-                })
+        if let traits = query.groups.first(where: \.suffix.isEmpty)?.traits, !traits.required.isEmpty {
+            let members = filled.filter { $0.0.isEmpty }.map { providers[$0.1].traits }
+            try spend(traits.size * members.count)
+            guard traits.isMet({ name in members.contains { $0.contains(name) } }) else { return false }
+        }
+        for suffixes in query.sameSubtrees {
+            let lines = filled.filter { suffixes.contains($0.0) }.map { lineage(of: $0.1) }
+            try spend(lines.reduce(filled.count) { $0 + $1.count })
+            // Only the provider nearest to its root can be an ancestor of all the others.
+            guard let top = lines.min(by: { $0.count < $1.count })?.first, lines.allSatisfy({ $0.contains(top) })
             else { return false }
         }
-        return query.sameSubtrees.allSatisfy { suffixes in
-            let lines = zip(slots, chosen).filter { suffixes.contains($0.0.group.suffix) }.map { lineage(of: $0.1) }
-            return lines.contains { top in lines.allSatisfy { $0.contains(top[0]) } }
-        }
+        return true
     }
 
     /// A provider and its ancestors.
-    private func lineage(of index: Int) -> [Int] {
-        let tree = trees[providers[index].root] ?? []
-        return Array(sequence(first: index) { child in tree.first { providers[$0].id == providers[child].parent } })
-    }
+    private func lineage(of index: Int) -> [Int] { Array(sequence(first: index) { [parents] in parents[$0] }) }
 }

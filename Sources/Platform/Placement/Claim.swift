@@ -46,7 +46,7 @@ extension Claim {
             guard NameKind.isWellFormed(type ?? "") else { throw input.invalid("consumer_type must match [A-Z0-9_]+") }
         }
         // Mappings are allowed so that a candidate can be sent back as it is. They are not kept.
-        for (_, providers) in try input.optional("mappings")?.members() ?? [] {
+        for (_, providers) in try input.optional("mappings")?.members(allowEmpty: false) ?? [] {
             for provider in try providers.elements() { _ = try provider.uuid() }
         }
         let entries: [(name: String, value: Input)] =
@@ -67,10 +67,18 @@ extension Claim {
     }
 
     /// Applies claims together, so that what one gives up is free for another. Write transactions run one at a time,
-    /// also across nodes, which makes the capacity check exact. `changed` are providers with unsaved changes.
-    static func apply(_ claims: [Claim], changed: [String: Provider] = [:], in rows: SQLConnection) throws {
+    /// also across nodes, which makes the capacity check exact.
+    ///
+    /// - Parameters:
+    ///   - claims: what each consumer is to hold.
+    ///   - changed: providers with unsaved inventories, which the claims must meet in full.
+    ///   - advancesGenerations: whether the providers get a new generation.
+    ///   - rows: the transaction.
+    static func apply(
+        _ claims: [Claim], changed: [String: Provider] = [:], advancesGenerations: Bool = true, in rows: SQLConnection
+    ) throws {
         var providers = changed
-        var usedBefore = changed.mapValues(\.used)
+        var usedBefore = changed.mapValues { _ in [String: Int]() }
         func add(_ amounts: Amounts, sign: Int) throws {
             for (id, resources) in amounts {
                 guard var provider = try providers[id] ?? Provider.find(id, in: rows) else {
@@ -87,7 +95,9 @@ extension Claim {
         var held: Set<[String]> = []
         for claim in claims {
             let old = try Amounts(by: "provider_id", where: "consumer_id", is: claim.consumer, in: rows)
-            for (id, resources) in old { held.formUnion(resources.map { [id, $0.key, "\($0.value)"] }) }
+            for (id, resources) in old where changed[id] == nil {
+                held.formUnion(resources.map { [id, $0.key, "\($0.value)"] })
+            }
             try add(old, sign: -1)
             try add(claim.amounts, sign: 1)
             try NameKind.resourceClass.check(claim.amounts.values.flatMap(\.keys), in: rows)
@@ -110,7 +120,7 @@ extension Claim {
         }
         for var provider in providers.values {
             try provider.checkInventoriesCoverAllocations()
-            provider.generation += 1
+            if advancesGenerations { provider.generation += 1 }
             try provider.save(in: rows)
         }
     }

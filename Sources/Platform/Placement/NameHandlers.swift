@@ -1,3 +1,4 @@
+import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -81,7 +82,11 @@ struct NameHandlers {
         return .done
     }
 
-    func putTrait(_ call: Call) throws -> Reply { try put(.trait, call["name"], at: "\(call.base)/traits") }
+    func putTrait(_ call: Call) throws -> Reply {
+        let reply = try put(.trait, call["name"], at: "\(call.base)/traits")
+        return call.has(15) ? reply.modified(at: Int(WallClock.system.seconds)) : reply
+    }
+
     func deleteTrait(_ call: Call) throws -> Reply { try delete(.trait, call["name"]) { $0.traits.contains($1) } }
 
     func listClasses(_ call: Call) throws -> Reply {

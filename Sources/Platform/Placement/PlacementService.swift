@@ -35,9 +35,9 @@ package struct PlacementService: Sendable {
             guard method != "GET" || ["*/*", "application/*", "application/json"].contains(where: accepted.contains)
             else { throw Fault(406, "Only application/json is provided.") }
             var reply = try handler(call)
-            if call.has(15), method == "GET" || reply.body != nil {
+            if call.has(15), method == "GET" || reply.body != nil || reply.isDated {
                 reply.headers.append(("Cache-Control", "no-cache"))
-                if !reply.headers.contains(where: { $0.name == "Last-Modified" }) {
+                if !reply.isDated {
                     reply = reply.modified(at: Int(WallClock.system.seconds))
                 }
             }
@@ -69,6 +69,8 @@ extension Call {
 }
 
 extension Reply {
+    var isDated: Bool { headers.contains { $0.name == "Last-Modified" } }
+
     func modified(at seconds: Int) -> Reply {
         Reply(
             status, body,

@@ -9,9 +9,14 @@ struct SetCondition {
 
     var isEmpty: Bool { required.isEmpty && forbidden.isEmpty }
     var names: Set<String> { required.reduce(forbidden) { $0.union($1) } }
+    /// At most how many names `isMet` looks up.
+    var size: Int { required.reduce(forbidden.count) { $0 + $1.count } }
 
-    func isMet(by set: Set<String>) -> Bool {
-        forbidden.isDisjoint(with: set) && !required.contains { $0.isDisjoint(with: set) }
+    func isMet(by set: Set<String>) -> Bool { isMet { set.contains($0) } }
+
+    /// The same for a set that is given by a test for its elements.
+    func isMet(_ has: (String) -> Bool) -> Bool {
+        !forbidden.contains(where: has) && required.allSatisfy { $0.contains(where: has) }
     }
 }
 
