@@ -78,9 +78,10 @@ class TwoHostTests(unittest.TestCase):
         boot_id = ssh.boot_id()
         ssh(f"cat > /counter <<'END'\n{COUNTER}\nEND\nsync; setsid sh /counter >/dev/null 2>&1 &")
         self.assert_counting_on(self.two)
-        # PostgreSQL's default allows 100.
+        # PostgreSQL's default allows 100. Each node keeps a listener, a writer and a reader for each of its ten
+        # databases, which makes 60. Exports and token checks add a few.
         connections = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'ringfort'"
-        eventually(lambda: int(self.database.sql(connections, "postgres")) <= 60, "idle connections close", 120)
+        eventually(lambda: int(self.database.sql(connections, "postgres")) <= 70, "idle connections close", 120)
         # Host one relays the console of a guest on host two.
         vnc = websocket.create_connection(api.console_url(server, "vnc"), timeout=120)
         self.assertEqual(vnc.recv(), b"RFB 003.008\n")
