@@ -279,6 +279,16 @@ class ReconcilerTests(ReconcilerTestCase):
         self.api.remove("security_group_rule", last)
         self.api(*growth)
 
+        with self.subTest("only an administrator can grow a shared group beyond another project's limit"):
+            owner = self.admin.new_user()
+            shared = owner.create("address_group", addresses=[])
+            grant = {"object_type": "address_group", "action": "access_as_shared", "target_tenant": self.api.project}
+            owner.create("rbac_policy", object_id=shared["id"], **grant)
+            self.api.allow(firewall, remote_address_group_id=shared["id"])
+            growth = ("PUT", f"address-groups/{shared['id']}/add_addresses", {"addresses": addresses(1)})
+            self.assertEqual(owner.refusal(*growth), (409, "OverQuota"))
+            self.admin(*growth)
+
     def test_members_times_listeners_are_limited(self):
         members = [{"address": "10.0.0.9", "protocol_port": port} for port in range(1, 126)]
         pool = {"name": "pool", "protocol": "TCP", "lb_algorithm": "SOURCE_IP", "members": members}

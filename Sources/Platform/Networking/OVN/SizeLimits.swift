@@ -21,9 +21,16 @@ enum SizeLimits {
         guard stored + added <= maxGroupAddresses else {
             throw exceeded("A project's address groups have at most \(maxGroupAddresses) addresses in all.")
         }
-        let rules = try tx.count(
-            "security_group_rule", "remote_address_group_id = ? AND project_id = ?", group.id, group.project)
-        try requireRoom(forRuleAddresses: rules * added, in: group.project, tx)
+        let users = try tx.select(
+            "SELECT project_id, count(*) AS n FROM security_group_rule WHERE remote_address_group_id = ? GROUP BY project_id",
+            [.text(group.id)])
+        for user in users {
+            // No project's rules can keep an administrator from adding to a shared group.
+            guard let project = user.text("project_id"), let rules = user.integer("n"),
+                project == group.project || !tx.isAdmin
+            else { continue }
+            try requireRoom(forRuleAddresses: Int(rules) * added, in: project, tx)
+        }
     }
 
     /// Throws unless a new security group rule fits.
