@@ -207,6 +207,36 @@ class UpdateTests(ServerStackTestCase):
         self.assert_nothing_left()
 
     @full_only
+    def test_a_cancelled_replacement_and_values_that_turn_out_wrong(self):
+        stack = self.create(self.equipped())
+        before = self.state(stack)
+        stack.update(ending(self.equipped(user_data="new"), wait_secs=-1), None)
+        eventually(
+            lambda: stack.resources()["server"] not in ("", before["resources"]["server"]), "it is replaced", 240
+        )
+        self.assertEqual(self.state(stack.act("cancel_update", "ROLLBACK_COMPLETE")), before)
+
+        late = {"value": resource("Value", value={"image": "typo"})}
+        missing = {"get_attr": ["value", "value", "missing"]}
+        broken = resource("Cinder::VolumeAttachment", instance_uuid=ref("server"), volume_id=missing)
+        for resources in (
+            {**self.equipped(user_data="new"), **late, "broken": broken},
+            {**self.equipped(image={"get_attr": ["value", "value", "image"]}), **late},
+        ):
+            stack.update(ending(resources), "ROLLBACK_COMPLETE", disable_rollback=False)
+            self.assertEqual(self.state(stack), before)
+        stack.delete()
+
+    @full_only
+    def test_the_oldest_server_stays_if_no_operation_has_succeeded(self):
+        stack = Stack(self.api).create(ending({"server": server()}, fail=True), "CREATE_FAILED")
+        first = stack.resources()["server"]
+        replaced = server(flavor=self.admin.flavor(), flavor_update_policy="REPLACE")
+        stack.update(ending({"server": replaced}, fail=True), "UPDATE_FAILED")
+        self.assertEqual(stack.update(ending({"server": server()})).resources()["server"], first)
+        stack.delete()
+
+    @full_only
     def test_servers_in_a_group_of_nested_stacks(self):
         def resources(count=2, image="guest", text="old"):
             member = {"type": "inner.yaml", "properties": {"image": image, "text": text}}

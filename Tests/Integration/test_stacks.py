@@ -145,6 +145,30 @@ class LifeCycleTests(StackTestCase):
         before = stack.outputs()
         self.assertEqual(stack.update(document(1, True), "ROLLBACK_COMPLETE", disable_rollback=False).outputs(), before)
 
+    def test_groups_keep_their_members_after_a_failed_update(self):
+        def document(size=3, removed=(), fail=False):
+            member = {"type": "OS::Heat::RandomString"}
+            resources = {
+                "scaled": resource("AutoScalingGroup", min_size=0, max_size=3, desired_capacity=size, resource=member),
+                "down": resource(
+                    "ScalingPolicy",
+                    auto_scaling_group_id=ref("scaled"),
+                    adjustment_type="exact_capacity",
+                    scaling_adjustment=0,
+                ),
+                "fixed": resource(
+                    "ResourceGroup", count=2, resource_def=member, removal_policies=[{"resource_list": removed}]
+                ),
+                "last": resource("TestResource", ["scaled", "fixed"], fail=fail),
+            }
+            return template(resources, {name: {"get_attr": [name, "refs_map"]} for name in ("scaled", "fixed")})
+
+        stack = self.create(document())
+        before = stack.outputs()
+        stack.update(document(1, ["1"], fail=True), "UPDATE_FAILED").act("check", "CHECK_COMPLETE").signal("down")
+        self.assertIn("does not shrink", stack.events()[-1][2])
+        self.assertEqual(stack.update(document()).outputs(), before)
+
     def test_an_update_that_has_begun_to_delete_is_not_rolled_back(self):
         def document(source):
             return template({name: resource("Cinder::Volume", size=1, source_volid=source) for name in "ab"})

@@ -67,7 +67,9 @@ struct Lineage {
     ) {
         let isAccepted = { (resource: Resource) in accepted.contains(resource.row.id) }
         let others = ([current] + all.reversed().filter { $0 !== current }).filter { !isAccepted($0) }
-        for resource in all.filter(isAccepted) + others where resource.row.physicalID != nil {
+        // If none is known to be accepted, the oldest is the likeliest to have data.
+        let candidates = all.contains(where: isAccepted) ? all.filter(isAccepted) + others : all
+        for resource in candidates where resource.row.physicalID != nil {
             let change = try Change(
                 from: resource, to: desired, ignoringUnknown: ignoringUnknown,
                 isRollback: isRollingBack && isAccepted(resource))

@@ -44,7 +44,8 @@ struct Holders {
 
     /// Adds a resource that may have to make room. Its service is asked only if something is claimed.
     mutating func add(_ resource: Resource) {
-        guard resource.row.action != .initial, !resource.row.isExternal else { return }
+        // Without properties, it has failed before anything was done for it.
+        guard resource.row.action != .initial, !resource.row.isExternal, resource.properties != [:] else { return }
         if examined.insert(resource.row.id).inserted { unexamined.append(resource) }
     }
 

@@ -64,7 +64,13 @@ extension ResourceType {
     /// The names that are not to be used. A removal policy names members or their ids.
     private static func removedMembers(of group: Resource, _ old: Definition?) throws -> Set<String> {
         let scope = try group.nestedScope()
-        var removed = Set(group["removal_policies_mode"] == "append" ? old?.removed.strings ?? [] : [])
+        var removed: Set<String> = []
+        if old != nil, group["removal_policies_mode"] == "append" {
+            // What a failed update has listed is not removed yet.
+            let store = group.context.store
+            let accepted = try store.database.read { try store.definition(of: group.id, isLastGood: true, in: $0) }
+            removed = Set(accepted.removed.strings)
+        }
         let listed = Set(
             (group["removal_policies"]?.elements ?? []).flatMap { $0["resource_list"]?.elements ?? [] }.map(\.plainText)
         )
@@ -94,8 +100,11 @@ extension ResourceType {
         let size = group.changed.contains("desired_capacity") || old == nil ? group.integer("desired_capacity") : nil
         let members = old?.memberNames ?? []
         let keepsSize = try old != nil && group.context.isRollingBack()
+        // A higher maximum takes back the members that a failed update has lowered it for.
+        let regains = group.changed.contains("max_size") && group["desired_capacity"] == .none
+        let present = try members.count + (regains ? group.departingMembers(besides: members).count : 0)
         return try group.scaled(
-            members, to: keepsSize ? members.count : size ?? members.count,
+            members, to: keepsSize ? members.count : size ?? present,
             isRolling: old != nil && group.changed.contains("resource"))
     }.with { type in
         type.validate = { properties in
@@ -234,13 +243,21 @@ extension Resource {
         return asMap ? JSONValue(pairs: pairs) : .array(pairs.map(\.1))
     }
 
+    /// The members that a failed update has removed and that still exist, oldest first.
+    fileprivate func departingMembers(besides names: [String]) throws -> [String] {
+        let listed = Set(names)
+        let others = try nestedScope()?.resources.values.filter { $0.isEstablished && !listed.contains($0.row.name) }
+        return (others ?? []).sorted { $0.row.createdAt < $1.row.createdAt }.map(\.row.name)
+    }
+
     /// The members of an auto scaling group of this size, within its bounds. Failed ones go first, then the oldest.
     fileprivate func scaled(_ all: [String], to wanted: Int, isRolling: Bool) throws -> Definition {
         let size = min(max(wanted, integer("min_size") ?? 0), integer("max_size") ?? 0)
         let scope = try nestedScope()
         let failed = Set(all.filter { scope?.resources[$0]?.row.status == .failed })
         let kept = Set((all.filter(failed.contains) + all.filter { !failed.contains($0) }).suffix(size))
-        let names = all.filter(kept.contains) + (kept.count..<size).map { _ in String(UUIDText.make().suffix(12)) }
+        let existing = try Array(departingMembers(besides: all).suffix(size - kept.count)) + all.filter(kept.contains)
+        let names = existing + (existing.count..<size).map { _ in String(UUIDText.make().suffix(12)) }
         let batches: JSONValue = isRolling ? self["rolling_updates"] ?? ["max_batch_size": 1] : [:]
         return try Definition(members: names, batches: batches) { _ in self["resource"] ?? .null }
     }

@@ -82,7 +82,10 @@ extension ResourceType {
                             try rows.run(
                                 "UPDATE resource SET deletion_policy = 'Retain' WHERE stack_id = ?", [.text(child.id)])
                         }
-                        try store.begin(resource.row.action, on: &child, in: rows)
+                        // What a failed update has left still waits for an update that succeeds.
+                        let isDeferred = resource.row.action != .delete && child.cleanup != nil
+                        try store.begin(
+                            resource.row.action, on: &child, cleanup: isDeferred ? .deferred : nil, in: rows)
                     }
                 }
             }

@@ -55,6 +55,8 @@ extension Server {
         case "networks": return try changePorts(of: server)
         case "security_groups": try applySecurityGroups(to: server)
         case "flavor": return try resize(server)
+        // The rebuild comes last, but its image must be found while a rollback is still possible.
+        case "image" where try !server.context.isRollingBack(): _ = try imageID(of: server)
         default: break
         }
         return true
@@ -91,7 +93,7 @@ extension Server {
             throw Fault.conflict("The rebuild failed: \(problem)")
         }
         let present = try server.show()["image"]?["id"]
-        let image = try (changed.contains("image") ? server.resolved("image") : .none) ?? present
+        let image = try (changed.contains("image") ? imageID(of: server) : .none) ?? present
         let hasNewUserData = changed.contains("user_data") && server["user_data_update_policy"] == "REBUILD"
         guard let image, image != present || hasNewUserData else {
             guard changed.contains("admin_pass"), let password = server["admin_pass"] else { return true }
@@ -106,6 +108,10 @@ extension Server {
         _ = try act(server, ["rebuild": request])
         server.data[given: "rebuilt"] = generation
         return false
+    }
+
+    private static func imageID(of server: Resource) throws -> JSONValue? {
+        try server.resolved("image").map { JSONValue.string(try server.session.id(of: $0.plainText, in: .images)) }
     }
 
     private static func item(_ property: String, of server: Resource, in collection: APICollection) throws -> JSONValue?

@@ -157,7 +157,7 @@ enum Server {
         guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
         if try server.show()["status"] == "VERIFY_RESIZE" { return try act(server, ["confirmResize": .null]) }
         if server.isCreating { server.changed = ["tags"] }
-        for property in ["name", "tags", "metadata", "networks", "security_groups", "flavor"]
+        for property in ["name", "tags", "metadata", "networks", "security_groups", "flavor", "image"]
         where server.changed.contains(property) {
             guard try apply(property, to: server) else { return false }
             server.changed.remove(property)
@@ -215,7 +215,8 @@ enum Server {
     /// Attaching and detaching set no task state, so only the action log tells whether they have ended.
     static func isIdle(_ server: Resource, _ shown: JSONValue) throws -> Bool {
         guard shown["status"] != "BUILD", shown[given: "OS-EXT-STS:task_state"] == .none else { return false }
-        guard !server.isCreating || server.isEstablished, let id = try lastAction(of: server)?["request_id"]?.string
+        let isBeingCreated = server.isCreating && server.row.status == .inProgress && server.releasing == nil
+        guard !isBeingCreated, let id = try lastAction(of: server)?["request_id"]?.string
         else { return true }
         let action = try server.session.sendUnlessGone("GET", .servers, [server.id, "os-instance-actions", id])
         return action?["instanceAction"]?["events"]?.elements.allSatisfy { $0[given: "result"] != .none } ?? true
