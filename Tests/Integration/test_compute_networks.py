@@ -140,7 +140,7 @@ class NetworkTests(ComputeTestCase):
     @full_only
     def test_a_port_that_stays_down_fails_every_other_way_to_become_active(self):
         networks = [{"uuid": self.user.network()}]
-        server, shelved, resized = (self.user.boot(self.image, networks=networks) for _ in range(3))
+        server, shelved, resized, grown = (self.user.boot(self.image, networks=networks) for _ in range(4))
         larger = self.admin.flavor(disk=2)
         self.user.do(shelved, "shelve", "SHELVED_OFFLOADED")
         self.user.do(resized, "resize", "VERIFY_RESIZE", flavorRef=larger)
@@ -148,7 +148,11 @@ class NetworkTests(ComputeTestCase):
         self.user.do(shelved, "unshelve", "SHELVED_OFFLOADED", "Error")
         self.assertEqual(self.admin.claims(shelved), {})
         self.user.do(resized, "revertResize", "ERROR", "Error")
-        self.assertEqual(self.user.do(server, "resize", result="Error", flavorRef=larger)["flavor"]["disk"], 1)
+        same_disk = self.admin.flavor()
+        self.assertEqual(self.user.do(server, "resize", result="Error", flavorRef=same_disk)["flavor"]["ram"], 512)
+        # What the guest has written to a new disk is not discarded unasked.
+        self.user.do(grown, "resize", "VERIFY_RESIZE", "Error", flavorRef=larger)
+        self.assertEqual(sorted(one["size"] for one in self.admin.local_disks(grown)), [1, 2])
         self.user.do(server, "suspend", "SUSPENDED")
         self.user.do(server, "resume", "SUSPENDED", "Error")
         self.user.do(server, "reboot", "ERROR", "Error", type="HARD")

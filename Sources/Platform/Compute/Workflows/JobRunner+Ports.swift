@@ -54,8 +54,9 @@ extension JobRunner {
     /// Throws `Workflow.Wait` while a port is down, and a `Fault` when its time is over.
     @Sendable func requirePortsUp(_ server: Server) throws {
         guard !ports(of: server).isEmpty, let host = server.host, try hasNetwork(host) else { return }
-        // A guest that is stopped, or has powered itself off, has no tap devices.
-        guard let state = try powerState(of: server), state != .shutOff else { return }
+        // A guest that is stopped, or has powered itself off, has no tap devices. One that has crashed is started again
+        // by the reconciler, which waits for this job to end.
+        guard let state = try powerState(of: server), state != .shutOff, state != .crashed else { return }
         var down: String?
         _ = try Timestamp.poll(seconds: pollSeconds()) {
             down = try firstPortDown(of: server)

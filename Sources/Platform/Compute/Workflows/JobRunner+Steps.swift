@@ -32,6 +32,12 @@ extension JobRunner {
         case .shelve: [shutDown, leave(\.host), offload, connect.optional, releaseClaim.optional, finish(as: .shelved)]
         case .unshelve: [schedule, connect, checkBindings, boot, awaitPorts(else: .shutDown), finish(as: .active)]
         case .snapshot, .backup: [copyDisks, upload, discardCopy, releaseDisks, rotateBackups, finish()]
+        case .resize where !job.staged.isEmpty:
+            // The guest has been writing to the new disks, so only its user may decide to go back to the old ones.
+            [
+                schedule, shutDown, createDisks, leaveSource, switchOver, connect, checkBindings, arrive,
+                finish(checking: requirePortsUp, awaitDecision),
+            ]
         case .resize, .migrate:
             [
                 schedule, shutDown, createDisks, leaveSource, switchOver, connect, checkBindings, arrive,

@@ -80,7 +80,10 @@ struct JobRunner: Sendable {
             }
             return { server, change in
                 try commit(&server, change)
-                if let failure, failure.name == Self.portDown { server.fail(with: failure.message, at: change.now) }
+                if let failure, failure.name == Self.portDown, server.vmState != .resized {
+                    server.fail(with: failure.message, at: change.now)
+                }
+                if failure != nil, job.kind == .liveMigrate { try updateMigration(change) { $0.status = .error } }
                 try conclude(&server, problem: failure?.message, change)
             }
         }
