@@ -60,17 +60,18 @@ class ChosenIdTests:
 
     def test_the_object_store_is_sampled_although_others_have_taken_the_ids(self):
         """An account's resource has the id of its project, which others can know before it is first sampled."""
-        first, second, other = (self.api.new_user() for _ in range(3))
+        first, second, third, other = (self.api.new_user() for _ in range(4))
+        measured(third, third.project)
         measured(other, first.project)
         image = other("POST", "/image/v2/images", {"id": str(uuid.UUID(second.project))})["id"]
         collected(other, "image", image)
-        for user in (first, second):
+        for user in (first, second, third):
             for path, body in (("c", None), ("c/a", b"x" * 1000)):
                 response = call(
                     self.store.port, "PUT", f"/v1/AUTH_{user.project}/{path}", body, {"X-Auth-Token": user.token}
                 )
                 self.assertEqual(response.status, 201)
-        for user in (first, second):
+        for user in (first, second, third):
             eventually(lambda user=user: user.usage().get(("objects", "")), "the account is sampled", 180)
             account = collected(user, "swift_account", user.project)
             self.assertEqual(account["id"], str(uuid.UUID(user.project)))
@@ -78,4 +79,5 @@ class ChosenIdTests:
             self.assertNotIn("heat", account["metrics"])
             self.assertEqual(other.status("GET", f"{V1}/resource/swift_account/{user.project}"), 404)
         self.assert_whole(other, first.project)
+        self.assert_whole(third, third.project)
         self.assertEqual(collected(other, "image", image)["project_id"], other.project)

@@ -98,6 +98,8 @@ class AlarmTests(MeteringTestCase):
         self.assertEqual([one["event_id"] for one in first + rest], whole[-1:] + whole[:-1])
         found = self.api("POST", "/alarming/v2/query/alarms/history", {"limit": 2})
         self.assertEqual(len(found), 2)
+        query = {"filter": json.dumps({"=": {"alarm_id": "a\0"}})}
+        self.assertEqual(self.api("POST", "/alarming/v2/query/alarms/history", query), [])
 
     def test_a_deleted_project_loses_its_alarms(self):
         gone, staying = self.api.new_user(), self.api.new_user()

@@ -174,6 +174,21 @@ class MetricTests(BoundsTests, ChosenIdTests, MeteringTestCase):
         self.assertEqual(self.api.status("GET", path), 400)
         self.assertEqual(len(self.api("GET", f"{path}&needed_overlap=50")), 3)
 
+    def test_a_required_attribute_needs_a_fill_only_for_existing_resources(self):
+        self.api("POST", f"{V1}/resource_type", {"name": "shelf"})
+
+        def add(name, **options):
+            patch = [{"op": "add", "path": f"/attributes/{name}", "value": {"type": "number", **options}}]
+            headers = {"X-Auth-Token": self.api.token, "Content-Type": "application/json-patch+json"}
+            return call(self.api.port, "PATCH", f"{V1}/resource_type/shelf", json.dumps(patch), headers).status
+
+        self.assertEqual([add("width", options={"fill": "wide"}), add("width")], [400, 200])
+        self.api("POST", f"{V1}/resource/shelf", {"id": "top", "width": 1})
+        self.api("PATCH", f"{V1}/resource/shelf/top", {"width": 2})
+        self.assertEqual([add("depth"), add("depth", options={"fill": 3})], [400, 200])
+        history = self.api("GET", f"{V1}/resource/shelf/top/history")
+        self.assertEqual([(one["width"], one["depth"]) for one in history], [(1, 3), (2, 3)])
+
     def test_batches_are_all_or_nothing(self):
         known, path = str(uuid.uuid4()), f"{V1}/batch/resources/metrics/measures?create_metrics=true"
         self.api("POST", f"{V1}/resource/generic", {"id": known})

@@ -65,8 +65,12 @@ struct AllocationHandlers {
     func reshape(_ call: Call) throws -> Reply {
         let body = try Input(call.body).allowing(["inventories", "allocations"])
         let claims = try claims(body.required("allocations"), call, allowEmpty: true)
-        let claimed = Set(claims.flatMap(\.amounts.keys))
         try database.write { rows in
+            var claimed = Set(claims.flatMap(\.amounts.keys))
+            for claim in claims {
+                claimed.formUnion(
+                    try Amounts(by: "provider_id", where: "consumer_id", is: claim.consumer, in: rows).keys)
+            }
             var changed: [String: Provider] = [:]
             for (id, inventories) in try body.required("inventories").members(allowEmpty: false) {
                 guard var provider = try Provider.find(Input.uuid(id), in: rows) else {

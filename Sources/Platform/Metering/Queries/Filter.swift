@@ -110,7 +110,8 @@ struct Filter: Sendable {
         if name == "and" || name == "∧" { return (term.value.array ?? []).flatMap(equalities(in:)) }
         guard Comparison.named(name) == .eq, let pair = term.value.members?.first, let text = pair.value.string
         else { return [] }
-        return [(pair.name, text)]
+        // JSON inside a string can have a NUL, which PostgreSQL does not take.
+        return text.utf8.contains(0) ? [] : [(pair.name, text)]
     }
 
     /// `terms` is how many more the query may have.

@@ -34,13 +34,14 @@ extension Resource {
         func fits(_ resource: Resource) -> Bool {
             resource.isVisible(to: rights) && (type == "generic" || type == resource.type)
         }
+        let exact = try find(preferred, in: rows).flatMap { fits($0) ? $0 : nil }
+        if let exact, exact.creatorProject == rights.project { return exact }
+        let own = try all(createdIn: rights.project, as: name, in: rows).filter(fits)
         // Anybody can compute the id of a name, so a name never means a resource of another creator.
-        if let exact = try find(preferred, in: rows), fits(exact), isUUID || exact.creatorProject == rights.project {
-            return exact
-        }
-        let own = try all(createdIn: rights.project, as: name, in: rows)
-        guard isUUID else { return own.first { $0.creatorUser == rights.user && fits($0) } }
-        return try (own + all(createdIn: Rights.collector.project, as: preferred, in: rows)).first(where: fits)
+        guard isUUID else { return own.first { $0.creatorUser == rights.user } }
+        // A resource that has had to move is still what its creator means by the old id.
+        if let found = own.first ?? exact { return found }
+        return try all(createdIn: Rights.collector.project, as: preferred, in: rows).first(where: fits)
     }
 
     /// The resources that a project has created under a name.

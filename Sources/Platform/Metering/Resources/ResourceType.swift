@@ -165,7 +165,7 @@ struct ResourceTypeHandlers: Sendable {
                     continue
                 }
                 try type.define(name, value.without(["options"]))
-                guard isNew else { continue }
+                guard isNew, value.has("options") else { continue }
                 let alone = ResourceType(
                     id: type.id, attributes: .object([JSONMember(name, type.attributes.field(name))]))
                 fills = fills.merging(
