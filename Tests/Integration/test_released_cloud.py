@@ -103,6 +103,12 @@ class ReleasedCloudTests(unittest.TestCase):
         stack.delete()
         self.assertEqual(self.api.status("GET", f"/volume/v3/volumes/{resources['volume']}"), 404)
 
+    def test_a_project_lists_the_metrics_that_were_collected_for_it(self):
+        resources = self.api("GET", "/metric/v1/resource/generic")
+        collected = {metric for resource in resources for metric in resource["metrics"].values()}
+        self.assertTrue(collected)
+        self.assertLessEqual(collected, {metric["id"] for metric in self.api("GET", "/metric/v1/metric")})
+
     def test_measures_are_read_and_continued(self):
         metric = recorded_id("metric")
         self.assertEqual(self.api.read(metric), released.MEASURES)
