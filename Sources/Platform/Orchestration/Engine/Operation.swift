@@ -165,7 +165,8 @@ final class Operation: @unchecked Sendable {
             steps.complete(resource)
             (node.working, node.dueAt) = (nil, Self.clock)
         case .success(false):
-            steps.noteProgress(resource)
+            // Each of a resource's several requests starts with short intervals again.
+            if steps.noteProgress(resource) { node.delay = 0 }
             postpone(node)
         case .failure(let error):
             steps.noteProgress(resource)

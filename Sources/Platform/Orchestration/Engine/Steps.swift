@@ -402,13 +402,16 @@ final class Steps {
         events.append(resource.event())
     }
 
-    /// Saves a resource that is still in progress, if the last call has changed it.
-    func noteProgress(_ resource: Resource) {
+    /// Saves a resource that is still in progress, if the last call has changed it. Returns whether it has.
+    @discardableResult
+    func noteProgress(_ resource: Resource) -> Bool {
         let state: JSONValue = [
             JSONValue(resource.row.physicalID), resource.data, .integer(resource.changed.count),
             .integer(resource.released.count),
         ]
-        if progress.updateValue(state, forKey: resource.row.id) != state { unsaved[resource.row.id] = resource }
+        guard progress.updateValue(state, forKey: resource.row.id) != state else { return false }
+        unsaved[resource.row.id] = resource
+        return true
     }
 
     func complete(_ resource: Resource) {
