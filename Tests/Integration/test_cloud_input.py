@@ -4,6 +4,7 @@ import copy
 import http.server
 import json
 import threading
+import urllib.parse
 
 from mode import full_only
 from ringfort import ringfort
@@ -11,7 +12,7 @@ from test_cloud_access import CloudAccessTestCase
 from test_images import Mirror
 from test_join import eventually
 
-EXTREME_VALUES = (None, "", "\u0301" * 300, "[" * 5000, 2**63 - 1, -(2**63), 1e308, [], [[None]], {}, {"id": []})
+EXTREME_VALUES = (None, "", "\u0301" * 30, "[" * 5000, 2**63 - 1, -(2**63), 1e308, [], [[None]], {}, {"id": []})
 
 
 def mutations(document):
@@ -33,6 +34,13 @@ class InputTests(CloudAccessTestCase):
         status, document = self.identity("POST", path, application_credential={"name": name, **fields})
         self.assertEqual(status, 201, document)
         return document["application_credential"]
+
+    def test_long_runs_of_combining_marks_are_refused_everywhere(self):
+        for marks, status in (("\u0301" * 30, 200), ("\u0301" * 31, 400)):
+            self.assertEqual(self.identity("GET", f"users?name={urllib.parse.quote(marks)}")[0], status)
+            self.assertEqual(self.store.ask("GET", "/v3/users", self.admin, Note=marks.encode())[0], status)
+            for user in ({"description": marks}, {marks: "value"}):
+                self.assertEqual(self.identity("PATCH", f"users/{self.admin_id}", user=user)[0], status)
 
     def test_expiry_times_are_written_in_one_form(self):
         for text, fraction in (("2040-02-29", "000000"), ("20400228T183000.25-0530", "250000")):

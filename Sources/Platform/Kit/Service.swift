@@ -95,7 +95,7 @@ package final class ServiceApplication: HTTPApplication {
     }
 
     /// Whether a handler takes the body while it comes.
-    func isStreaming(_ head: RequestHead) -> Bool { route(of: head)?.isStreaming ?? false }
+    func isStreaming(_ head: RequestHead) -> Bool { !head.hasTooManyMarks && route(of: head)?.isStreaming ?? false }
 
     private func route(of head: RequestHead) -> Route? {
         let target = RequestTarget(head)
@@ -129,6 +129,7 @@ package final class ServiceApplication: HTTPApplication {
         trace: RequestTrace? = nil,
         then: @escaping @Sendable (Response) -> Void
     ) {
+        guard !head.hasTooManyMarks else { return then(Response(.tooManyMarks, nil)) }
         let route = route(of: head)
         if let name = RequestTarget(head).path.first, services[name] != nil { trace?.note(service: name) }
         if let route { trace?.note(route) }
@@ -254,6 +255,7 @@ package final class ServiceApplication: HTTPApplication {
         } catch {
             throw Fault.invalid("The body is not valid JSON: \(error)")
         }
+        guard !json.hasTooManyMarks else { throw Fault.tooManyMarks }
         // Databases and clients take it for the end of a text.
         guard !json.hasNUL,
             !(parameters.values + target.query.flatMap { [$0.name, $0.value] }).contains(where: { $0.utf8.contains(0) })

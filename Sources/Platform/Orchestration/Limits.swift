@@ -11,8 +11,6 @@ enum Limits {
     /// The budget of one request or operation: the footprint of all values that it reads or computes, and other work
     /// at the rates in `Cost`. It is also the most that a stack may hold together with its nested stacks.
     static let totalValueSize = 128 << 20
-    /// In a row, as in Unicode's stream-safe format. Comparing or hashing a string sorts them, in quadratic time.
-    static let combiningMarks = 30
     static let hiddenValues = 1000
     /// `%TAG` lines of a YAML document, each of which the parser compares with all earlier ones.
     static let tagDirectives = 100

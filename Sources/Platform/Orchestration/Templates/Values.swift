@@ -143,18 +143,6 @@ extension String {
         return JSONValue(strings: pieces(separatedBy: separator))
     }
 
-    /// Whether it exceeds `Limits.combiningMarks`.
-    var hasTooManyMarks: Bool {
-        var run = 0
-        return unicodeScalars.contains { scalar in
-            let isMark =
-                scalar.value >= 0x300
-                && (scalar.properties.isGraphemeExtend || scalar.properties.canonicalCombiningClass != .notReordered)
-            run = isMark ? run + 1 : 0
-            return run > Limits.combiningMarks
-        }
-    }
-
     /// Whether the string matches a pattern with shell wildcards.
     func matches(wildcard pattern: String) -> Bool { pattern.utf8.count <= 255 && fnmatch(pattern, self, 0) == 0 }
 }
@@ -193,8 +181,6 @@ extension Fault {
         400, "A value is nested more than \(Limits.valueDepth) levels deep.", type: "RequestLimitExceeded")
     static let tooLarge = Fault(
         400, "A value expands to more than \(Limits.valueSize >> 20) MiB.", type: "RequestLimitExceeded")
-    static let tooManyMarks = Fault(
-        400, "A string has more than \(Limits.combiningMarks) combining marks in a row.", type: "RequestLimitExceeded")
     static let tooManyResources = Fault(
         400, "A stack has at most \(Limits.resources) resources, including nested ones.", type: "RequestLimitExceeded")
 
