@@ -26,7 +26,7 @@ extension ServiceTests {
             try await ask("GET", "/v3/projects/\(id)?\(query)", token: token).body?["project"]
         }
         let both = try await show(middle, "parents_as_ids&subtree_as_ids", admin)
-        #expect(both?["parents"] == .object([JSONMember(top, ["default": nil])]))
+        #expect(both?["parents"] == .object([JSONMember(top, ["default": .null])]))
         #expect(both?["subtree"] == .object([one, two].sorted().map { JSONMember($0, nil) }))
         #expect(try await show(one, "subtree_as_ids", admin)?["subtree"] == .null)
         #expect(try await ask("GET", "/v3/projects/\(top)?subtree_as_ids&subtree_as_list", token: admin).status == 400)
@@ -95,7 +95,7 @@ extension ServiceTests {
         }
         #expect(try await change(["description": "x", "options": ["immutable": false]]) == 403)
         #expect(try await change(["options": ["other": true]]) == 400)
-        #expect(try await change(["options": ["immutable": nil]]) == 200)
+        #expect(try await change(["options": ["immutable": .null]]) == 200)
         #expect(try await change(["description": "x"]) == 200)
         #expect(try await ask("DELETE", "/v3/projects/\(id)", token: admin).status == 204)
     }

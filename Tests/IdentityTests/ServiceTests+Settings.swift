@@ -36,7 +36,7 @@ extension ServiceTests {
         #expect(option.body == ["config": ["page_size": 0]])
         #expect(try await ask("GET", "/v3/domains/config/ldap/password/default", token: admin).status == 403)
         let rules = try await ask("GET", "\(path)/security_compliance/password_regex", token: admin)
-        #expect(rules.body == ["config": ["password_regex": nil]])
+        #expect(rules.body == ["config": ["password_regex": .null]])
     }
 
     @Test func theNearestPolicyIsThatOfAnEndpoint() async throws {

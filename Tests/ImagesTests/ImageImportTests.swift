@@ -49,7 +49,7 @@ struct ImageImportTests {
             let messages = try tasks(ask, of: image).filter { $0["status"] == "failure" }.map { $0["message"] }
             #expect(messages.contains(.string(problem)))
         }
-        for address: JSONValue in ["file:///etc/passwd", nil, 1] {
+        for address: JSONValue in ["file:///etc/passwd", .null, 1] {
             #expect(throws: Fault.self) { try fetch(ask, image, from: address) }
         }
         #expect(try fetch(ask, image, from: "http://c/").status == 202)

@@ -20,7 +20,7 @@ struct AccessRules: Sendable {
                 let rows = try database.read {
                     try $0.rows("SELECT * FROM access_rule WHERE user_id = ? ORDER BY id", [.text(call["user"])])
                 }
-                let links: JSONValue = ["self": .string(call.url()), "next": nil, "previous": nil]
+                let links: JSONValue = ["self": .string(call.url()), "next": .null, "previous": .null]
                 return Reply(200, ["access_rules": .array(rows.map { Self.view($0, call) }), "links": links])
             },
             Route("GET", "\(all)/{id}", Rule("identity:get_access_rule", or: isOwn)) { call in

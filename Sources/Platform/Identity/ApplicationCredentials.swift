@@ -93,7 +93,7 @@ struct ApplicationCredentials: Sendable {
             200,
             [
                 "application_credentials": .array(credentials),
-                "links": ["self": .string(url), "next": nil, "previous": nil],
+                "links": ["self": .string(url), "next": .null, "previous": .null],
             ])
     }
 
@@ -204,7 +204,7 @@ struct ApplicationCredentials: Sendable {
             """, [.text(id)])
         let credential: JSONValue = [
             "id": .string(id), "name": JSONValue(row.text("name")), "description": JSONValue(row.text("description")),
-            "project_id": JSONValue(row.text("project_id")), "user_id": JSONValue(row.text("user_id")), "system": nil,
+            "project_id": JSONValue(row.text("project_id")), "user_id": JSONValue(row.text("user_id")), "system": .null,
             "expires_at": JSONValue(Self.expiryText(row)), "unrestricted": .bool(row.bool("unrestricted")),
             "roles": .array(
                 roles.map {

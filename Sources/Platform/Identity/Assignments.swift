@@ -92,7 +92,7 @@ struct Assignments: Sendable {
         return Reply(
             200,
             [
-                "links": ["self": .string(call.base), "previous": nil, "next": nil],
+                "links": ["self": .string(call.base), "previous": .null, "next": .null],
                 "roles": .array(roles.map { resources.view($0, call) }),
             ])
     }
@@ -264,7 +264,7 @@ struct Assignments: Sendable {
         return Reply(
             200,
             [
-                "links": ["self": .string("\(call.base)/v3/role_assignments"), "previous": nil, "next": nil],
+                "links": ["self": .string("\(call.base)/v3/role_assignments"), "previous": .null, "next": .null],
                 "role_assignments": .array(rows.map { Self.view($0, isNamed: isNamed, call) }),
             ])
     }

@@ -533,7 +533,7 @@ struct Authentication: Sendable {
             200,
             [
                 "catalog": try database.read { try Catalog.document(for: caller, endpoints, $0) },
-                "links": ["self": .string("\(call.base)/v3/auth/catalog"), "previous": nil, "next": nil],
+                "links": ["self": .string("\(call.base)/v3/auth/catalog"), "previous": .null, "next": .null],
             ])
     }
 
@@ -549,7 +549,7 @@ struct Authentication: Sendable {
             200,
             [
                 "system": roles.isEmpty ? [] : [["all": true]],
-                "links": ["self": .string("\(call.base)/v3/auth/system"), "previous": nil, "next": nil],
+                "links": ["self": .string("\(call.base)/v3/auth/system"), "previous": .null, "next": .null],
             ])
     }
 }

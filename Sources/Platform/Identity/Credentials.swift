@@ -89,7 +89,7 @@ struct Credentials: Sendable {
             200,
             [
                 "credentials": .array(try rows.map { try view($0, call) }),
-                "links": ["self": .string("\(call.base)/v3/credentials"), "next": nil, "previous": nil],
+                "links": ["self": .string("\(call.base)/v3/credentials"), "next": .null, "previous": .null],
             ])
     }
 
@@ -236,7 +236,7 @@ struct Credentials: Sendable {
             // The user needs no role yet: `signer` looks up the roles each time the pair is used.
             _ = try Resources(kind: .user, database: database).find(call["user"], rows)
             _ = try Resources(kind: .project, database: database).find(project, rows)
-            let blob: JSONValue = ["access": .string(access), "secret": .string(secret), "trust_id": nil]
+            let blob: JSONValue = ["access": .string(access), "secret": .string(secret), "trust_id": .null]
             let id = Self.id(of: access)
             try insert(id, call["user"], project, Self.ec2, blob.text, rows)
             return Reply(201, ["credential": pair(try find(id, rows), call)])
@@ -253,8 +253,8 @@ struct Credentials: Sendable {
             [
                 "credentials": .array(rows.map { pair($0, call) }),
                 "links": [
-                    "self": .string("\(call.base)/v3/users/\(call["user"])/credentials/OS-EC2"), "next": nil,
-                    "previous": nil,
+                    "self": .string("\(call.base)/v3/users/\(call["user"])/credentials/OS-EC2"), "next": .null,
+                    "previous": .null,
                 ],
             ])
     }
@@ -265,7 +265,7 @@ struct Credentials: Sendable {
         let user = row.text("user_id") ?? ""
         return [
             "access": .string(access), "secret": JSONValue(Self.member("secret", of: blob)), "user_id": .string(user),
-            "tenant_id": JSONValue(row.text("project_id")), "trust_id": nil,
+            "tenant_id": JSONValue(row.text("project_id")), "trust_id": .null,
             "links": ["self": .string("\(call.base)/v3/users/\(user)/credentials/OS-EC2/\(access)")],
         ]
     }

@@ -292,7 +292,7 @@ struct Limits: Sendable {
     }
 
     private static func page(_ name: String, _ items: [JSONValue], _ call: Call) -> Reply {
-        let links: JSONValue = ["self": .string(call.url()), "next": nil, "previous": nil]
+        let links: JSONValue = ["self": .string(call.url()), "next": .null, "previous": .null]
         return Reply(200, .object([JSONMember(name, .array(items)), JSONMember("links", links)]))
     }
 

@@ -75,7 +75,7 @@ struct ProjectTags: Sendable {
             [
                 "tags": .array(tags.map { .string($0) }),
                 "links": [
-                    "self": .string("\(call.base)/v3/projects/\(call["id"])/tags"), "next": nil, "previous": nil,
+                    "self": .string("\(call.base)/v3/projects/\(call["id"])/tags"), "next": .null, "previous": .null,
                 ],
             ])
     }

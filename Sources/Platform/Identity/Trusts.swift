@@ -295,12 +295,12 @@ struct Trusts: Sendable {
             "trustee_user_id": JSONValue(row.text("trustee_user_id")), "project_id": JSONValue(row.text("project_id")),
             "impersonation": .bool(row.bool("impersonation")),
             "expires_at": JSONValue(row.integer("expires").map { Moment.text($0, hasFraction: true) }),
-            "remaining_uses": row.integer("remaining_uses").map { .integer(Int($0)) } ?? .null, "deleted_at": nil,
+            "remaining_uses": row.integer("remaining_uses").map { .integer(Int($0)) } ?? .null, "deleted_at": .null,
             "redelegation_count": .integer(Int(row.integer("redelegation_count") ?? 0)),
             "allow_redelegation": .bool(row.integer("redelegation_count") ?? 0 > 0),
             "redelegated_trust_id": JSONValue(row.text("redelegated_trust_id")),
             "roles": .array(try roles(of: row, call, rows)),
-            "roles_links": ["self": .string("\(url)/roles"), "next": nil, "previous": nil],
+            "roles_links": ["self": .string("\(url)/roles"), "next": .null, "previous": .null],
             "links": ["self": .string(url)],
         ]
     }

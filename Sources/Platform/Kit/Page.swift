@@ -155,6 +155,6 @@ package struct Page {
     /// `links` with addresses: the way of the identity API.
     package func links(next marker: String?) -> JSONValue {
         let next = marker.map { call.url(with: [("limit", "\(limit)"), ("marker", $0)]) }
-        return ["next": JSONValue(next), "self": .string(call.url()), "previous": nil]
+        return ["next": JSONValue(next), "self": .string(call.url()), "previous": .null]
     }
 }

@@ -44,7 +44,7 @@ package final class NetworkingService: Sendable {
         ) { fault, _ in
             [
                 "faultcode": fault.status < 500 ? "Client" : "Server", "faultstring": .string(fault.message),
-                "debuginfo": nil,
+                "debuginfo": .null,
             ]
         }
         balancing.path = { $0.first == "v2.0" ? ["v2"] + $0.dropFirst() : $0 }

@@ -52,7 +52,7 @@ struct VolumeAttachment: Owned {
         ])
         return summary.with([
             JSONMember("attach_mode", mode.stored), JSONMember("connection_info", connection ?? [:]),
-            JSONMember("attached_at", Timestamp.view(attachedAt)), JSONMember("detached_at", nil),
+            JSONMember("attached_at", Timestamp.view(attachedAt)), JSONMember("detached_at", .null),
         ])
     }
 }

@@ -53,7 +53,7 @@ struct HostHandlers: Sendable {
                 "binary": .string(service.program), "host": .string(service.host), "zone": .string(HostService.zone),
                 "status": service.isDisabled ? "disabled" : "enabled", "state": service.isUp(at: now) ? "up" : "down",
                 "disabled_reason": JSONValue(service.disabledReason), "updated_at": Timestamp.view(service.updatedAt),
-                "cluster": nil,
+                "cluster": .null,
             ]
         }
         return Reply(200, ["services": .array(views)])
@@ -171,8 +171,8 @@ struct HostHandlers: Sendable {
             "type": "string", "title": "Storage policy", "description": "The policy that keeps the volume.",
         ]
         let view: JSONValue = [
-            "namespace": .string("OS::Storage::Capabilities::\(host)"), "pool_name": nil, "description": nil,
-            "visibility": nil, "display_name": nil, "replication_targets": [],
+            "namespace": .string("OS::Storage::Capabilities::\(host)"), "pool_name": .null, "description": .null,
+            "visibility": .null, "display_name": .null, "replication_targets": [],
             "properties": backend.driver == .store ? [Backends.policySpec: policy] : [:],
         ]
         return Reply(200, view.with(facts(of: backend).members ?? []))

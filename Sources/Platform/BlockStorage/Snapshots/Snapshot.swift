@@ -62,7 +62,7 @@ struct Snapshot: Resource {
             "metadata": metadata.stored,
             "created_at": Timestamp.view(createdAt), "updated_at": Timestamp.view(updatedAt),
             "user_id": .string(userID),
-            "group_snapshot_id": nil, "consumes_quota": true,
+            "group_snapshot_id": .null, "consumes_quota": true,
         ]
         guard inDetail else { return view }
         return view.with([

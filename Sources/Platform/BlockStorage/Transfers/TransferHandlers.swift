@@ -27,7 +27,7 @@ struct VolumeTransfer: Owned {
         ]
         let detail: JSONValue = [
             "created_at": Timestamp.view(createdAt), "no_snapshots": .bool(noSnapshots),
-            "source_project_id": .string(projectID), "destination_project_id": nil, "accepted": false,
+            "source_project_id": .string(projectID), "destination_project_id": .null, "accepted": false,
         ]
         return inDetail ? summary.with(detail.members ?? []) : summary
     }

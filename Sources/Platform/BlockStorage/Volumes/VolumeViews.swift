@@ -28,12 +28,12 @@ struct VolumeViews {
             "attachments": .array(attached.map { $0.viewInVolume(for: call) }),
         ]
         let constant: JSONValue = [
-            "encrypted": false, "multiattach": false, "replication_status": nil, "consistencygroup_id": nil,
-            "group_id": nil, "service_uuid": nil, "shared_targets": false, "consumes_quota": true,
+            "encrypted": false, "multiattach": false, "replication_status": .null, "consistencygroup_id": .null,
+            "group_id": .null, "service_uuid": .null, "shared_targets": false, "consumes_quota": true,
         ]
         let forAdmins: JSONValue = [
             "migration_status": JSONValue(volume.migrationStatus), "provider_id": JSONValue(volume.disk?.id),
-            "cluster_name": nil,
+            "cluster_name": .null,
         ]
         return summary(volume).with(
             ([view, constant] + (call.isAdmin ? [forAdmins] : [])).flatMap { $0.members ?? [] })
@@ -47,7 +47,8 @@ struct VolumeViews {
         if call.isAdmin {
             let host = try volume.disk.map { try backends.name(of: $0.backend, in: rows) }
             members += [
-                JSONMember("os-vol-host-attr:host", JSONValue(host)), JSONMember("os-vol-mig-status-attr:name_id", nil),
+                JSONMember("os-vol-host-attr:host", JSONValue(host)),
+                JSONMember("os-vol-mig-status-attr:name_id", .null),
                 JSONMember("os-vol-mig-status-attr:migstat", JSONValue(volume.migrationStatus)),
             ]
         }

@@ -207,7 +207,7 @@ struct IdentityProviders: Sendable {
             200,
             [
                 "protocols": .array(rows.map { Self.view($0, call) }),
-                "links": ["self": .string(call.url()), "next": nil, "previous": nil],
+                "links": ["self": .string(call.url()), "next": .null, "previous": .null],
             ])
     }
 

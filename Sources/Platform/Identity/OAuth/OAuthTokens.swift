@@ -58,7 +58,7 @@ final class OAuthTokens: Sendable {
                     200,
                     [
                         "roles": .array(try listRoles(call)),
-                        "links": ["self": .string(call.url()), "next": nil, "previous": nil],
+                        "links": ["self": .string(call.url()), "next": .null, "previous": .null],
                     ])
             },
             Route("GET", "\(tokens)/{id}/roles/{role}", Rule("identity:get_access_token_role", or: isOwn)) {
@@ -289,7 +289,7 @@ final class OAuthTokens: Sendable {
             200,
             [
                 "access_tokens": .array(rows.map { view($0, call) }),
-                "links": ["self": .string(call.url()), "next": nil, "previous": nil],
+                "links": ["self": .string(call.url()), "next": .null, "previous": .null],
             ])
     }
 

@@ -217,7 +217,7 @@ enum Ports: Resource {
     private static func releaseAddresses(of port: Entity, _ tx: Transaction) throws {
         try tx.deleteAll(PortForwardings.self, "internal_port_id = ?", port.id)
         for address in try tx.all(FloatingIPs.self, "port_id = ?", port.id) {
-            try tx.elevated.update(FloatingIPs.self, address, ["port_id": nil])
+            try tx.elevated.update(FloatingIPs.self, address, ["port_id": .null])
         }
         try Allocations(tx).release(of: port.id)
     }

@@ -32,7 +32,7 @@ enum Trunks: Resource {
         try requireEnabled(trunk)
         for port in try tx.all(Ports.self, "trunk_id = ?", trunk.id) {
             if port.id == trunk.text("port_id") {
-                try tx.set(Ports.self, port, ["trunk_id": nil])
+                try tx.set(Ports.self, port, ["trunk_id": .null])
             } else {
                 try detach(port, tx)
             }
@@ -116,7 +116,7 @@ enum Trunks: Resource {
     }
 
     private static func detach(_ port: Entity, _ tx: Transaction) throws {
-        try tx.set(Ports.self, port, ["trunk_id": nil, "device_id": "", "device_owner": ""])
+        try tx.set(Ports.self, port, ["trunk_id": .null, "device_id": "", "device_owner": ""])
     }
 
     private static func requireEnabled(_ trunk: Entity) throws {

@@ -52,9 +52,8 @@ indirect enum ValueType: Sendable {
         func refusal(_ reason: String) -> Fault {
             .named(400, "HTTPBadRequest", "Invalid input for \(attribute). Reason: \(reason).")
         }
-        // JSONValue is expressible by nil, which must not pass for a result.
         func require(_ result: JSONValue?, _ expected: @autoclosure () -> String) throws -> JSONValue {
-            if let result, result != .null { return result }
+            if let result { return result }
             throw refusal("'\((value.string ?? value.text).prefix(80))' is not \(expected())")
         }
         let text = value.string

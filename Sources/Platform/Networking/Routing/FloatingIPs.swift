@@ -174,7 +174,7 @@ enum PortForwardings: Resource {
         guard try tx.count("port_forwarding", "floatingip_id = ?", rule.text("floatingip_id")) == 1 else { return }
         try tx.set(
             FloatingIPs.self, tx.get(FloatingIPs.self, rule.text("floatingip_id")),
-            ["router_id": nil, "status": "DOWN"])
+            ["router_id": .null, "status": "DOWN"])
     }
 
     static func invalidate(_ rule: Entity, _ tx: Transaction) throws {
