@@ -203,6 +203,28 @@ conformance-metering: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/metering.py $(ARGS)
 
+# Gnocchi's and Placement's own API tests, as root. `make conformance-placement ARGS=reshaper`.
+.PHONY: conformance-metrics conformance-placement
+conformance-metrics: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/metrics.py $(ARGS)
+
+conformance-placement: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/placement.py $(ARGS)
+
+# The functional tests of openstacksdk, as root. `make conformance-sdk ARGS=test_router`.
+.PHONY: conformance-sdk
+conformance-sdk: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/sdk.py $(ARGS)
+
+# Every resource type against Heat's own schemas. `make conformance-schemas ARGS=Neutron`.
+.PHONY: conformance-schemas
+conformance-schemas: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/stacks_schemas.py $(ARGS)
+
 # Keystone's and Glance's tests of who may do what. `make conformance-access ARGS=test_grant`.
 .PHONY: conformance-access
 conformance-access: release

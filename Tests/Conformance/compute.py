@@ -22,7 +22,7 @@ image_ref_alt = {images[1]}
 flavor_ref = {flavors[0]}
 flavor_ref_alt = {flavors[1]}
 min_microversion = 2.1
-max_microversion = 2.80
+max_microversion = 2.85
 build_interval = 1
 build_timeout = 90
 [compute-feature-enabled]
@@ -48,7 +48,6 @@ EXPECTED_FAILURES = {
     "HostsAdminTestJSON.test_list_hosts ": "it expects a scheduler service beside the compute host",
     "test_inject_network_info": "injectNetworkInfo is not supported",
     "test_volume_assisted_snapshot": "assisted snapshots are not supported",
-    "test_security_group_rules_create_with_optional_cidr": "the networking service clears the host bits of a prefix",
     "test_novnc": "the URL has no `path` parameter, and simulated guests have no console",
     "test_shelve_unshelve_server": "it expects an image, but a shelved server keeps its disks",
     "test_shelve_shelved_server": "it expects an image too",

@@ -1,7 +1,7 @@
 """Compares the properties, defaults and update policies of every resource type with Heat's own schemas.
 
-    .venv/bin/python Tests/Conformance/stacks_schemas.py            # all types
-    .venv/bin/python Tests/Conformance/stacks_schemas.py Neutron    # types that match a regular expression
+    make conformance-schemas                 # all types
+    make conformance-schemas ARGS=Neutron    # types that match a regular expression
 
 The run fails unless the differences are exactly those in stacks-schema-differences.txt.
 """
