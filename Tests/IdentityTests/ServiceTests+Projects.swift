@@ -27,7 +27,7 @@ extension ServiceTests {
         }
         let both = try await show(middle, "parents_as_ids&subtree_as_ids", admin)
         #expect(both?["parents"] == .object([JSONMember(top, ["default": .null])]))
-        #expect(both?["subtree"] == .object([one, two].sorted().map { JSONMember($0, nil) }))
+        #expect(both?["subtree"] == .object([one, two].sorted().map { JSONMember($0, .null) }))
         #expect(try await show(one, "subtree_as_ids", admin)?["subtree"] == .null)
         #expect(try await ask("GET", "/v3/projects/\(top)?subtree_as_ids&subtree_as_list", token: admin).status == 400)
         // Lists have those where the caller has a role.
