@@ -1,19 +1,63 @@
 """A real RabbitMQ: queue types, resource alarms, deleted queues, and certificates for IP addresses."""
 
+import contextlib
 import json
 import pathlib
 import shutil
+import socket
+import struct
 import subprocess
 import tempfile
+import threading
 import unittest
 
 from broker import Broker
+from mode import full_only
 from ringfort import free_port, ringfort
 from test_identity import Cloud
 from test_join import eventually
 from test_messaging import Peer
 
 ADMIN_PROJECT = {"project": {"name": "admin", "domain": {"id": "default"}}}
+
+
+class DurableOnlyRelay:
+    """Stands before a broker, and ends a connection that declares a transient queue, as RabbitMQ 4.3 does."""
+
+    QUEUE_DECLARE = struct.pack(">HH", 50, 10)
+    REFUSAL = b"INTERNAL_ERROR - Feature `transient_nonexcl_queues` is deprecated."
+
+    def __init__(self, broker_port):
+        self.broker_port, self.refusals = broker_port, 0
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.url = f"amqp://127.0.0.1:{self.listener.getsockname()[1]}/"
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=self.relay, args=(self.listener.accept()[0],), daemon=True).start()
+
+    @staticmethod
+    def copy(source, destination):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                destination.sendall(data)
+
+    def relay(self, client):
+        broker = socket.create_connection(("127.0.0.1", self.broker_port))
+        with contextlib.suppress(OSError), client, broker, client.makefile("rb") as frames:
+            threading.Thread(target=self.copy, args=(broker, client), daemon=True).start()
+            broker.sendall(frames.read(8))
+            while len(head := frames.read(7)) == 7:
+                body = frames.read(struct.unpack(">I", head[3:])[0] + 1)
+                # The flags follow the queue's name; 2 is "durable".
+                if head[0] == 1 and body.startswith(self.QUEUE_DECLARE) and not body[7 + body[6]] & 2:
+                    self.refusals += 1
+                    close = struct.pack(">HHHB", 10, 50, 541, len(self.REFUSAL)) + self.REFUSAL + self.QUEUE_DECLARE
+                    client.sendall(struct.pack(">BHI", 1, 0, len(close)) + close + b"\xce")
+                else:
+                    broker.sendall(head + body)
 
 
 class BrokerTests(unittest.TestCase):
@@ -71,6 +115,22 @@ class BrokerTests(unittest.TestCase):
             self.control("set_vm_memory_high_watermark", "0.4")
         eventually(lambda: roles[-1] in hear(), "the events arrive", 60)
         self.assertEqual([resource for resource in heard if resource in roles], roles)
+
+    @full_only
+    def test_by_default_queues_are_durable_where_transient_ones_are_refused(self):
+        self.broker.run("delete-queue", "--queue", "notifications.info")
+        self.addCleanup(self.broker.run, "delete-queue", "--queue", "notifications.info")
+        relay = DurableOnlyRelay(self.broker.port)
+        self.addCleanup(relay.listener.close)
+        store = Cloud().start()
+        self.addCleanup(store.remove)
+        token = store.token(scope=ADMIN_PROJECT)
+        ringfort("settings", "set", "--data", store.data, "cloud.broker", relay.url)
+        self.assertEqual(store.ask("POST", "/v3/groups", token, {"group": {"name": "first"}})[0], 201)
+        envelope = eventually(lambda: self.broker.take("notifications.info"), "the event arrives", 60)
+        self.assertEqual(json.loads(envelope["oslo.message"])["event_type"], "identity.group.created")
+        self.assertGreater(relay.refusals, 0)
+        self.assertRegex(self.control("list_queues", "name", "durable"), r"notifications.info\s+true")
 
     def test_a_server_declares_its_deleted_queue_again(self):
         self.peer("serve", self.broker.url).hears("ready")

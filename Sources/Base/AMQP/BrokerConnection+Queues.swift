@@ -1,5 +1,6 @@
 internal import CRabbitMQ
 internal import Glibc
+internal import Synchronization
 
 /// Where messages go to first; it has queues by keys.
 package struct BrokerExchange: Hashable, Sendable {
@@ -53,6 +54,10 @@ package struct BrokerDelivery: Sendable {
 }
 
 extension BrokerConnection {
+    /// Brokers that have refused a transient queue, as RabbitMQ does since 4.3. The refusal ends the connection, so
+    /// later ones have to know.
+    private static let durableOnly = Mutex<Set<BrokerAddress>>([])
+
     /// Makes an exchange, unless it is there. One that others have made in another way is used as it is.
     package func declare(_ exchange: BrokerExchange) throws(Failure) {
         guard !known.contains(exchange.name) else { return }
@@ -66,7 +71,10 @@ extension BrokerConnection {
     }
 
     /// Makes a queue and lets its exchange fill it, unless that is so. One that others have made in another way is used as it is.
+    ///
+    /// If the broker refuses a transient queue, this throws, and the next attempt makes a durable one.
     package func declare(_ queue: BrokerQueue) throws(Failure) {
+        let isDurable = queue.isDurable || Self.durableOnly.withLock { [address] in $0.contains(address) }
         if let source = queue.source { try declare(source.exchange) }
         var arguments: [amqp_table_entry_t] = []
         if queue.isReplicated {
@@ -84,10 +92,16 @@ extension BrokerConnection {
         try withNames([queue.name]) { names in
             arguments.withUnsafeMutableBufferPointer { arguments in
                 let table = amqp_table_t(num_entries: Int32(arguments.count), entries: arguments.baseAddress)
-                amqp_queue_declare(state, Self.channel, names[0], 0, queue.isDurable ? 1 : 0, 0, 0, table)
+                amqp_queue_declare(state, Self.channel, names[0], 0, isDurable ? 1 : 0, 0, 0, table)
             }
         }
-        try settle()
+        do { try settle() } catch {
+            // The reply code is only INTERNAL_ERROR; the text names the deprecated feature.
+            guard case .broken(let reason) = error, reason.split(separator: "`").contains("transient_nonexcl_queues")
+            else { throw error }
+            Self.durableOnly.withLock { [address] in _ = $0.insert(address) }
+            throw .broken("the broker refuses transient queues, so durable ones will be declared")
+        }
         guard let source = queue.source else { return }
         try withNames([queue.name, source.exchange.name, source.key]) { names in
             amqp_queue_bind(state, Self.channel, names[0], names[1], names[2], amqp_empty_table)

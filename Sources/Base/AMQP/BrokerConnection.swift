@@ -25,6 +25,7 @@ package final class BrokerConnection: @unchecked Sendable {
     static let channel: amqp_channel_t = 1
 
     let state: amqp_connection_state_t
+    let address: BrokerAddress
     private var patience: timeval
     /// Exchanges that were found or made over this connection, and don't go by themselves.
     var known: Set<String> = []
@@ -48,6 +49,7 @@ package final class BrokerConnection: @unchecked Sendable {
     package init(_ address: BrokerAddress, patience: Duration, heartbeat: Int = 0) throws(Failure) {
         guard let state = amqp_new_connection() else { throw .broken("there is no memory") }
         self.state = state
+        self.address = address
         self.patience = Self.time(patience)
         // Where that fails, `deinit` cleans up.
         try open(address, heartbeat)

@@ -124,7 +124,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case .cloudBroker:
             (.broker, "", "The message broker for OpenStack notifications. Shows the password.")
         case .cloudBrokerQueues:
-            (.queueType, "transient", "The type of new queues at cloud.broker. RabbitMQ 4.3 refuses transient ones.")
+            (.queueType, "transient", "The type of new queues at cloud.broker. Durable where transient is refused.")
         case .imageNetworks:
             (.addresses, "", "Non-public addresses that images can also be imported from.")
         case .imageCache:
