@@ -100,3 +100,75 @@ groups:
         annotations:
           summary: "The nodes have run different versions for a day."
           description: "Finish the upgrade. `ringfort status` shows the version of each node."
+  - name: ringfort-cloud
+    rules:
+      - alert: RingfortCloudDown
+        expr: ringfort_cloud_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The OpenStack APIs of {{ $labels.instance }} do not work."
+          description: "Usually their database is unreachable. `ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortHypervisorDown
+        expr: ringfort_hypervisor_up == 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot run servers."
+          description: "`ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortComputeHostDown
+        expr: max(ringfort_compute_hosts_down) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} enabled compute hosts are down."
+          description: "`ringfort doctor` names them. Start them, or evacuate their servers."
+      - alert: RingfortBrokerDown
+        expr: ringfort_cloud_problems{component="broker"} > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the message broker."
+          description: "Events wait, and servers on other hosts cannot be changed. `ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortOVNFailing
+        expr: ringfort_cloud_problems{component=~"ovn|ovn-northd"} > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "Changes to networks do not reach the hosts ({{ $labels.component }} on {{ $labels.instance }})."
+          description: "`ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortExportDown
+        expr: ringfort_cloud_problems{component="exports"} > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A server on {{ $labels.instance }} has lost a disk."
+          description: "`ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortWorkerFailing
+        expr: ringfort_cloud_problems{component="workers"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A background worker of the cloud keeps failing on {{ $labels.instance }}."
+          description: "`ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortOperationStuck
+        expr: ringfort_cloud_problems{component=~".+-operations"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Operations are stuck ({{ $labels.component }} on {{ $labels.instance }})."
+          description: "`ringfort doctor` there gives the reason and the fix."
+      - alert: RingfortOperationSlow
+        expr: ringfort_cloud_findings{check="operation-slow"} > 0
+        for: 45m
+        labels: {severity: warning}
+        annotations:
+          summary: "Operations on {{ $labels.instance }} have been slow for an hour."
+          description: "Large images and backups take long. `ringfort doctor` there names the operation and its step."
+      - alert: RingfortSlowHypervisor
+        expr: ringfort_cloud_findings{check=~"emulation|userspace-datapath"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has fallen back to a slow mode: {{ $labels.check }}."
+          description: "`ringfort doctor` there gives the reason and the fix."

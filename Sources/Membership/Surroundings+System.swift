@@ -25,7 +25,7 @@ extension Surroundings {
 extension RemoteNode: PeerLink {}
 
 private struct SystemThreads: Threads {
-    func makeWorker(waitsForPeers: Bool) -> WorkerPool { WorkerPool(threads: 1) }
+    func makeWorker(waitsForPeers: Bool) -> WorkerPool { WorkerPool(threads: 1, idleSeconds: nil) }
     func makeSignal() -> any Signal { SystemSignal() }
 }
 

@@ -20,7 +20,7 @@ import test_image_stores
 import test_images
 from postgresql import PASSWORD, PostgreSQL
 from mode import assert_faster, full_only
-from ringfort import BINARY, call
+from ringfort import BINARY, call, ringfort, ringfort_json
 from test_identity import Cloud
 from test_join import eventually
 
@@ -163,6 +163,10 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
     def ask_store(self, token):
         return call(self.store.port, "GET", "/v1/AUTH_admin", headers={"X-Auth-Token": token}).status
 
+    def health(self):
+        response = call(self.store.cloud_port, "GET", "/healthcheck")
+        return response.status, response.body
+
     def test_a_server_that_hangs_stops_nobody_else(self):
         token = self.store.token(scope={"project": {"name": "admin", "domain": {"id": "default"}}})
         client = self.store.client()
@@ -173,7 +177,10 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         self.assertEqual([client("GET").status for _ in range(20)], [204] * 20)
         assert_faster(time.monotonic() - began, 5)
         self.assertEqual(self.store.ask("GET", "/v3/projects", token)[0], 503)
+        eventually(lambda: self.health() == (503, b"database-unavailable"), "the cloud port reports it")
+        self.assertEqual(call(self.store.port, "GET", "/healthcheck").status, 200)
         self.server.signal(signal.SIGCONT)
+        eventually(lambda: self.health() == (200, b"OK"), "the cloud port is healthy again")
         eventually(lambda: self.ask_store(token) == 204, "the token is good again")
         self.assertEqual(self.store.ask("GET", "/v3/projects", token)[0], 200)
 
@@ -212,12 +219,16 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         client = self.store.client()
         self.assertEqual([client("PUT", "/c").status, client("PUT", "/c/o", b"x").status], [201, 201])
         self.assertEqual(self.ask_store(token), 503)
+        doctor = ringfort("doctor", "--json", "--data", self.store.data, check=False)
+        self.assertEqual((doctor.returncode, json.loads(doctor.stdout)["cloud"]["check"]), (1, "database-unavailable"))
+        self.assertNotIn(PASSWORD, doctor.stdout)
         # Also when nothing has changed, it stops as always.
         self.store.stop()
         self.store.start()
         self.server.start()
         eventually(lambda: self.ask_store(token) == 200, "the token is good")
         self.assertIsInstance(self.store.token(), str)
+        eventually(lambda: ringfort_json("status", "--data", self.store.data)["cloud"]["ready"], "the cloud is ready")
         self.assertIn("have started", self.store.tail(100))
 
     def test_no_password_is_told(self):

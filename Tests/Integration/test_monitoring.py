@@ -26,6 +26,8 @@ from test_join import Node, eventually
 
 PASSWORD, TOKEN = "the-password", "the-metrics-token"
 RULES, DASHBOARD = ROOT / "monitoring/prometheus-alerts.yml", ROOT / "monitoring/grafana-dashboard.json"
+# Only nodes with the OpenStack services export these; test_cloud_health.py checks them.
+CLOUD_METRICS = r"ringfort_(?:cloud|hypervisor|ovn|compute)_\w+"
 PROMTOOL = shutil.which("promtool") or shutil.which(ROOT / ".build/promtool")
 
 
@@ -229,6 +231,7 @@ class AlertTests(unittest.TestCase):
             return samples(text)
 
         used = set(re.findall(r"\b(?:ringfort|process)_\w+", RULES.read_text() + DASHBOARD.read_text()))
+        used = {name for name in used if not re.fullmatch(CLOUD_METRICS, name)}
         self.assertGreater(len(used), 15)
         eventually(lambda: used <= {series.split("{")[0] for series in scrape()}, f"all of {sorted(used)} are exported")
         metrics = scrape()

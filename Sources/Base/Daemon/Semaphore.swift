@@ -20,4 +20,11 @@ package final class Semaphore: @unchecked Sendable {
 
     /// Waits until there is something to count. Signals of the process may interrupt the kernel's call.
     package func wait() { while sem_wait(semaphore) != 0 {} }
+
+    /// Returns false if there was nothing to count in time, or a signal has interrupted the wait.
+    func wait(seconds: Int) -> Bool {
+        var deadline = clockTime(CLOCK_REALTIME)
+        deadline.tv_sec += seconds
+        return sem_timedwait(semaphore, &deadline) == 0
+    }
 }

@@ -53,4 +53,7 @@ package struct ServiceThread: @unchecked Sendable {
 
     /// Waits until the function has returned; once per thread.
     package func join() { pthread_join(handle, nil) }
+
+    /// Instead of `join`: the thread's memory is freed when the function returns.
+    package func detach() { pthread_detach(handle) }
 }

@@ -8,7 +8,7 @@ import Synchronization
 package final class BrokerBus: MessageBus {
     /// How queues are made that are missing; those that are there are used as they are. OpenStack's services have the same choice.
     package enum Durability: Sendable {
-        /// They end with the broker, and their servers make them again. oslo.messaging's default; RabbitMQ 4.3 refuses it.
+        /// They end with the broker, and their servers make them again. oslo.messaging's default; durable where the broker refuses it.
         case transient
         /// They are there when the broker has started again (`amqp_durable_queues`).
         case durable
@@ -24,6 +24,7 @@ package final class BrokerBus: MessageBus {
     private let senders = BrokerSenders(most: 8)
     private let events: EventSender
     private let signs: LifeSigns
+    private let probe = BrokerProbe()
     private let pending = PendingCalls()
     /// Hears answers, from the first call on.
     private let replies = Mutex<BrokerListener?>(nil)
@@ -159,6 +160,9 @@ package final class BrokerBus: MessageBus {
             }
         }
     }
+
+    /// Why the broker cannot be used; `nil` if it can, or if none is set. Blocks. Call it every few seconds.
+    package func examine() -> String? { probe.problem(of: broker()) ?? (broker() == nil ? nil : events.problem) }
 
     package func notify(_ event: JSONValue) { events.send(event) }
 

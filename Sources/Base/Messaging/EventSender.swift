@@ -11,8 +11,8 @@ package final class EventSender: Sendable {
         var isClosed = false
         /// Some were given up, which has been reported.
         var isFull = false
-        /// The last one could not be delivered, which has been reported.
-        var isAway = false
+        /// Why the last one could not be delivered, which has been reported, and until when that is news.
+        var failure: (reason: String, expiry: Deadline)?
     }
 
     private let broker: @Sendable () -> BrokerAddress?
@@ -27,6 +27,8 @@ package final class EventSender: Sendable {
 
     /// For each event, and after the broker was found to be away.
     private static let (patience, rest) = (Duration.seconds(5), Duration.seconds(2))
+    /// Longer than the time between two attempts.
+    private static let failureLifetime = Duration.seconds(20)
     /// They tell of no change, and anybody can cause any number of them: they push no others out.
     private static let reports: Set = ["identity.authenticate", "image.send"]
     /// The queues that listeners of oslo.messaging have, by the priority.
@@ -63,15 +65,20 @@ package final class EventSender: Sendable {
         bell.change()
     }
 
+    /// Why events are waiting, if they are.
+    var problem: String? { state.withLock { $0.failure?.expiry.left == nil ? nil : $0.failure?.reason } }
+
     /// Sends one event now, and returns whether the broker has confirmed it.
     func publish(_ event: JSONValue) -> Bool {
         guard let address = broker() else { return false }
         do {
             try senders.send(.init(OsloMessage.seal(event), for: queue(for: event)), to: address, within: Self.patience)
-            state.withLock { $0.isAway = false }
+            state.withLock { $0.failure = nil }
             return true
         } catch {
-            reportAbsence("\(error)")
+            switch error {
+            case .away(let reason), .refused(let reason), .unclear(let reason): reportAbsence(reason)
+            }
             return false
         }
     }
@@ -137,7 +144,7 @@ package final class EventSender: Sendable {
             state.withLock { state in
                 state.waiting.remove(upTo: number)
                 state.isFull = false
-                state.isAway = false
+                state.failure = nil
             }
         }
         return true
@@ -145,8 +152,8 @@ package final class EventSender: Sendable {
 
     private func reportAbsence(_ reason: String) {
         let wasAway = state.withLock { state in
-            defer { state.isAway = true }
-            return state.isAway
+            defer { state.failure = (reason, Deadline(after: Self.failureLifetime)) }
+            return state.failure != nil
         }
         guard !wasAway else { return }
         logger.warning("The message broker is not accepting events; queueing them", metadata: ["reason": "\(reason)"])

@@ -76,8 +76,12 @@ package final class LocalBus: MessageBus {
             letters.append(letter)
             return state.servers.values.filter { $0.queues.contains(queue) }
         }
-        for server in servers ?? [] { server.bell.change() }
+        for server in servers ?? [] { server.wake() }
         return servers != nil
+    }
+
+    fileprivate func count(in queues: [String]) -> Int {
+        state.withLock { state in queues.reduce(0) { $0 + (state.queues[$1]?.count ?? 0) } }
     }
 
     /// The oldest message of the first of these queues that has one.
@@ -115,12 +119,12 @@ package final class LocalBus: MessageBus {
     ) throws -> any MessageServer {
         let server = state.withLock { state in
             state.made += 1
-            let server = LocalServer(self, number: state.made, topic, queues, take)
+            let server = LocalServer(self, number: state.made, topic, queues, threads: threads, take)
             for queue in server.queues { state.queues[queue] = state.queues[queue] ?? [] }
             state.servers[state.made] = server
             return server
         }
-        try server.start(threads)
+        try server.start()
         return server
     }
 
@@ -140,17 +144,18 @@ private final class LocalServer: MessageServer {
     /// For what goes to all servers.
     let ownQueue: String
     let queues: [String]
-    /// Rings when something has come, or when it is to end.
-    let bell = Wakeup()
     private let bus: LocalBus
     private let take: @Sendable (JSONValue) -> Void
-    private let threads = Mutex<[ServiceThread]>([])
+    private let workers: WorkerPool
+    /// Calls of `work` that were submitted and have not begun.
+    private let waiting = Atomic(0)
     private let isClosed = Atomic(false)
 
     init(
-        _ bus: LocalBus, number: Int, _ topic: Topic?, _ queues: [String],
+        _ bus: LocalBus, number: Int, _ topic: Topic?, _ queues: [String], threads: Int,
         _ take: @escaping @Sendable (JSONValue) -> Void
     ) {
+        workers = WorkerPool(named: topic?.name ?? "events", threads: threads)
         self.bus = bus
         self.number = number
         self.topic = topic
@@ -159,34 +164,32 @@ private final class LocalServer: MessageServer {
         self.take = take
     }
 
-    func start(_ count: Int) throws {
-        do {
-            for _ in 0..<count {
-                let thread = try ServiceThread(named: topic?.name ?? "events") { [self] in work() }
-                threads.withLock { $0.append(thread) }
-            }
-        } catch {
+    func start() throws {
+        do { try workers.start() } catch {
             close()
             throw error
+        }
+        // Messages may have waited for a server.
+        for _ in 0..<min(workers.threads, bus.count(in: queues)) { wake() }
+    }
+
+    /// Has a thread look at the queues. One that has yet to begin will find the message too.
+    func wake() {
+        guard waiting.load(ordering: .sequentiallyConsistent) < workers.threads else { return }
+        waiting.add(1, ordering: .sequentiallyConsistent)
+        workers.submit { [self] activity in
+            waiting.subtract(1, ordering: .sequentiallyConsistent)
+            if activity == .active { work() }
         }
     }
 
     private func work() {
-        while true {
-            let seen = bell.changes
-            guard !isClosed.load(ordering: .acquiring) else { return }
-            if let message = bus.take(from: queues) { take(message) } else { bell.wait(after: seen, nanoseconds: nil) }
-        }
+        while !isClosed.load(ordering: .acquiring), let message = bus.take(from: queues) { take(message) }
     }
 
     func close() {
         isClosed.store(true, ordering: .releasing)
-        bell.change()
-        let threads = threads.withLock { threads in
-            defer { threads = [] }
-            return threads
-        }
-        for thread in threads { thread.join() }
+        workers.close()
         bus.remove(self)
     }
 }

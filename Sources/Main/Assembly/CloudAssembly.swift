@@ -46,7 +46,7 @@ final class CloudAssembly: Sendable {
     init(
         beside proxy: ProxyAssembly,
         directory: ClusterDirectory, places: MemberOptions.Places, port: Int, database: String?,
-        certificates: ClientCertificates?,
+        certificates: ClientCertificates?, hostStart: HostStart, health: HealthMonitor,
         group: MultiThreadedEventLoopGroup, logger: Logger
     ) throws {
         let own = Self.directory(directory)
@@ -101,7 +101,7 @@ final class CloudAssembly: Sendable {
             let context = try ServiceContext(
                 proxy: proxy, directory: directory, address: places.host, server: database,
                 authentication: imagesService, trustToken: { try identity.token(ofTrust: $0) }, group: group,
-                events: events, logger: logger)
+                events: events, hostStart: hostStart, health: health, logger: logger)
             [service, imagesService].forEach(context.register)
             for type in serviceAssemblies {
                 let assembly = try type.init(context)
@@ -129,7 +129,8 @@ final class CloudAssembly: Sendable {
         var opened: Dashboard?
         do {
             let application = try HypervisorAssembly.addConsoles(
-                to: application, among: started, directory: directory, workers: workers, logger: logger)
+                to: HealthEndpoint(before: application, monitor: health), among: started, directory: directory,
+                workers: workers, logger: logger)
             let dashboard = try Dashboard.open(
                 before: application, beside: proxy, directory: directory, http: configuration, group: group,
                 logger: logger)
@@ -150,7 +151,10 @@ final class CloudAssembly: Sendable {
     }
 
     /// For `ringfort workers`.
-    var backgroundWorkers: [WorkerControl] { assemblies.flatMap(\.tasks).map(\.control) }
+    var tasks: [PeriodicTask] { assemblies.flatMap(\.tasks) }
+
+    /// For `ringfort doctor`.
+    var healthChecks: [HealthCheck] { images.healthChecks + [events.healthCheck] + assemblies.flatMap(\.healthChecks) }
 
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
 

@@ -1,6 +1,7 @@
 import Access
 import Daemon
 import Logging
+import PlatformKit
 import SQL
 import Synchronization
 
@@ -11,7 +12,8 @@ final class CloudStart: Sendable {
         var isClosed = false
     }
 
-    private let open: @Sendable () throws -> CloudAssembly
+    private let open: @Sendable (_ isLate: Bool) throws -> CloudAssembly
+    private let health: HealthMonitor
     private let logger: Logger
     private let state = Mutex(State())
     /// Rings when it is to end.
@@ -22,12 +24,16 @@ final class CloudStart: Sendable {
 
     /// - Parameters:
     ///   - waits: whether a database that can't be reached is waited for. Otherwise that is an error: somebody has just named it.
-    ///   - open: leaves nothing behind when it throws.
-    init(waits: Bool, logger: Logger, open: @escaping @Sendable () throws -> CloudAssembly) throws {
+    ///   - open: leaves nothing behind when it throws. `isLate`: the node already serves without the services.
+    init(
+        waits: Bool, health: HealthMonitor, logger: Logger, open: @escaping @Sendable (_ isLate: Bool) throws -> CloudAssembly
+    ) throws {
+        self.health = health
         self.open = open
         self.logger = logger
-        guard let problem = try attempt() else { return }
+        guard let problem = try attempt(isLate: false) else { return }
         guard waits else { throw CommandError(problem) }
+        health.setCloud(.failed(HealthCheck.databaseFailure.because(problem)))
         logger.error(
             "The OpenStack services will start when their database is reachable; the object store works without them",
             metadata: ["reason": "\(problem)"])
@@ -36,14 +42,14 @@ final class CloudStart: Sendable {
     }
 
     /// Why the database can't be reached; `nil` when all is open.
-    private func attempt() throws -> String? {
+    private func attempt(isLate: Bool) throws -> String? {
         do {
-            let cloud = try open()
-            let isLate = state.withLock { state in
+            let cloud = try open(isLate)
+            let isClosed = state.withLock { state in
                 if !state.isClosed { state.cloud = cloud }
                 return state.isClosed
             }
-            if isLate { cloud.close() }
+            if isClosed { cloud.close() } else { health.setCloud(.started) }
             return nil
         } catch let failure as SQLFailure where failure.kind == .unreachable {
             return failure.message
@@ -57,15 +63,20 @@ final class CloudStart: Sendable {
             guard !state.withLock({ $0.isClosed }) else { return }
             bell.wait(after: seen, nanoseconds: Self.pause)
             do {
-                guard let problem = try attempt() else {
+                guard let problem = try attempt(isLate: true) else {
                     return logger.notice("The OpenStack services have started; their database is reachable")
                 }
                 if problem != last {
+                    health.setCloud(.failed(HealthCheck.databaseFailure.because(problem)))
                     logger.error(
                         "The OpenStack services are still waiting for their database", metadata: ["reason": "\(problem)"])
                 }
                 last = problem
             } catch {
+                let finding = Finding.problem(
+                    "cloud-failed", "The OpenStack services failed to start",
+                    fix: "Remove the cause, then run `systemctl restart ringfort`.")
+                health.setCloud(.failed(finding.because(Finding.reason(error))))
                 return logger.critical(
                     "Failed to start the OpenStack services; fix the error and restart the node",
                     metadata: ["reason": "\(error)"])

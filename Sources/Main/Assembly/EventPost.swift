@@ -42,6 +42,17 @@ final class EventPost: Sendable {
         }
     }
 
+    /// Whether the broker, if one is set, is reachable and takes events.
+    var healthCheck: HealthCheck {
+        let failure = Finding.problem(
+            "broker-unavailable", "The message broker of cloud.broker cannot be used",
+            fix: "Start the broker or end its alarm, or correct the setting cloud.broker. Events wait meanwhile, and "
+                + "servers on other hosts cannot be changed.")
+        return HealthCheck("broker", failure: failure) { [distant] outcome in
+            if let problem = distant.examine() { outcome.findings = [failure.because(problem)] }
+        }
+    }
+
     /// Sends notifications through a relay from now on.
     func use(_ relay: EventRelay) { self.relay.withLock { $0 = relay } }
 

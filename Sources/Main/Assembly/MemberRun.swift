@@ -4,6 +4,7 @@ import HTTPServer
 import Logging
 import Membership
 import NIOCore
+import PlatformKit
 import Storage
 
 /// Serves a member until it is asked to stop.
@@ -13,6 +14,7 @@ struct MemberRun {
     let process: ServerProcess
 
     let replication: ReplicationTimes
+    let host: HostStart
     /// Where the services of OpenStack listen, if they run here.
     var cloudPort: Int?
     /// The server with their tables, if these are not in files.
@@ -30,6 +32,8 @@ struct MemberRun {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
         try member.serve(places, replication: replication, isFounding: isFounding, process: process)
+        let health = try startHealthMonitor()
+        defer { HealthFile(member.directory).remove() }
         try NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort
@@ -41,7 +45,11 @@ struct MemberRun {
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
                 encryption: places.encryption, publicURL: places.frontend.publicURL)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
-            cloud = try openCloud(beside: proxy, membership)
+            do { cloud = try openCloud(beside: proxy, membership, health) } catch {
+                health?.close()
+                host.undo()
+                throw error
+            }
             let dashboard = cloud?.dashboardURL.map { DashboardLine(url: $0, data: data, password: firstKey) }
             ready.print(json: json, dashboard: dashboard)
         } else {
@@ -50,10 +58,26 @@ struct MemberRun {
         }
         try process.waitForStop { [frontend = member.frontend] in frontend.reopenAccessLog() }
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
+        health?.close()
         membership.close()
         cloud?.close()
         member.close()
         process.end()
+    }
+
+    /// `nil` on a node that only stores.
+    private func startHealthMonitor() throws -> HealthMonitor? {
+        let hasCloud = cloudPort != nil && member.proxy != nil
+        guard hasCloud || host.isHypervisor else { return nil }
+        let health = try HealthMonitor(
+            hasCloud: hasCloud, isHypervisor: host.runsServers, logger: process.logger,
+            show: { [member] in member.add($0) }, write: { [file = HealthFile(member.directory)] in try file.write($0) })
+        try health.register(on: process.registry)
+        if !hasCloud {
+            let error = CommandError("--hypervisor requires --cloud-port, on a node with an API")
+            health.setHypervisor(.failed(HypervisorStart.failure(error)))
+        }
+        return health
     }
 
     /// Has another node asked about tokens of OpenStack's identity service, once there is one.
@@ -65,8 +89,10 @@ struct MemberRun {
         trust()
     }
 
-    private func openCloud(beside proxy: ProxyAssembly, _ membership: CloudMembership) throws -> CloudStart? {
-        guard let cloudPort else {
+    private func openCloud(
+        beside proxy: ProxyAssembly, _ membership: CloudMembership, _ health: HealthMonitor?
+    ) throws -> CloudStart? {
+        guard let cloudPort, let health else {
             member.share(nil)
             trustOthers(proxy)
             CloudMembership.record(nil, of: member)
@@ -78,18 +104,20 @@ struct MemberRun {
             )
         }
         proxy.users.trust(AwaitedIdentity())
-        return try CloudStart(waits: isDatabaseKnown, logger: process.logger) {
-            [member, places, cloudDatabase, group = process.group, logger = process.logger] in
+        return try CloudStart(waits: isDatabaseKnown, health: health, logger: process.logger) {
+            [member, places, host, cloudDatabase, group = process.group, logger = process.logger] isLate in
             let database = try membership.join()
             let cloud = try CloudAssembly(
                 beside: proxy, directory: member.directory, places: places, port: cloudPort, database: cloudDatabase,
-                certificates: member.certificates, group: group, logger: logger)
+                certificates: member.certificates, hostStart: isLate ? host.unattended : host, health: health, group: group,
+                logger: logger)
             do { try cloud.open(for: proxy, directory: member.directory, password: password) } catch {
                 cloud.close()
                 throw error
             }
             member.share(cloud.tokens)
-            member.add(cloud.backgroundWorkers)
+            health.watch(cloud.tasks)
+            try health.add(cloud.healthChecks)
             try membership.start(cloud.identity, on: database)
             try MemberFile.note(cloudDatabase: cloudDatabase, in: member.directory)
             return cloud

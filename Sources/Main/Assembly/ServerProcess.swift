@@ -35,7 +35,8 @@ final class ServerProcess {
         logger = Logger(label: "ringfort", factory: log.handler)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
         workers = WorkerPool(
-            threads: Self.workerThreads, backgroundThreads: max(1, min(System.coreCount / 2, Self.workerThreads / 2)))
+            threads: Self.workerThreads, backgroundThreads: max(1, min(System.coreCount / 2, Self.workerThreads / 2)),
+            idleSeconds: nil)
         try workers.start()
         Self.tuneAllocator()
         try ProcessUsage.register(on: registry)

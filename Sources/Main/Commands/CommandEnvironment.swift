@@ -97,6 +97,12 @@ struct CommandEnvironment {
         return candidates.filter { name in !known.contains { name == $0 || name == $0 + "_FILE" } }.sorted()
     }
 
+    /// Whether the command line itself has one of these options, as opposed to the environment.
+    static func isTyped(anyOf options: any ParsableArguments.Type) -> Bool {
+        let typed = overridden(by: CommandLine.arguments)
+        return definitions(of: options).contains { typed.contains($0.name) }
+    }
+
     /// All variables of this process, as `NAME=VALUE`.
     static var all: [String] {
         var entries: [String] = []
@@ -120,7 +126,7 @@ struct CommandEnvironment {
         return Set(names + names.flatMap { rivals[$0] ?? [] })
     }
 
-    private static func definitions(of command: any ParsableCommand.Type) -> [Definition] {
+    private static func definitions(of command: any ParsableArguments.Type) -> [Definition] {
         let description = try? JSONValue(parsing: Array(command._dumpHelp().utf8))
         return (description?["command"]?["arguments"]?.array ?? []).compactMap { argument in
             let long = argument["names"]?.array?.first { $0["kind"]?.string == "long" }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
+import PlatformKit
 import Ring
 
 /// `ringfort doctor`: what is wrong with a store, and how to fix it.
@@ -11,7 +12,8 @@ struct DoctorCommand: ParsableCommand {
         discussion: """
             For the whole cluster, it checks for unreachable nodes, missing, failed and full devices, partitions with \
             too few replicas, and clock skew. On this machine, it checks file ownership, the open-file limit, the TLS \
-            certificate and unused disks, so run it on each node. It changes nothing.
+            certificate and unused disks, and the OpenStack services: their database, broker, workers and operations, \
+            the compute hosts, OVN and libvirt. So run it on each node. It changes nothing.
 
             The exit code is 1 if there is a problem, and 0 if there are only notes or nothing to report.
 
@@ -23,13 +25,14 @@ struct DoctorCommand: ParsableCommand {
     @OptionGroup var options: RunningStoreOptions
 
     func run() throws {
-        let findings = try examine()
+        var cloud = HealthReport()
+        let findings = try examine(&cloud)
         let problems = findings.filter(\.isProblem)
         if options.json {
             let members = [
-                JSONMember("healthy", .bool(problems.isEmpty)), JSONMember("findings", .array(findings.map(\.json))),
+                JSONMember("healthy", .bool(problems.isEmpty)), JSONMember("findings", .array(findings.map(\.stored))),
             ]
-            print(JSONValue.object(members).text)
+            print(JSONValue.object(members + cloud.readinessMembers).text)
         } else {
             for finding in problems + findings.filter({ !$0.isProblem }) {
                 print("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)\n")
@@ -39,7 +42,7 @@ struct DoctorCommand: ParsableCommand {
         if !problems.isEmpty { throw ExitCode.failure }
     }
 
-    private func examine() throws -> [Finding] {
+    private func examine(_ cloud: inout HealthReport) throws -> [Finding] {
         let directory = ClusterDirectory(options.data)
         _ = try directory.open()
         let process = DirectoryLock.holder(of: directory.path)
@@ -50,7 +53,11 @@ struct DoctorCommand: ParsableCommand {
         do {
             member = try MemberFile.open(directory)
             map = try directory.storedMap()
-            if process != nil { findings += try examineCluster() }
+            if process != nil {
+                findings += try examineCluster()
+                cloud = try HealthFile(directory).read(of: NodeFile.read(from: directory))
+                findings += cloud.findings
+            }
         } catch {
             findings.append(
                 .problem(

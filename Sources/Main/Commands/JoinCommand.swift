@@ -61,7 +61,7 @@ struct JoinCommand: ServingCommand {
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         var file = try MemberFile.openOrCreate(directory)
         let database = try cloud.settle(&file)
-        try cloud.host.settle(in: directory, hasCloud: file.cloudPort != nil)
+        let host = try HostStart(cloud.host, in: directory, hasCloud: file.cloudPort != nil)
         let places = try places.settle(&file, listen: server.givenListen)
         let member: Member
         if let identity = try directory.load() {
@@ -96,8 +96,8 @@ struct JoinCommand: ServingCommand {
         file.storagePort = member.storagePort
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, replication: replication.times, cloudPort: file.cloudPort,
-            cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
+            member: member, places: places, process: process, replication: replication.times, host: host,
+            cloudPort: file.cloudPort, cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
         ).run(
             isFounding: false, firstKey: nil, data: data, json: server.json)
     }

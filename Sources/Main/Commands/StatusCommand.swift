@@ -3,6 +3,7 @@ import ClusterMap
 import Daemon
 import Membership
 import NIOCore
+import PlatformKit
 import Ring
 import StorageWire
 
@@ -25,7 +26,7 @@ struct StatusCommand: ParsableCommand {
 
     @Flag(
         help:
-            "Exit with 1 if a node is unreachable, a device has failed or is nearly full, replicas are missing, or clocks differ."
+            "Exit with 1 if a node is unreachable, a device has failed or is nearly full, replicas are missing, clocks differ, or the cloud has a problem."
     )
     var check = false
 
@@ -54,11 +55,13 @@ struct StatusCommand: ParsableCommand {
             let directory = ClusterDirectory(options.data)
             let capacity = Capacity(
                 map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
-            let problems = ClusterHealth(map: map, nodes: nodes, data: options.data).findings.filter(\.isProblem)
+            let cloud = try HealthFile(directory).read(of: client.node)
+            let findings = ClusterHealth(map: map, nodes: nodes, data: options.data).findings + cloud.findings
+            let problems = findings.filter(\.isProblem)
             if options.json {
-                showJSON(map, nodes, capacity, problems, process: client.node.process)
+                showJSON(map, nodes, capacity, findings, cloud, process: client.node.process)
             } else {
-                show(map, nodes, capacity, problems)
+                show(map, nodes, capacity, problems, cloud)
             }
             if check, !problems.isEmpty { throw ExitCode.failure }
         }
@@ -94,7 +97,9 @@ struct StatusCommand: ParsableCommand {
         }
     }
 
-    private func show(_ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ problems: [Finding]) {
+    private func show(
+        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ problems: [Finding], _ cloud: HealthReport
+    ) {
         let links = map.encryptsLinks ? "encrypted" : "in the clear"
         print("Cluster map version \(map.version), links between nodes \(links)\n")
         print("NODE                 ROLE     ADDRESS                STATE      MAP    CLOCK            PROGRAM")
@@ -121,9 +126,12 @@ struct StatusCommand: ParsableCommand {
             }
         }
         print("\n" + capacity.text)
+        if let apis = cloud.cloud { print("OpenStack services: \(apis.state.rawValue)") }
+        if let hypervisor = cloud.hypervisor { print("Hypervisor: \(hypervisor.state.rawValue)") }
         print(
             problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
         for problem in problems { print("  " + problem.message) }
+        for note in cloud.findings where !note.isProblem { print("\nNote: \(note.message)") }
         for warning in warnings(map, nodes) { print("\nWarning: \(warning)") }
     }
 
@@ -151,8 +159,10 @@ struct StatusCommand: ParsableCommand {
     }
 
     private func showJSON(
-        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ problems: [Finding], process: Int
+        _ map: ClusterMap, _ nodes: [NodeView], _ capacity: Capacity, _ findings: [Finding], _ cloud: HealthReport,
+        process: Int
     ) {
+        let problems = findings.filter(\.isProblem)
         let usage = ProcessUsage.sample(directory: "/proc/\(process)")
         let devices = nodes.flatMap { view in
             (view.status?.devices ?? []).map { device -> JSONValue in
@@ -169,10 +179,11 @@ struct StatusCommand: ParsableCommand {
             JSONMember("nodes", .array(nodes.map(\.json))),
             JSONMember("devices", .array(devices)),
             JSONMember("capacity", capacity.json), JSONMember("healthy", .bool(problems.isEmpty)),
-            JSONMember("problems", .array(problems.map(\.json))),
+            JSONMember("problems", .array(problems.map(\.stored))),
+            JSONMember("notes", .array(findings.filter { !$0.isProblem }.map(\.stored))),
             JSONMember("warnings", .array(warnings(map, nodes).map { .string($0) })),
         ])
-        print(value.text)
+        print(value.with(cloud.readinessMembers).text)
     }
 
     /// Bytes for people.

@@ -105,7 +105,7 @@ struct UpCommand: ServingCommand {
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
         let database = try cloud.settle(&file)
-        try cloud.host.settle(in: directory, hasCloud: file.cloudPort != nil)
+        let host = try HostStart(cloud.host, in: directory, hasCloud: file.cloudPort != nil)
         let places = try places.settle(&file, listen: server.givenListen)
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
@@ -116,8 +116,8 @@ struct UpCommand: ServingCommand {
         let firstKey = try addFirstUser(member, logger: process.logger)
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, replication: replication.times, cloudPort: file.cloudPort,
-            cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
+            member: member, places: places, process: process, replication: replication.times, host: host,
+            cloudPort: file.cloudPort, cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
         ).run(
             isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)
     }

@@ -15,37 +15,32 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
     let catalog = [CatalogEntry(type: "compute", name: "nova", path: "/compute/v2.1")]
     let tasks: [PeriodicTask]
     private let compute: ComputeService
-    private let agentServers: [any MessageServer]
+    private let hypervisor: HypervisorStart
     private let requests = WorkerPool(named: "compute", threads: 8)
     private let jobs: Turns
 
     init(_ context: ServiceContext) throws {
         let (jobs, events) = (try Turns(named: "compute job"), context.events)
-        var (opened, servers): (ComputeService?, [any MessageServer]) = (nil, [])
-        var sampler: PeriodicTask?
+        var opened: ComputeService?
+        hypervisor = context.hypervisor
         do {
-            let driver = try HypervisorAssembly.makeDriver(context)
             let channel = GuestChannel(credentials: try context.directory.open().wireCredentials())
             let configuration = ComputeConfiguration(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
-                address: context.address, clusterKey: try context.directory.open().accessKey, driver: driver,
+                address: context.address, clusterKey: try context.directory.open().accessKey,
                 channel: { try channel.exchange($0, with: $1, at: $2, seconds: $3) },
                 service: { context.service($0) }, caller: context.caller, bus: { events.bus },
                 publish: events.publish, work: { jobs.submit(for: $0, $1) })
             let compute = try ComputeService(configuration, logger: context.logger)
             opened = compute
-            if let endpoint = compute.agentEndpoint {
-                servers = try events.serve(ComputeService.topic, as: context.host.name, threads: 8, [endpoint])
-            }
-            context.hostNetwork?.serveMetadata { compute.metadata(for: $0) }
+            // Before the jobs go on, which would find their host down.
+            if context.hostStart.runsServers { try Self.startHypervisor(for: compute, context) }
             try requests.start()
-            if let driver { sampler = try context.metering?.startSampling(driver) }
-            tasks = try compute.startTasks() + [sampler].compactMap { $0 }
-            (self.compute, self.jobs, agentServers) = (compute, jobs, servers)
+            tasks = try compute.startTasks()
+            (self.compute, self.jobs) = (compute, jobs)
         } catch {
-            sampler?.stop()
-            for server in servers { server.close() }
             jobs.close()
+            context.hypervisor.close()
             opened?.close()
             throw error
         }
@@ -53,6 +48,32 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         (service.workers, service.formerCaller) = (requests, context.formerCaller)
         services = [service]
     }
+
+    private static func startHypervisor(for compute: ComputeService, _ context: ServiceContext) throws {
+        context.hypervisor.add { cleanups in
+            guard let driver = try HypervisorAssembly.makeDriver(context) else { return }
+            let agent = try compute.startAgent(on: driver)
+            cleanups.append(compute.closeAgent)
+            cleanups.append { for task in agent.tasks { task.stop() } }
+            let servers = try context.events.serve(
+                ComputeService.topic, as: context.host.name, threads: 8, [agent.endpoint])
+            cleanups.append { for server in servers { server.close() } }
+            context.hostNetwork?.serveMetadata { compute.metadata(for: $0) }
+            let sampler = try context.metering?.startSampling(driver)
+            cleanups.append { sampler?.stop() }
+            context.health.watch(agent.tasks + [sampler].compactMap { $0 })
+            let checks = (driver as? LibvirtDriver)?.healthChecks(isTypeChosen: context.host.virtType != nil)
+            try context.watch(checks ?? [], until: &cleanups)
+        }
+        // Without its database the host stays up only until its last heartbeat expires.
+        let markDown: @Sendable () -> Void = { try? compute.markHostDown() }
+        guard context.hostStart.isNew else { return try context.hypervisor.run(isMistake: nil, onFailure: markDown) }
+        try VolumeCommand.reportingFaults {
+            try context.hypervisor.run(isMistake: { !LibvirtDriver.isHostFailure($0) }, onFailure: markDown)
+        }
+    }
+
+    var healthChecks: [HealthCheck] { compute.healthChecks }
 
     static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
         try ComputeService.move(from: place(database).file, to: place(database).server)
@@ -65,7 +86,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         for task in tasks { task.stop() }
         requests.close()
         jobs.close()
-        for server in agentServers { server.close() }
+        hypervisor.close()
         compute.close()
     }
 }

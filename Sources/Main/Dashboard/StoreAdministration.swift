@@ -76,6 +76,7 @@ final class StoreAdministration: ServiceAssembly {
             ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
             + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(
                 member: try MemberFile.open(directory), devices: map.devices(of: context.nodeID))
+            + context.health.report.findings
         let devices = nodes.flatMap { view in
             map.devices(of: view.node.id).map { device -> JSONValue in
                 let report = view.status?.devices.first { Int($0.device) == device.id }
@@ -101,7 +102,7 @@ final class StoreAdministration: ServiceAssembly {
             "health": findings.contains(where: \.isProblem) ? "problem" : "healthy",
             "map_version": .integer(Int(map.version)),
             "capacity": capacity.json.with(used), "nodes": .array(states), "devices": .array(devices),
-            "findings": .array((findings.filter(\.isProblem) + findings.filter { !$0.isProblem }).map(\.json)),
+            "findings": .array((findings.filter(\.isProblem) + findings.filter { !$0.isProblem }).map(\.stored)),
         ]
     }
 

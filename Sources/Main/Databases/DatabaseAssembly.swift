@@ -37,6 +37,8 @@ final class DatabaseAssembly: ServiceAssembly {
         services = [service]
     }
 
+    var healthChecks: [HealthCheck] { databases.healthChecks }
+
     static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
         try DatabaseService.move(from: place(database).file, to: place(database).server)
     }

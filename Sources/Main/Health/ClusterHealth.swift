@@ -1,4 +1,5 @@
 import ClusterMap
+import PlatformKit
 import Ring
 import StorageWire
 

@@ -2,6 +2,7 @@ import Access
 import ClusterMap
 import Daemon
 import Glibc
+import PlatformKit
 import StorageWire
 
 /// The checks that can be made only on a node's own machine.

@@ -77,11 +77,7 @@ struct HostOptions: ParsableArguments {
         try applyNetworks(to: &settings)
         guard hasCloud || !settings.isHypervisor else { throw CommandError("--hypervisor requires --cloud-port") }
         // Servers and ports refer to the host by name, so it stays when the machine is renamed.
-        if settings.isHypervisor {
-            settings.hostName = settings.name
-            try NetworkAgent.checkRequirements()
-            try HypervisorAssembly.checkRequirements()
-        }
+        if settings.isHypervisor { settings.hostName = settings.name }
         if settings != before { try settings.write(to: directory) }
     }
 

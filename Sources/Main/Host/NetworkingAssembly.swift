@@ -23,6 +23,7 @@ final class NetworkingAssembly: ServiceAssembly {
         CatalogEntry(type: "load-balancer", name: "octavia", path: "/load-balancer"),
     ]
     let tasks: [PeriodicTask]
+    let healthChecks: [HealthCheck]
     /// What to do when it closes, last first.
     private let cleanups: [@Sendable () -> Void]
 
@@ -47,21 +48,14 @@ final class NetworkingAssembly: ServiceAssembly {
                 let servers = try context.events.serve(Self.topic, as: context.nodeID, threads: 1, [endpoint])
                 cleanups.append { for server in servers { server.close() } }
             }
-            let agent = context.host.isHypervisor ? try Self.makeAgent(context, networking) : nil
-            var tasks: [PeriodicTask] = []
-            if let agent {
-                cleanups.append(agent.close)
-                try Self.start(agent, networking, context)
-                let task = try agent.startTask(logger: context.logger)
-                cleanups.append(task.stop)
-                tasks = [task]
-                context.hostNetwork = agent
-            }
-            let site = context.host.siteDatabases
+            let agent = StartedAgent()
+            cleanups.append(context.hypervisor.close)
+            if context.hostStart.isHypervisor { Self.addAgent(agent, networking, to: context) }
             let own = try networking.startTasks(
-                databases: { agent?.databases ?? site }, publish: context.events.publish)
+                databases: { agent.value?.databases ?? context.host.siteDatabases }, publish: context.events.publish)
             cleanups.append { for task in own { task.stop() } }
-            self.tasks = tasks + own
+            tasks = own
+            healthChecks = networking.healthChecks
             services = networking.services(caller: context.caller).map {
                 var service = $0
                 (service.workers, service.formerCaller) = (requests, context.formerCaller)
@@ -89,8 +83,7 @@ final class NetworkingAssembly: ServiceAssembly {
         return String(cString: path) + "/ovn"
     }
 
-    private static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws
-    {
+    static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws {
         try VolumeCommand.reportingFaults {
             try agent.synchronize()
             // The first project has this id.
@@ -100,7 +93,7 @@ final class NetworkingAssembly: ServiceAssembly {
         }
     }
 
-    private static func makeAgent(_ context: ServiceContext, _ networking: NetworkingService) throws -> NetworkAgent {
+    static func makeAgent(_ context: ServiceContext, _ networking: NetworkingService) throws -> NetworkAgent {
         let host = context.host
         guard let address = resolve(context.address) else { throw CommandError("cannot resolve \(context.address)") }
         var configuration = AgentConfiguration(

@@ -16,9 +16,10 @@ enum HypervisorAssembly {
     /// With this variable set to 1, the node is a compute host on libvirt's test driver.
     private static let testVariable = "RINGFORT_TEST_HYPERVISOR"
 
+    static var isSimulated: Bool { getenv(testVariable).map { String(cString: $0) } == "1" }
+
     /// `nil` unless the node is a compute host. The caller closes the driver.
     static func makeDriver(_ context: ServiceContext) throws -> (any HypervisorDriver)? {
-        let isSimulated = getenv(testVariable).map { String(cString: $0) } == "1"
         guard isSimulated || context.host.isHypervisor else { return nil }
         let data = try resolved(context.directory.path)
         let chosen = context.host.virtType.flatMap(HostConfiguration.VirtType.init)

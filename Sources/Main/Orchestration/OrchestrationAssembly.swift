@@ -39,6 +39,8 @@ final class OrchestrationAssembly: ServiceAssembly {
         services = [service]
     }
 
+    var healthChecks: [HealthCheck] { orchestration.healthChecks }
+
     static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
         try OrchestrationService.move(from: place(database).file, to: place(database).server)
     }

@@ -24,6 +24,8 @@ protocol ServiceAssembly: Sendable {
     var catalog: [CatalogEntry] { get }
     /// For `ringfort workers`.
     var tasks: [PeriodicTask] { get }
+    /// For `ringfort doctor`, besides the check that its tasks work.
+    var healthChecks: [HealthCheck] { get }
 
     /// Stops the background work. No requests arrive any more.
     func close()
@@ -31,6 +33,10 @@ protocol ServiceAssembly: Sendable {
     /// Copies its tables from SQLite to PostgreSQL, the first time that a server is used. `place` gives both locations
     /// of a database.
     static func moveTables(_ place: (_ database: String) -> (file: String, server: String)) throws
+}
+
+extension ServiceAssembly {
+    var healthChecks: [HealthCheck] { [] }
 }
 
 /// A service in the catalog.

@@ -12,7 +12,10 @@ final class ServiceContext: Sendable {
     let nodeID: String
     /// The address at which other nodes reach this one.
     let address: String
-    let host: HostSettings
+    let hostStart: HostStart
+    let health: HealthMonitor
+    /// Services add their parts of the hypervisor here, and the compute service starts them.
+    let hypervisor: HypervisorStart
     /// Events and calls between nodes.
     let events: EventPost
     let logger: Logger
@@ -24,19 +27,23 @@ final class ServiceContext: Sendable {
     private let authentication: Service
 
     private struct State {
+        var host: HostSettings
         var services: [String: LocalService] = [:]
         var hostNetwork: (any HostNetworking)?
         var metering: MeteringService?
     }
-    private let state = Mutex(State())
+    private let state: Mutex<State>
 
     /// `server` is the address of the PostgreSQL server, if the tables are on one. `authentication` is a service whose
     /// way of checking tokens the others share.
     init(
         proxy: ProxyAssembly, directory: ClusterDirectory, address: String, server: String?, authentication: Service,
         trustToken: @escaping @Sendable (String) throws -> String?, group: any EventLoopGroup,
-        events: EventPost, logger: Logger
+        events: EventPost, hostStart: HostStart, health: HealthMonitor, logger: Logger
     ) throws {
+        self.hostStart = hostStart
+        self.health = health
+        hypervisor = HypervisorStart(monitor: health, logger: logger)
         self.trustToken = trustToken
         self.group = group
         self.proxy = proxy
@@ -47,7 +54,23 @@ final class ServiceContext: Sendable {
         self.events = events
         self.logger = logger
         nodeID = try MemberFile.openOrCreate(directory).node
-        host = try HostSettings(directory)
+        state = Mutex(State(host: try HostSettings(directory)))
+    }
+
+    var host: HostSettings { state.withLock { $0.host } }
+
+    /// Throws as long as the host's options cannot be applied. The first step of a hypervisor's start.
+    func settleHost() throws {
+        let settings = try hostStart.settle()
+        // The services were given the name when they opened.
+        guard settings.name == host.name else { throw CommandError("restart the node to apply --host-name") }
+        state.withLock { $0.host = settings }
+    }
+
+    /// Adds checks of a part of the hypervisor to the node's health, for as long as that part runs.
+    func watch(_ checks: [HealthCheck], until cleanups: inout [HypervisorStart.Cleanup]) throws {
+        cleanups.append { [health] in health.remove(checks) }
+        try health.add(checks)
     }
 
     /// `DIR/cloud`

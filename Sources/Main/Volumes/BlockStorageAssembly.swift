@@ -48,6 +48,8 @@ final class BlockStorageAssembly: ServiceAssembly {
         services = [service]
     }
 
+    var healthChecks: [HealthCheck] { blockStorage.healthChecks }
+
     static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
         try BlockStorageService.move(from: place(database).file, to: place(database).server)
     }

@@ -27,7 +27,7 @@ final class DetachedProxy: Sendable {
     }
 
     private let group: MultiThreadedEventLoopGroup
-    private let workers = WorkerPool(named: "digest", threads: 2)
+    private let workers = WorkerPool(named: "digest", threads: 2, idleSeconds: nil)
     private let mapPath: String
     private let credentials: WireCredentials
     private let nodes: NodeTable

@@ -61,6 +61,9 @@ package final class BlockStorageService: Sendable {
         return started
     }
 
+    /// Operations that are stuck.
+    package var healthChecks: [HealthCheck] { [context.workflows.healthCheck(of: "volume")] }
+
     /// Stops renewing this node's leases.
     package func close() { context.leases.close() }
 

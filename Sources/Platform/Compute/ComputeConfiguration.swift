@@ -1,5 +1,4 @@
 package import Cryptography
-package import Hypervisor
 package import JSON
 package import Messaging
 package import PlatformKit
@@ -17,8 +16,6 @@ package struct ComputeConfiguration: Sendable {
     /// Where other nodes reach this one.
     let address: String
     let clusterKey: ClusterKey
-    /// `nil` on a node that runs no guests.
-    let driver: (any HypervisorDriver)?
     let channel: Channel
     /// Another service by name, if it runs.
     let service: @Sendable (_ name: String) -> LocalService?
@@ -30,7 +27,6 @@ package struct ComputeConfiguration: Sendable {
 
     package init(
         database: String, nodeID: String, hostName: String, address: String, clusterKey: ClusterKey,
-        driver: (any HypervisorDriver)?,
         channel: @escaping Channel, service: @escaping @Sendable (_ name: String) -> LocalService?,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?, bus: @escaping @Sendable () -> any MessageBus,
         publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork
@@ -40,7 +36,6 @@ package struct ComputeConfiguration: Sendable {
         self.hostName = hostName
         self.address = address
         self.clusterKey = clusterKey
-        self.driver = driver
         self.channel = channel
         self.service = service
         self.caller = caller

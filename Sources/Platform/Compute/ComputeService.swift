@@ -13,13 +13,9 @@ package final class ComputeService: Sendable {
 
     private let context: Context
 
-    /// Opens the tables, and registers this host if it runs guests.
+    /// Opens the tables.
     package init(_ configuration: ComputeConfiguration, logger: Logger) throws {
         context = try Context(configuration, logger: logger)
-        do { try context.agent?.open() } catch {
-            context.close()
-            throw error
-        }
     }
 
     /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
@@ -42,9 +38,45 @@ package final class ComputeService: Sendable {
         return service
     }
 
-    /// What to serve at `topic`; `nil` unless this node runs guests.
-    package var agentEndpoint: Endpoint? {
-        context.agent.map { agent in Endpoint(version: "1.0") { agent.handle($0) } }
+    /// Registers this node as a compute host. Returns what to serve at `topic`, and the agent's background work.
+    ///
+    /// The caller stops the tasks and then calls `closeAgent`. If this throws, it has closed the driver.
+    package func startAgent(on driver: any HypervisorDriver) throws -> (endpoint: Endpoint, tasks: [PeriodicTask]) {
+        let agent = Agent(context: context, driver: driver)
+        let reconciler = Reconciler(agent: agent)
+        do {
+            try agent.open()
+            context.agent = agent
+            let tasks = try start([
+                ("compute-heartbeat", 5, { _ in try agent.heartbeat() }),
+                ("compute-reconciler", 1, { _ in try reconciler.runIfDue() }),
+            ])
+            return (Endpoint(version: "1.0") { agent.handle($0) }, tasks)
+        } catch {
+            context.agent = nil
+            agent.close()
+            throw error
+        }
+    }
+
+    /// Ends the agent's work and closes its driver. Guests keep running.
+    package func closeAgent() {
+        context.agent?.close()
+        context.agent = nil
+    }
+
+    /// Keeps new servers away from this host at once, instead of when its last heartbeat expires.
+    package func markHostDown() throws {
+        try context.write { change in
+            try change.rows.run(
+                "UPDATE compute_host SET updated_at = ?1 WHERE node_id = ?2 AND updated_at > ?1",
+                [.integer(change.now - Host.timeout), .text(context.configuration.nodeID)])
+        }
+    }
+
+    /// Hosts that are down, and operations that are stuck.
+    package var healthChecks: [HealthCheck] {
+        [Host.healthCheck(context), context.workflows.healthCheck(of: "compute")]
     }
 
     /// Responds to a guest of this host.
@@ -59,18 +91,17 @@ package final class ComputeService: Sendable {
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
-        typealias Task = (name: String, seconds: UInt64, run: @Sendable (() -> Bool) throws -> Void)
         let work = Housekeeping(context: context)
-        var tasks: [Task] = [
+        return try start([
             ("compute-jobs", 1, { _ in try work.resumeJobs() }),
             ("compute-events", 1, { _ in try work.deliverEvents() }),
             ("compute-sweeper", 60, { try work.sweep(goesOn: $0) }),
-        ]
-        if let agent = context.agent {
-            let reconciler = Reconciler(agent: agent)
-            tasks.append(("compute-heartbeat", 5, { _ in try agent.heartbeat() }))
-            tasks.append(("compute-reconciler", 1, { _ in try reconciler.runIfDue() }))
-        }
+        ])
+    }
+
+    private typealias Task = (name: String, seconds: UInt64, run: @Sendable (() -> Bool) throws -> Void)
+
+    private func start(_ tasks: [Task]) throws -> [PeriodicTask] {
         var started: [PeriodicTask] = []
         do {
             for task in tasks {
@@ -84,8 +115,8 @@ package final class ComputeService: Sendable {
         return started
     }
 
-    /// Ends the agent's work and stops renewing this node's leases. Guests keep running.
-    package func close() { context.close() }
+    /// Stops renewing this node's leases.
+    package func close() { context.leases.close() }
 
     private static let faultNames: [UInt16: String] = [
         400: "badRequest", 401: "unauthorized", 403: "forbidden", 404: "itemNotFound", 405: "badMethod",

@@ -27,17 +27,12 @@ final class Context: Sendable {
         database = try Database(path: configuration.database, migrations: Schema.migrations)
         leases = try Leases(database: database, node: configuration.nodeID)
         workflows = Workflows(database: database, work: configuration.work, leases: leases, logger: logger)
-        let agent = configuration.driver.map { Agent(context: self, driver: $0) }
-        ownAgent.withLock { $0 = agent }
     }
 
-    /// The agent of this host, if it runs guests.
-    var agent: Agent? { ownAgent.withLock { $0 } }
-
-    func close() {
-        agent?.close()
-        ownAgent.withLock { $0 = nil }
-        leases.close()
+    /// The agent of this host, once its hypervisor has started.
+    var agent: Agent? {
+        get { ownAgent.withLock { $0 } }
+        set { ownAgent.withLock { $0 = newValue } }
     }
 
     func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.read(body) }

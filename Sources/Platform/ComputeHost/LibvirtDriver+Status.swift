@@ -97,7 +97,7 @@ extension LibvirtDriver {
         return record.powerState(domain: state, hasSavedMemory: false)
     }
 
-    private func deadExports(of record: GuestRecord) -> [GuestDisk] {
+    func deadExports(of record: GuestRecord) -> [GuestDisk] {
         guard record.phase == .running, !configuration.isSimulated else { return [] }
         return record.disks.filter { !directory(record.id).export($0).isRunning }
     }

@@ -84,6 +84,9 @@ package final class DatabaseService: Sendable {
         return started
     }
 
+    /// Operations that are stuck.
+    package var healthChecks: [HealthCheck] { [context.workflows.healthCheck(of: "database")] }
+
     /// Guests keep running. Jobs stop after their current step, and go on after the next start or on another node.
     package func close() { context.close() }
 

@@ -101,6 +101,9 @@ package struct ImagesService: Sendable {
         return (0...newestMinor).contains { version == "v2.\($0)" } ? ["v2"] + path.dropFirst() : []
     }
 
+    /// Imports that are stuck, and the database that all services share.
+    package var healthChecks: [HealthCheck] { [.database(database), imports.workflows.healthCheck(of: "image")] }
+
     private var database: Database { images.database }
     private static let newestMinor = 18
     /// Of one patch: all other writes wait for it.

@@ -4,7 +4,7 @@ import Synchronization
 
 /// Decides which of the API nodes that share a database does a piece of work.
 ///
-/// A lease expires unless its holder renews it, which a background thread does. Clocks only decide when another node
+/// A lease expires unless its holder renews it, which it does in the background. Clocks only decide when another node
 /// may take over. Safety comes from the fencing number: `Lease.check(in:)` fails once the lease has changed hands.
 package final class Leases: Sendable {
     /// One of the migrations of a service that uses leases. The row with the empty name counts the fencing numbers.
@@ -17,12 +17,12 @@ package final class Leases: Sendable {
 
     /// Seconds after the last renewal at which another node may take a lease over.
     package static let lifetime: Int64 = 15
-    private static let renewalNanoseconds: UInt64 = 3_000_000_000
+    private static let renewalInterval = Duration.seconds(3)
 
     private struct State {
         /// Fencing numbers by the name of the lease.
         var held: [String: Int64] = [:]
-        var isClosed = false
+        var renewal: RepeatedWork?
     }
 
     private let database: Database
@@ -30,7 +30,6 @@ package final class Leases: Sendable {
     private let process = UUIDText.make()
     private let clock: WallClock
     private let state = Mutex(State())
-    private let wakeup = Wakeup()
 
     /// `node` identifies the data directory. Only one process runs on it at a time, so after a restart the leases of
     /// the previous process are free at once.
@@ -38,7 +37,12 @@ package final class Leases: Sendable {
         self.database = database
         self.node = node
         self.clock = clock
-        _ = try ServiceThread(named: "leases") { [self] in renewUntilClosed() }
+        let renewal = try RepeatedWork { [self] in
+            // While the database is unreachable, no other node can take a lease over either.
+            try? renew()
+            return Self.renewalInterval
+        }
+        state.withLock { $0.renewal = renewal }
     }
 
     /// Takes a lease, or returns `nil` while a live process (this one included) holds it.
@@ -76,8 +80,11 @@ package final class Leases: Sendable {
 
     /// Stops renewing. Leases that were not released expire.
     package func close() {
-        state.withLock { $0 = State(isClosed: true) }
-        wakeup.change()
+        let renewal = state.withLock { state in
+            state.held = [:]
+            return state.renewal.take()
+        }
+        renewal?.cancel()
     }
 
     /// Extends all leases of this process, and forgets those that another node has taken.
@@ -90,16 +97,6 @@ package final class Leases: Sendable {
                     [.integer(clock.seconds + Self.lifetime), .text(name), .integer(fence)])
                 if changed == 0 { forget(name, fence) }
             }
-        }
-    }
-
-    private func renewUntilClosed() {
-        while true {
-            let seen = wakeup.changes
-            if state.withLock({ $0.isClosed }) { return }
-            wakeup.wait(after: seen, nanoseconds: Self.renewalNanoseconds)
-            // While the database is unreachable, no other node can take a lease over either.
-            try? renew()
         }
     }
 

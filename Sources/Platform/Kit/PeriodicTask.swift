@@ -1,43 +1,99 @@
 package import Daemon
 package import Logging
+import Synchronization
 
-/// Background work of a service that repeats on a thread of its own, and shows in `ringfort workers`.
+/// Background work of a service that repeats, and shows in `ringfort workers`.
 package final class PeriodicTask: Sendable {
-    package let control: WorkerControl
-    private let thread: ServiceThread
+    /// Why the latest passes have failed.
+    package struct Failure: Sendable {
+        package let reason: String
+        /// The cause is a database that is unreachable or busy, which is reported on its own.
+        package let isDatabaseOutage: Bool
+        /// When the first of them failed.
+        package let since: ContinuousClock.Instant
+    }
+
+    /// One pass at a time, and how the last one went.
+    private final class Passes: Sendable {
+        let control: WorkerControl
+        let logger: Logger
+        let failure = Mutex<Failure?>(nil)
+
+        init(control: WorkerControl, logger: Logger) {
+            self.control = control
+            self.logger = logger
+        }
+
+        /// Returns whether the pass has succeeded.
+        func run(_ work: (_ goesOn: () -> Bool) throws -> Void) -> Bool {
+            guard control.advance(0) else { return true }
+            control.beginPass(total: nil)
+            defer { control.endPass() }
+            var recoveryTime = failure.withLock { $0 }.map { _ in ContinuousClock.now + PeriodicTask.recoveryTime }
+            do {
+                try work {
+                    if let time = recoveryTime, ContinuousClock.now > time {
+                        recoveryTime = nil
+                        recover()
+                    }
+                    return control.advance(1)
+                }
+                recover()
+                return true
+            } catch {
+                fail(error)
+                return false
+            }
+        }
+
+        private func recover() {
+            if failure.withLock({ $0.take() }) != nil { control.noteRecovery() }
+        }
+
+        private func fail(_ error: any Error) {
+            control.note(error: "\(error)")
+            let isFirst = failure.withLock { failure in
+                let since = failure?.since
+                failure = Failure(
+                    reason: Finding.reason(error), isDatabaseOutage: HealthCheck.isDatabaseOutage(error),
+                    since: since ?? .now)
+                return since == nil
+            }
+            guard isFirst else { return }
+            logger.error(
+                "A background task failed and will be retried",
+                metadata: ["task": "\(control.name)", "reason": "\(error)"])
+        }
+    }
+
+    /// Some passes last as long as their connection. One that has worked for this long ends the failure before it.
+    private static let recoveryTime = Duration.seconds(10)
+    /// The longest pause after a pass that has failed.
+    private static let maxRetrySeconds: UInt64 = 30
+
+    private let passes: Passes
+    private let repeated: RepeatedWork
 
     /// Starts the task. `work` calls `goesOn` often and returns when that is false; it blocks while the task is paused.
     package init(
         _ name: String, everySeconds seconds: UInt64, logger: Logger,
         _ work: @escaping @Sendable (_ goesOn: () -> Bool) throws -> Void
     ) throws {
-        let control = WorkerControl(name: name, unit: .objects)
-        self.control = control
-        thread = try ServiceThread(named: name) {
-            var isFailing = false
-            while control.advance(0) {
-                control.beginPass(total: nil)
-                do {
-                    try work { control.advance(1) }
-                    isFailing = false
-                } catch {
-                    control.note(error: "\(error)")
-                    if !isFailing {
-                        logger.error(
-                            "A background task failed and will be retried",
-                            metadata: ["task": "\(name)", "reason": "\(error)"])
-                    }
-                    isFailing = true
-                }
-                control.endPass()
-                guard control.rest(seconds: seconds) else { return }
-            }
-        }
+        let passes = Passes(control: WorkerControl(name: name, unit: .objects), logger: logger)
+        let repeated = try RepeatedWork { .seconds(passes.run(work) ? seconds : min(seconds, Self.maxRetrySeconds)) }
+        self.passes = passes
+        self.repeated = repeated
+        passes.control.onChange { repeated.hurry() }
     }
+
+    package var control: WorkerControl { passes.control }
+
+    /// `nil` while it works.
+    package var failure: Failure? { passes.failure.withLock { $0 } }
 
     /// Ends the task and waits for it.
     package func stop() {
         control.stop()
-        thread.join()
+        repeated.stop()
     }
 }

@@ -29,7 +29,8 @@ package final class Workflows: Sendable {
     /// The one workflow that may make its last attempt now. If it crashes the process, others keep theirs.
     private let onLastAttempt = Mutex<String?>(nil)
 
-    private let database: Database
+    let watch = WorkflowWatch()
+    let database: Database
     private let work: LongWork
     private let logger: Logger
     /// Those that run here, or wait for their turn.
@@ -136,10 +137,12 @@ package final class Workflows: Sendable {
                 defer { lease?.release() }
                 let goesOn = { goesOn() && lease?.isHeld ?? true }
                 guard try mayAttempt(workflow.id) else { return }
-                while goesOn(), try advance(workflow, lease, goesOn) {}
+                while goesOn(), try advance(workflow, lease, goesOn) { watch.note(nil, of: workflow.id) }
             } catch let wait as Workflow.Wait {
+                watch.note(.waiting(wait.reason), of: workflow.id)
                 postpone(workflow.id, wait)
             } catch {
+                if !Workflow.isInterruption(error) { watch.note(.failing(Finding.reason(error)), of: workflow.id) }
                 try? clearAttempts(workflow.id)
                 logger.warning("A workflow was interrupted and will be retried", metadata: ["id": "\(workflow.id)", "reason": "\(error)"])
             }

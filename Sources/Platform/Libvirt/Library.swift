@@ -17,7 +17,10 @@ package struct LibvirtError: Error, CustomStringConvertible {
 /// libvirt's C library. It is loaded at its first use, so nodes without guests need not have it installed.
 package enum Library {
     /// Whether the library could be loaded. The first use starts its event loop, which runs until the process ends.
-    package static var isInstalled: Bool { handle != nil }
+    package static var isInstalled: Bool {
+        // `handle` is computed once, and the library may be installed while the process runs.
+        dlopen("libvirt.so.0", RTLD_NOW | RTLD_LOCAL) != nil && handle != nil
+    }
 
     private static let noSuchDomain: Int32 = 42
 

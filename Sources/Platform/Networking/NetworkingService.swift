@@ -10,6 +10,7 @@ package final class NetworkingService: Sendable {
     private let context: Context
     private let leases: Leases
     private let logger: Logger
+    private let progress = ReconcilerProgress()
 
     private static let leaseName = "ovn"
 
@@ -58,11 +59,13 @@ package final class NetworkingService: Sendable {
         databases: @escaping @Sendable () -> OVNDatabases?, publish: @escaping @Sendable (JSONValue) -> Bool
     ) throws -> [PeriodicTask] {
         let reconciler = try PeriodicTask("network-ovn", everySeconds: 1, logger: logger) { [self] goesOn in
-            guard let place = databases() else { return try dropPendingIfUnused() }
-            guard let lease = try leases.acquire(Self.leaseName) else { return }
-            defer { lease.release() }
-            try Reconciler(place, context: context, lease: lease, logger: logger).run {
-                goesOn() && databases() == place
+            try progress.during {
+                guard let place = databases() else { return try dropPendingIfUnused() }
+                guard let lease = try leases.acquire(Self.leaseName) else { return }
+                defer { lease.release() }
+                try Reconciler(place, context: context, lease: lease, logger: logger).run(reportingTo: progress) {
+                    goesOn() && databases() == place
+                }
             }
         }
         do {
@@ -75,6 +78,9 @@ package final class NetworkingService: Sendable {
             throw error
         }
     }
+
+    /// Whether changes reach OVN.
+    package var healthChecks: [HealthCheck] { [progress.healthCheck(context)] }
 
     /// Records the report of a host's agent, and returns what that host should have.
     package func receive(_ report: HostReport) throws -> HostPlan { try Agents.receive(report, context) }

@@ -87,6 +87,9 @@ package final class OrchestrationService: Sendable {
         return started
     }
 
+    /// Operations that are stuck.
+    package var healthChecks: [HealthCheck] { [engine.healthCheck] }
+
     /// Operations that are in progress go on after the next start, or on another node.
     package func close() { engine.close() }
 }

@@ -21,6 +21,7 @@ package final class WorkerControl: Sendable {
     private let wallClock: WallClock
     private let progress: Mutex<WorkerProgress>
     private let wakeup = Wakeup()
+    private let observer = Mutex<(@Sendable () -> Void)?>(nil)
 
     /// Longest text of an error or an activity that is kept, in characters.
     private static let maximumText = 240
@@ -53,6 +54,11 @@ package final class WorkerControl: Sendable {
 
     /// Takes effect at the worker's next step. A worker that rests between two passes begins the next one.
     package func change(to settings: WorkerSettings) {
+        apply(settings)
+        observer.withLock { $0 }?()
+    }
+
+    private func apply(_ settings: WorkerSettings) {
         let now = clock.nanoseconds
         progress.withLock { $0.change(to: settings, now: now) }
         wakeup.change()
@@ -60,7 +66,7 @@ package final class WorkerControl: Sendable {
 
     /// Settings of an earlier process: no change that begins a pass.
     func restore(_ settings: WorkerSettings) {
-        change(to: settings)
+        apply(settings)
         noteChanges()
     }
 
@@ -125,6 +131,12 @@ package final class WorkerControl: Sendable {
     package func note(error: String) {
         progress.withLock { $0.note(error: String(error.prefix(Self.maximumText))) }
     }
+
+    /// The last error is over.
+    package func noteRecovery() { progress.withLock { $0.lastError = "" } }
+
+    /// For a worker that does not wait in `rest`: `observer` is called after each change by an operator.
+    package func onChange(_ observer: @escaping @Sendable () -> Void) { self.observer.withLock { $0 = observer } }
 
     /// Notes that `amount` more is done, and tells what comes next. Never blocks.
     ///

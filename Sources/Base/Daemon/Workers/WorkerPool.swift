@@ -40,22 +40,26 @@ package final class WorkerPool: Sendable {
         var background = Line()
         /// Pieces of work in the background that a thread has or will have.
         var backgroundUnderWay = 0
-        /// Those that nobody has joined yet.
-        var threads: [ServiceThread] = []
-        /// Threads that run or are being started, and how many of them have work. `busy` is kept only while the pool can grow.
+        /// Threads that run or are being started, and how many of them have work. A pool that keeps its threads counts
+        /// `busy` only while it can grow.
         var started = 0
         var busy = 0
+        var isOpen = false
         var isOver = false
     }
 
     private let state = Mutex(State())
     /// Counts the work that waits.
     private let available = Semaphore()
+    /// Rings when a thread has ended.
+    private let ended = Wakeup()
 
     private let name: String
     /// The maximum number of threads.
     package let threads: Int
     private let backgroundThreads: Int
+    /// After how long a thread without work ends; `nil`: never.
+    private let idleSeconds: Int?
     /// Instead of the threads.
     private let substitute: (@Sendable (@escaping Work) -> Void)?
 
@@ -63,7 +67,10 @@ package final class WorkerPool: Sendable {
     ///   - name: of the threads; shows in `top -H` and `perf`.
     ///   - threads: the maximum; they are started as work needs them.
     ///   - backgroundThreads: how many of them work in the background at most.
-    package init(named name: String = "worker", threads: Int, backgroundThreads: Int = 1) {
+    ///   - idleSeconds: a thread without work ends after this time, and `submit` starts one when none is idle. With
+    ///     `nil` the threads stay and `submit` never starts one, which is for the store's requests.
+    package init(named name: String = "worker", threads: Int, backgroundThreads: Int = 1, idleSeconds: Int? = 10) {
+        self.idleSeconds = idleSeconds
         self.name = name
         self.threads = threads
         self.backgroundThreads = backgroundThreads
@@ -75,23 +82,28 @@ package final class WorkerPool: Sendable {
         name = ""
         threads = 0
         backgroundThreads = 0
+        idleSeconds = nil
         self.substitute = substitute
     }
 
-    /// Starts the first thread, once. Throws `EAGAIN` when the process may not have another.
+    /// Lets the work begin, once. Throws `EAGAIN` when it needs a thread and the process may not have another.
     package func start() throws(FileError) {
-        guard threads > 0 else { return }
-        state.withLock { $0.started += 1 }
-        try addThread()
+        let needsThread = state.withLock { state in
+            state.isOpen = true
+            guard threads > 0, idleSeconds == nil || !state.line.isEmpty else { return false }
+            state.started += 1
+            return true
+        }
+        if needsThread { try addThread() }
     }
 
     /// The caller has counted the thread in `started`.
     private func addThread() throws(FileError) {
         do {
-            let thread = try ServiceThread(named: name) { [self] in serve() }
-            state.withLock { $0.threads.append(thread) }
+            try ServiceThread(named: name) { [self] in serve() }.detach()
         } catch {
             state.withLock { $0.started -= 1 }
+            ended.change()
             throw error
         }
     }
@@ -106,12 +118,21 @@ package final class WorkerPool: Sendable {
     }
 
     private func enqueue(_ work: @escaping Work) {
+        var needsThread = false
         let isTaken = state.withLock { state in
             guard !state.isOver else { return false }
             state.line.append(work)
+            needsThread = idleSeconds != nil && state.isOpen && state.busy >= state.started && state.started < threads
+            if needsThread { state.started += 1 }
             return true
         }
-        if isTaken { available.post() } else { work(.cancelled) }
+        guard isTaken else { return work(.cancelled) }
+        available.post()
+        guard needsThread else { return }
+        do { try addThread() } catch {
+            // Without any thread, the work would wait for ever.
+            while let work = state.withLock({ $0.started == 0 ? $0.line.take() : nil }) { work(.cancelled) }
+        }
     }
 
     private func submitInBackground(_ work: @escaping Work) {
@@ -145,28 +166,54 @@ package final class WorkerPool: Sendable {
             return state.started
         }
         for _ in 0..<started { available.post() }
-        // A thread lists the one that it has started before it ends, so none is missed.
-        while let thread = state.withLock({ $0.threads.popLast() }) { thread.join() }
+        while case let seen = ended.changes, state.withLock({ $0.started > 0 }) {
+            ended.wait(after: seen, nanoseconds: nil)
+        }
         while let work = state.withLock({ $0.line.take() }) { work(.cancelled) }
     }
 
     private func serve() {
-        while true {
-            available.wait()
-            var (isCounted, needsSpare) = (false, false)
+        defer { ended.change() }
+        while awaitWork() {
+            var (isCounted, needsSpare, isOver) = (false, false, false)
             let work = state.withLock { state -> Work? in
-                guard !state.isOver, let work = state.line.take() else { return nil }
-                isCounted = state.started < threads
+                isOver = state.isOver
+                if isOver { state.started -= 1 }
+                guard !isOver, let work = state.line.take() else { return nil }
+                isCounted = idleSeconds != nil || state.started < threads
                 if isCounted { state.busy += 1 }
-                needsSpare = isCounted && state.busy >= state.started
+                needsSpare =
+                    state.started < threads && state.busy >= state.started
+                    && (idleSeconds == nil || !state.line.isEmpty)
                 if needsSpare { state.started += 1 }
                 return work
             }
-            guard let work else { return }
-            // The last idle thread starts the next one, so `submit` never has to. If it cannot, the others go on.
+            if isOver { return }
+            // The last idle thread starts the next one, so `submit` need not. If it cannot, the others go on.
             if needsSpare { try? addThread() }
-            work(.active)
+            work?(.active)
             if isCounted { state.withLock { $0.busy -= 1 } }
         }
     }
+
+    /// False when this thread has been idle for too long, and is no longer counted.
+    private func awaitWork() -> Bool {
+        guard let idleSeconds else {
+            available.wait()
+            return true
+        }
+        while !available.wait(seconds: idleSeconds) {
+            let hasRetired = state.withLock { state in
+                // Work that has just come counts on this thread.
+                guard state.line.isEmpty else { return false }
+                state.started -= 1
+                return true
+            }
+            if hasRetired { return false }
+        }
+        return true
+    }
+
+    /// The threads that it has now.
+    var threadCount: Int { state.withLock { $0.started } }
 }

@@ -12,6 +12,8 @@ package enum WorkerStep: Equatable, Sendable {
 struct WorkerProgress: Sendable {
     /// What was not used of the pace counts for so long: a worker that was held up may catch up a little.
     private static let burst: UInt64 = 100_000_000
+    /// How long passes must succeed before an error counts as over: some workers retry only every few passes.
+    private static let errorSeconds: Int64 = 300
 
     var settings: WorkerSettings
     private(set) var isStopped = false
@@ -22,7 +24,9 @@ struct WorkerProgress: Sendable {
     /// Over all passes.
     private(set) var doneTotal: Int64 = 0
     private(set) var errors: Int64 = 0
-    private(set) var lastError = ""
+    var lastError = ""
+    /// `errors` at the end of the last pass that had any, and when that was.
+    private var lastFailedPass: (errors: Int64, time: Int64) = (0, 0)
     private(set) var lastPass: Int64?
     /// Changes by the operator up to the end of the last pass: those do not begin another one.
     var changesSeen: UInt64 = 0
@@ -51,6 +55,8 @@ struct WorkerProgress: Sendable {
         total = done
         activity = ""
         lastPass = time
+        if errors > lastFailedPass.errors { lastFailedPass = (errors, time) }
+        if time - lastFailedPass.time >= Self.errorSeconds { lastError = "" }
     }
 
     mutating func note(total: Int64?) { self.total = total }

@@ -29,7 +29,7 @@ package struct WorkerStatus: Equatable, Sendable {
     package var rate: Double
     /// Errors since the start of the process.
     package var errors: Int64
-    /// The newest of them, empty when there was none.
+    /// The newest of them, empty when there was none, or when it is over.
     package var lastError: String
     /// Units per second that it may do at most; 0: as many as it can.
     package var pace: Int64

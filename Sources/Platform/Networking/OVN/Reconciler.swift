@@ -77,7 +77,8 @@ final class Reconciler {
     }
 
     /// Returns when `goesOn` is false or the lease is lost. Throws when a database fails.
-    func run(goesOn: () -> Bool) throws {
+    func run(reportingTo progress: ReconcilerProgress, goesOn: () -> Bool) throws {
+        progress.noteConnected()
         var (revision, lastRetry, lastPing) = (UInt64?.none, UInt64(0), MonotonicClock.system.nanoseconds)
         while lease.isHeld, goesOn() {
             let now = MonotonicClock.system.nanoseconds
@@ -105,6 +106,7 @@ final class Reconciler {
                 let count = try takeTurn(owners)
                 backlog.endTurn(handled: count)
             } else {
+                progress.noteCaughtUp(except: failing)
                 wait()
             }
         }

@@ -1,0 +1,162 @@
+package import Daemon
+package import Logging
+import Synchronization
+
+/// Runs a node's health checks in the background and keeps their results, so that whoever asks never waits for one.
+package final class HealthMonitor: Sendable {
+    /// How far the start of the services, or of the hypervisor, has come.
+    package enum Stage: Sendable {
+        case starting
+        case started
+        case failed(Finding)
+    }
+
+    private struct State {
+        var board = HealthBoard()
+        var runs: [String: RepeatedWork] = [:]
+        var tasks: [String: PeriodicTask] = [:]
+        var publisher: RepeatedWork?
+    }
+
+    private struct Published {
+        var report: HealthReport?
+        /// The checks of the problems that have been logged.
+        var problems: Set<String> = []
+        var isClosed = false
+    }
+
+    private let logger: Logger
+    private let show: @Sendable ([WorkerControl]) -> Void
+    private let write: @Sendable (HealthReport) throws -> Void
+    private let state = Mutex(State())
+    /// Held while a report is written, which may wait for the disk. Readers never take it.
+    private let published = Mutex(Published())
+
+    /// - Parameters:
+    ///   - show: adds workers to `ringfort workers`.
+    ///   - write: gets the first report before this returns, and then each one that differs from the last.
+    package init(
+        hasCloud: Bool, isHypervisor: Bool, logger: Logger, show: @escaping @Sendable ([WorkerControl]) -> Void,
+        write: @escaping @Sendable (HealthReport) throws -> Void
+    ) throws {
+        self.logger = logger
+        self.show = show
+        self.write = write
+        state.withLock { state in
+            state.board.cloud = hasCloud ? .starting : nil
+            state.board.hypervisor = isHypervisor ? .starting : nil
+        }
+        publish()
+        let publisher = try RepeatedWork { [self] in
+            publish()
+            return .seconds(1)
+        }
+        state.withLock { $0.publisher = publisher }
+        try add([HealthCheck.workers { [self] in state.withLock { Array($0.tasks.values) } }])
+    }
+
+    /// Never blocks.
+    package var report: HealthReport { state.withLock { $0.board.report(now: .now) } }
+
+    package func setCloud(_ stage: Stage) {
+        state.withLock { $0.board.cloud = stage }
+        publish()
+    }
+
+    package func setHypervisor(_ stage: Stage) {
+        state.withLock { $0.board.hypervisor = stage }
+        publish()
+    }
+
+    /// Starts checks. Each replaces the one with its name.
+    package func add(_ checks: [HealthCheck]) throws {
+        remove(checks)
+        for check in checks {
+            state.withLock { $0.board.add(check) }
+            let run = try RepeatedWork { [self] in
+                state.withLock { $0.board.begin(check.name, now: .now) }
+                let outcome = check.run()
+                state.withLock { $0.board.end(check.name, with: outcome, now: .now) }
+                return check.interval
+            }
+            let isOpen = state.withLock { state in
+                state.runs[check.name] = run
+                return state.publisher != nil
+            }
+            if !isOpen { run.cancel() }
+        }
+    }
+
+    package func remove(_ checks: [HealthCheck]) {
+        for check in checks {
+            let run = state.withLock { state in
+                state.board.remove(check.name)
+                return state.runs.removeValue(forKey: check.name)
+            }
+            run?.cancel()
+        }
+    }
+
+    /// Shows tasks in `ringfort workers`, and reports those that keep failing.
+    package func watch(_ tasks: [PeriodicTask]) {
+        state.withLock { state in
+            for task in tasks { state.tasks[task.control.name] = task }
+        }
+        show(tasks.map(\.control))
+    }
+
+    package func register(on registry: MetricsRegistry) throws {
+        let current = report
+        if current.cloud != nil {
+            try registry.gauge("ringfort_cloud_up", "1 if the OpenStack APIs of this node work") { [self] in
+                report.cloud?.ready == true ? 1 : 0
+            }
+        }
+        if current.hypervisor != nil {
+            try registry.gauge("ringfort_hypervisor_up", "1 if this node can run servers") { [self] in
+                report.hypervisor?.ready == true ? 1 : 0
+            }
+        }
+        try registry.gauges("ringfort_cloud_findings", "Current findings of ringfort doctor", by: "check") { [self] in
+            Dictionary(report.findings.map { ($0.check, 1.0) }, uniquingKeysWith: +)
+        }
+        try registry.gauges("ringfort_cloud_problems", "Problems of each part of the cloud", by: "component") {
+            [self] in state.withLock { $0.board.problemCounts(now: .now) }
+        }
+        for gauge in HealthCheck.Gauge.allCases {
+            try registry.gauges(gauge.rawValue, gauge.help, by: "component") { [self] in
+                state.withLock { $0.board.values(of: gauge) }
+            }
+        }
+    }
+
+    /// Nothing is written after this. It does not wait for checks, which may hang.
+    package func close() {
+        published.withLock { $0.isClosed = true }
+        let runs = state.withLock { state in
+            let publisher = state.publisher.take()
+            return Array(state.runs.values) + [publisher].compactMap { $0 }
+        }
+        for run in runs { run.cancel() }
+    }
+
+    private func publish() {
+        published.withLock { published in
+            let current = report
+            guard !published.isClosed, current != published.report else { return }
+            let problems = current.findings.filter { $0.isProblem && !$0.check.hasSuffix("-starting") }
+            for problem in problems where !published.problems.contains(problem.check) {
+                logger.error(
+                    "A health check has found a problem",
+                    metadata: ["check": "\(problem.check)", "problem": "\(problem.message)", "fix": "\(problem.fix)"])
+            }
+            let checks = Set(problems.map(\.check))
+            for check in published.problems.subtracting(checks) {
+                logger.notice("A problem is over", metadata: ["check": "\(check)"])
+            }
+            published.problems = checks
+            // After a failure it is written again a second later.
+            published.report = (try? write(current)).map { current }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package import JSON
+
+/// What a node knows about its part of the cloud at one moment.
+package struct HealthReport: Sendable, Equatable {
+    /// Whether a part works, and if not, why.
+    package struct Readiness: StoredValue, Equatable {
+        package enum State: String, StoredValue {
+            case starting, ready, failed
+        }
+
+        package let state: State
+        package let ready: Bool
+        /// The `check`, `message` and `fix` of the finding that keeps it from being ready.
+        package let check: String?
+        package let reason: String?
+        package let fix: String?
+
+        init(_ state: State, because finding: Finding?) {
+            self.state = state
+            ready = state == .ready
+            check = finding?.check
+            reason = finding?.message
+            fix = finding?.fix
+        }
+    }
+
+    /// The OpenStack APIs; `nil` on a node without them.
+    package var cloud: Readiness?
+    /// `nil` unless the node is meant to run servers.
+    package var hypervisor: Readiness?
+    package var findings: [Finding] = []
+
+    /// The report of a node that only stores.
+    package init() {}
+
+    package init(json: JSONValue) throws {
+        func decode<Value: StoredValue>(_ value: JSONValue) throws -> Value {
+            try ValueDecoder.decode(Value.self, from: value, named: "health", source: .lenientRequest)
+        }
+        func readiness(_ name: String) throws -> Readiness? {
+            guard let value = json[name], value != .null else { return nil }
+            let readiness: Readiness = try decode(value)
+            return readiness
+        }
+        cloud = try readiness("cloud")
+        hypervisor = try readiness("hypervisor")
+        findings = try (json["findings"]?.array ?? []).map { try decode($0) }
+    }
+
+    /// The members `cloud` and `hypervisor` of `status --json` and `doctor --json`.
+    package var readinessMembers: [JSONMember] {
+        [JSONMember("cloud", cloud.stored), JSONMember("hypervisor", hypervisor.stored)]
+    }
+
+    package var json: JSONValue { .object(readinessMembers + [JSONMember("findings", .array(findings.map(\.stored)))]) }
+}

@@ -1,0 +1,61 @@
+package import PlatformKit
+
+extension HostSwitch {
+    /// Whether Open vSwitch, ovn-controller and, where it runs, ovn-northd do their work.
+    ///
+    /// The agent restarts a daemon that has ended within seconds, so only a failure that lasts is reported.
+    package var healthChecks: [HealthCheck] {
+        [
+            check("openvswitch", of: "ovs-vswitchd", impact: .hypervisor, notes: isUserspace ? [Self.userspace] : []) {
+                _ = try ask("ovs-vswitchd", "version", systemDirectory: "/run/openvswitch")
+            },
+            check("ovn-controller", of: "ovn-controller", impact: .hypervisor) {
+                let status = try ask("ovn-controller", "connection-status", systemDirectory: "/run/ovn")
+                guard status.hasSuffix("not connected") else { return }
+                throw HostNetworkError("it is not connected to OVN's southbound database")
+            },
+            check("ovn-northd", of: "ovn-northd", impact: .other) {
+                guard daemons.isRunning("ovnnb") else { return }
+                let status = try ask("northd", "status")
+                guard status.hasSuffix("active") else { throw HostNetworkError(status) }
+            },
+        ]
+    }
+
+    private static let userspace = Finding.note(
+        "userspace-datapath",
+        "Open vSwitch forwards guests' packets in userspace, which is slow: the kernel module openvswitch is missing.",
+        fix: "Install a kernel with that module (`modprobe openvswitch` must work), then reboot.")
+
+    private func check(
+        _ name: String, of program: String, impact: HealthCheck.Impact, notes: [Finding] = [],
+        _ examine: @escaping @Sendable () throws -> Void
+    ) -> HealthCheck {
+        let failure = Finding.problem(
+            "\(name)-unavailable", "\(program) does not work on this host",
+            fix: "Read the logs in \(daemons.directory), or those of the system's service. If \(program) hangs, kill "
+                + "it so that it is started again. Other hosts must reach the central one at TCP port "
+                + "\(NetworkAgent.southboundPort).")
+        return HealthCheck(
+            name, impact: impact, every: .seconds(10), grace: .seconds(10), notes: notes, failure: failure
+        ) {
+            _ in try examine()
+        }
+    }
+
+    /// Sends a command to the control socket of the node's own daemon, or else of the system's.
+    private func ask(_ name: String, _ command: String, systemDirectory: String? = nil) throws -> String {
+        let isOwn = daemons.isRunning(name)
+        guard let directory = isOwn ? daemons.runDirectory : systemDirectory else {
+            throw HostNetworkError("it is not running")
+        }
+        // Given a name, ovs-appctl finds the socket by the process id. Our own daemons but one have a fixed path.
+        let target = isOwn && name != "ovn-controller" ? "\(directory)/\(name).ctl" : name
+        do {
+            return try Command.run(
+                ["ovs-appctl", "--timeout=10", "--target=\(target)", command], environment: ["OVS_RUNDIR=\(directory)"])
+        } catch {
+            throw HostNetworkError(isOwn ? "it does not respond" : "it is not running, or does not respond")
+        }
+    }
+}

@@ -1,0 +1,73 @@
+import OVSDB
+import PlatformKit
+import Synchronization
+
+/// How this node's reconciler gets on, for the health check.
+final class ReconcilerProgress: Sendable {
+    private struct State {
+        /// When it last had nothing to do.
+        var caughtUpAt = ContinuousClock.now
+        var connectionFailure: String?
+        var refused: Set<Owner> = []
+    }
+
+    private static let maxLag = Duration.seconds(60)
+
+    private let state = Mutex(State())
+
+    /// Runs one pass of the reconciler's task. One that returns has nothing to do on this node.
+    func during(_ pass: () throws -> Void) throws {
+        do {
+            try pass()
+            state.withLock { $0 = State() }
+        } catch let error as OVSDBError {
+            state.withLock { $0.connectionFailure = error.description }
+            throw error
+        }
+    }
+
+    func noteConnected() { state.withLock { $0.connectionFailure = nil } }
+
+    /// `refused` are the owners that could not be written.
+    func noteCaughtUp(except refused: Set<Owner>) { state.withLock { $0 = State(refused: refused) } }
+
+    func healthCheck(_ context: Context) -> HealthCheck {
+        HealthCheck("ovn", grace: .seconds(5)) { [self] outcome in
+            // This throws while the database is unreachable, which then is the cause of the lag.
+            let lostCentral = try context.read { tx in
+                try tx.first(Agents.self, "is_central = 1").flatMap { Agents.isAlive($0, tx) ? nil : $0.text("host") }
+            }
+            let state = state.withLock { $0 }
+            let lag = ContinuousClock.now - state.caughtUpAt
+            outcome.gauges[.ovnLag] = lag / .seconds(1)
+            outcome.findings = Self.findings(state, lag: lag) + [lostCentral.map(Self.centralDown)].compactMap { $0 }
+        }
+    }
+
+    private static func findings(_ state: State, lag: Duration) -> [Finding] {
+        if let reason = state.connectionFailure {
+            let finding = Finding.problem(
+                "ovn-database-unavailable", "OVN's databases cannot be reached, so changes to networks have no effect",
+                fix: "Read ovnnb.log and ovnsb.log in `ovn` in the data directory, or check the servers of "
+                    + "--ovn-northbound and --ovn-southbound. Existing connections keep working.")
+            return [finding.because(reason)]
+        }
+        let behind = Finding.problem(
+            "ovn-behind", "OVN has been behind the networking API for \(lag.components.seconds / 60) min.",
+            fix: "Check that the worker network-ovn is not paused, and that OVN's databases get processor time.")
+        let refused = Finding.problem(
+            "ovn-write-failing",
+            "These resources cannot be written to OVN: \(Finding.list(state.refused.map(\.description).sorted())).",
+            fix: "Search the log for their ids to find the reason, then correct or delete them.")
+        return (lag > maxLag ? [behind] : []) + (state.refused.isEmpty ? [] : [refused])
+    }
+
+    private static func centralDown(_ host: String) -> Finding {
+        .problem(
+            "ovn-central-down",
+            "Host \(host), which runs OVN's databases, is down, so changes to networks have no effect.",
+            fix:
+                "Start it. If it is lost, delete its agent with `openstack network agent delete`; another host takes over."
+        )
+    }
+}
