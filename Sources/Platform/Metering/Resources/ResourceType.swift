@@ -165,7 +165,9 @@ struct ResourceTypeHandlers: Sendable {
                     continue
                 }
                 try type.define(name, value.without(["options"]))
-                guard isNew, value.has("options") else { continue }
+                guard isNew else { continue }
+                fills = fills.with([JSONMember(name, .null)])
+                guard value.has("options") else { continue }
                 let alone = ResourceType(
                     id: type.id, attributes: .object([JSONMember(name, type.attributes.field(name))]))
                 fills = fills.merging(
