@@ -35,8 +35,9 @@ final class Agent: Sendable {
 
     var name: String { context.configuration.hostName }
 
-    /// MiB that are left for the host itself.
-    static func reservedMemory(of total: Int) -> Int { min(512, total / 2) }
+    /// MiB that are left for the host: 1 GiB for the system, the node, OVN and libvirt, and a tenth for what grows with
+    /// the guests: their QEMU processes and exports, and the store's buffers.
+    static func reservedMemory(of total: Int) -> Int { min(1024 + total / 10, total / 2) }
 
     func open() throws {
         try pool.start()
