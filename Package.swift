@@ -209,6 +209,8 @@ let package = Package(
                 "DashboardAssets", nioCore, logging, .product(name: "Mustache", package: "swift-mustache"),
             ]),
 
+        target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
+
         // Floor 4
         .executableTarget(
             name: "Main",
@@ -222,6 +224,7 @@ let package = Package(
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent",
                 "Placement",
+                "Setup",
                 "Compute",
                 "Orchestration",
                 "Metering",
@@ -315,6 +318,7 @@ let package = Package(
             "StorageTests",
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", nioCore]),
+        tests("SetupTests", ["Setup"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),
         tests(

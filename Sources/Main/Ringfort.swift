@@ -31,6 +31,7 @@ struct Ringfort: ParsableCommand {
             """,
         version: ProgramReport.own.text,
         subcommands: [
+            InitCommand.self,
             UpCommand.self, TokenCommand.self, JoinCommand.self, NodeCommand.self, DeviceCommand.self,
             StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
             WorkersCommand.self,

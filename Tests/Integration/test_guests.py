@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import signal
 import socket
 import subprocess
 import unittest
@@ -14,7 +15,7 @@ import websocket
 from cloud_client import run_client
 from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell, boot_sector, kill_recorded
 from mode import IS_FULL
-from ringfort import ROOT, call
+from ringfort import ROOT, call, ringfort
 from test_join import eventually
 
 # XML, a shell, or a split at commas would each stumble over it.
@@ -202,11 +203,28 @@ class BootSectorTests(GuestTestCase):
         self.assertEqual(api.ports(f"device_id={server}"), [])
 
     def test_a_guest_comes_back_when_its_export_dies(self):
+        self.comes_back(lambda server, _: kill_recorded(host_file(f"lib/ringfort/{server}/private/*.pid")))
+
+    def test_a_guest_comes_back_when_the_host_ends_its_emulator(self):
+        self.comes_back(lambda _, process: os.kill(process, signal.SIGTERM))
+
+    def test_a_guest_that_ignores_the_shutdown_of_the_host_loses_power_and_comes_back(self):
+        def stop_and_start(server, process):
+            try:
+                done = ringfort("host", "stop-guests", "--data", cloud.data, "--timeout", 1)
+                self.assertIn(f"{server} did not shut down in time", done.stdout)
+                self.assertEqual(list(cloud.data.glob(f"hypervisor/run/qemu/*{server}.pid")), [])
+            finally:
+                ringfort("host", "start-guests", "--data", cloud.data)
+
+        self.comes_back(stop_and_start)
+
+    def comes_back(self, disturb):
         server = self.boot(api.public_image(boot_sector("booted")))
         api.wait_for_console(server, "booted")
         qemu = host_file(f"run/qemu/ringfort-{server}.pid")
         first = qemu.read_text()
-        kill_recorded(host_file(f"lib/ringfort/{server}/private/*.pid"))
+        disturb(server, int(first))
 
         def is_replaced():
             try:

@@ -32,6 +32,20 @@ def start_from_environment(add_cleanup, scratch, command, **variables):
     return process.start()
 
 
+class ServiceManagerTests(unittest.TestCase):
+    def test_a_node_says_when_it_is_ready(self):
+        scratch, port = scratch_directory(self.addCleanup), free_port()
+        manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        manager.bind(str(scratch / "notify"))
+        manager.settimeout(60)
+        node = Process(["up", "--data", scratch / "data", "--port", port, "--storage-port", 0], scratch, "up")
+        node.prefix = ["env", f"NOTIFY_SOCKET={scratch}/notify"]
+        self.addCleanup(node.kill)
+        node.start()
+        self.assertEqual(manager.recv(100), b"READY=1")
+        self.assertEqual(call(port, "GET", "/healthcheck").status, 200)
+
+
 class EnvironmentTests(unittest.TestCase):
     """One store, configured only by variables, in a directory with a space in its name."""
 

@@ -71,7 +71,7 @@ class PackageTests(unittest.TestCase):
             raise unittest.SkipTest("RINGFORT names a program without the Swift runtime linked in")
         cls.scratch = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ringfort-package-")))
         cls.scratch.chmod(0o755)
-        cls.tarball, cls.package = run(ROOT / "packaging/build", BINARY, cls.scratch).splitlines()
+        cls.tarball, cls.package, _ = run(ROOT / "packaging/build", BINARY, cls.scratch).splitlines()
 
     def setUp(self):
         self.machine = Machine(self.scratch)

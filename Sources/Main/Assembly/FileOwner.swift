@@ -37,6 +37,12 @@ enum FileOwner {
         return try result.get()
     }
 
+    /// Undoes `actAsOwner`.
+    static func returnToCaller() throws {
+        guard isActingAsOwner else { return }
+        guard seteuid(0) == 0, setegid(getgid()) == 0 else { throw failure() }
+    }
+
     /// Gives up root for good, before a server accepts connections.
     static func dropRoot() throws {
         guard isActingAsOwner else { return }

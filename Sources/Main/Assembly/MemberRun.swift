@@ -56,6 +56,7 @@ struct MemberRun {
             member.share(nil)
             ReadyAddress(kind: "storage", address: Quoting.authority(places.host, member.storagePort)).print(json: json)
         }
+        ServiceManager.notifyReady()
         try process.waitForStop { [frontend = member.frontend] in frontend.reopenAccessLog() }
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
         health?.close()

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import Setup
 
 /// `--data`, with its defaults. Parsing it makes root act as the directory's owner.
 struct DataOptions: ParsableArguments {
@@ -7,20 +8,22 @@ struct DataOptions: ParsableArguments {
         name: .customLong("data"),
         help: ArgumentHelp(
             "The node's data directory.",
-            discussion: "Defaults to RINGFORT_DATA, then to /var/lib/ringfort if a node has been started there.",
+            discussion: "Defaults to RINGFORT_DATA, then to the directory of the package's service.",
             valueName: "dir"),
         completion: .directory)
     private var given: String?
 
     /// Where the Debian package keeps its node.
-    private static let packageDirectory = "/var/lib/ringfort"
+    static let packageDirectory = "/var/lib/ringfort"
 
     /// The data directory.
     var path: String { given ?? Self.packageDirectory }
 
     mutating func validate() throws {
         guard given != "" else { throw ValidationError("--data must not be empty") }
-        given = try given ?? CommandEnvironment.value(of: "RINGFORT_DATA")
+        given =
+            try given ?? CommandEnvironment.value(of: "RINGFORT_DATA")
+            ?? (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"]
         if given == nil, access(Self.packageDirectory + "/cluster.json", F_OK) != 0 {
             let hint = errno == EACCES ? " To use \(Self.packageDirectory), run the command with sudo." : ""
             throw ValidationError("No data directory: pass --data DIR or set RINGFORT_DATA." + hint)

@@ -5,13 +5,17 @@ import Glibc
 import Logging
 import NetworkAgent
 import Networking
+import Setup
 
 /// `ringfort host`: what is done on a hypervisor itself.
 struct HostCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "host", abstract: "Connect ports to network namespaces, and clean up a hypervisor.",
+        commandName: "host", abstract: "Stop a hypervisor's guests, clean it up, and connect ports to namespaces.",
         discussion: "Networks and servers are managed with the `openstack` client. These commands need root.",
-        subcommands: [HostPlugCommand.self, HostUnplugCommand.self, HostCleanCommand.self])
+        subcommands: [
+            HostPlugCommand.self, HostUnplugCommand.self, HostStopGuestsCommand.self, HostStartGuestsCommand.self,
+            HostCleanCommand.self,
+        ])
 
     static func hostSwitch(of directory: ClusterDirectory) throws -> HostSwitch {
         guard geteuid() == 0 else { throw CommandError("this command needs root") }
@@ -108,12 +112,24 @@ struct HostCleanCommand: ParsableCommand {
 
     @OptionGroup var location: DataOptions
 
+    @Option(
+        help: ArgumentHelp(
+            "Also give the data directory and the node's devices to this user, to run the node without root.",
+            valueName: "user"))
+    var owner: String?
+
     func run() throws {
         let directory = ClusterDirectory(location.path)
         let hostSwitch = try HostCommand.hostSwitch(of: directory)
         let lock = try DirectoryLock(directory: directory.path)
         let guests = try HypervisorAssembly.clean(directory)
         try hostSwitch.clean()
+        if let owner {
+            let devices = try directory.storedMap()?.devices(of: MemberFile.openOrCreate(directory).node) ?? []
+            // The data directory is last, because its owner decides who the node and this command run as.
+            let paths = (devices.map(\.path) + ["."]).map(directory.resolved).filter(ClusterDirectory.isDirectory)
+            try Ownership.give(paths, to: owner)
+        }
         withExtendedLifetime(lock) {
             print("Removed \(guests) guest\(guests == 1 ? "" : "s") and the host's networking.")
         }

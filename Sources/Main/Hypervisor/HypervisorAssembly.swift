@@ -41,6 +41,10 @@ enum HypervisorAssembly {
         try LibvirtDriver.clean(directory: directory(in: try resolved(data.path)))
     }
 
+    static func shutdown(of data: ClusterDirectory) throws -> HostShutdown {
+        HostShutdown(directory: directory(in: try resolved(data.path)))
+    }
+
     /// Adds `/console` to the cloud port, if one of the services issues tokens for it.
     static func addConsoles(
         to application: any HTTPApplication, among assemblies: [any ServiceAssembly], directory: ClusterDirectory,

@@ -20,6 +20,8 @@ extension LibvirtDriver {
         return resources
     }
 
+    package var isHostStopping: Bool { HostShutdown(directory: configuration.directory).hasBegun }
+
     package func guests() throws -> [String: GuestStatus] {
         var guests: [String: GuestStatus] = [:]
         for id in state.withLock({ Array($0.records.keys) }) { guests[id] = try status(of: id) }
@@ -89,12 +91,18 @@ extension LibvirtDriver {
 
     func powerState(_ record: GuestRecord, _ domain: Domain?) throws -> PowerState {
         let state = try domain?.state()
+        if state == .shutDown, wasEndedByHost(record) { return .crashed }
         guard let domain, state?.isActive == true else {
             return record.powerState(domain: state, hasSavedMemory: try domain?.hasManagedSave() ?? false)
         }
         // The guest believes in writes that died with the export, so it must not go on with a new one.
         if try deadExports(of: record).contains(where: { try has($0.volumeID, record, domain) }) { return .crashed }
         return record.powerState(domain: state, hasSavedMemory: false)
+    }
+
+    /// For a guest that has shut down: whether neither it nor its user wanted that.
+    private func wasEndedByHost(_ record: GuestRecord) -> Bool {
+        record.phase == .running && (isHostStopping || state.withLock { $0.endedByHost.contains(record.id) })
     }
 
     func deadExports(of record: GuestRecord) -> [GuestDisk] {
@@ -156,6 +164,11 @@ extension LibvirtDriver {
         if record.phase == .outgoing, let domain, try domain.state().isActive {
             guard try !domain.hasJob() else { return false }
             try keepAfterFailedMigration(&record, domain)
+        }
+        // Without its domain, it still counts as crashed after the node restarts.
+        if let domain, try domain.state() == .shutDown, wasEndedByHost(record), !isHostStopping {
+            try domain.undefine()
+            return true
         }
         if try powerState(record, domain) == .shutOff, try domain?.state().isActive != true {
             try update(&record) { $0.phase = .off }

@@ -24,6 +24,8 @@ package final class LibvirtDriver: HypervisorDriver {
         var busy: Set<String> = []
         /// The guests that the monitor has to look at.
         var changed: Set<String> = []
+        /// The guests whose last shutdown was a signal to their QEMU.
+        var endedByHost: Set<String> = []
         var receiver: (@Sendable (HypervisorEvent) -> Void)?
         var hasReconnected = false
         var monitor: ServiceThread?
@@ -66,7 +68,7 @@ package final class LibvirtDriver: HypervisorDriver {
         guard Files.exists("\(directory)/libvirt") else { return 0 }
         let daemon = try LibvirtDaemon(directory: directory, virtType: .qemu)
         let guests = try DirectoryListing.names(in: daemon.guests).filter(UUIDText.isOne)
-        let connection = guests.isEmpty ? nil : try daemon.connect { _ in }
+        let connection = guests.isEmpty ? nil : try daemon.connect { _, _ in }
         for id in guests {
             if let domain = try connection?.domain(id) {
                 try cutPower(domain)
@@ -172,7 +174,10 @@ package final class LibvirtDriver: HypervisorDriver {
             }
             try disconnect(&record)
             try Files.remove(directory(guest).path)
-            state.withLock { $0.records[guest] = nil }
+            state.withLock { state in
+                state.records[guest] = nil
+                state.endedByHost.remove(guest)
+            }
         }
     }
 
@@ -186,6 +191,7 @@ package final class LibvirtDriver: HypervisorDriver {
         _ guest: GuestSpecification, xml: DomainXML, _ record: inout GuestRecord, replacing domain: Domain?,
         phase: GuestRecord.Phase
     ) throws {
+        if isHostStopping { throw HypervisorError.unavailable("The host is shutting down.") }
         try domain.map(Self.cutPower)
         try disconnect(&record)
         try update(&record) { record in
@@ -212,8 +218,12 @@ package final class LibvirtDriver: HypervisorDriver {
         try link.withLock { link in
             try requireOpen()
             if let link, link.isAlive, !daemon.needsStart { return link }
-            let connection = try daemon.connect { [weak self] id in
-                self?.state.withLock { _ = $0.changed.insert(id) }
+            let connection = try daemon.connect { [weak self] id, cause in
+                self?.state.withLock { state in
+                    state.changed.insert(id)
+                    if cause == .host { state.endedByHost.insert(id) }
+                    if cause == .guest { state.endedByHost.remove(id) }
+                }
                 self?.wakeup.change()
             }
             let isFirst = link == nil

@@ -22,6 +22,9 @@ package protocol HypervisorDriver: AnyObject, Sendable {
 
     func resources() throws -> HostResources
 
+    /// Whether the host is shutting its guests down, to start them again later. No guest can start meanwhile.
+    var isHostStopping: Bool { get }
+
     /// Every guest of which something is on this host, by id.
     func guests() throws -> [String: GuestStatus]
 

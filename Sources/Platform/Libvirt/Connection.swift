@@ -11,14 +11,19 @@ package final class Connection: @unchecked Sendable {
         package let hypervisorVersion: Int
     }
 
+    /// Who has begun a domain's shutdown. The domain's state does not tell afterwards.
+    package enum ShutdownCause: Sendable { case guest, host }
+
+    package typealias Observer = @Sendable (_ uuid: String, ShutdownCause?) -> Void
+
     private final class Receiver {
-        let changed: @Sendable (String) -> Void
-        init(_ changed: @escaping @Sendable (String) -> Void) { self.changed = changed }
+        let changed: Observer
+        init(_ changed: @escaping Observer) { self.changed = changed }
     }
 
     /// - Parameter changed: gets the UUID of a domain that has started, stopped, paused or resumed. It runs on
     ///   libvirt's event loop and must not block.
-    package init(uri: String, changed: @escaping @Sendable (String) -> Void) throws {
+    package init(uri: String, changed: @escaping Observer) throws {
         let open: @convention(c) (UnsafePointer<CChar>) -> OpaquePointer? = try Library.function("virConnectOpen")
         guard let pointer = open(uri) else { throw Library.lastError { false } }
         self.pointer = pointer
@@ -27,9 +32,11 @@ package final class Connection: @unchecked Sendable {
         let register:
             @convention(c) (OpaquePointer, OpaquePointer?, Int32, Handler, UnsafeRawPointer, Release) -> Int32 =
                 try Library.function("virConnectDomainEventRegisterAny")
-        let handler: Handler = { _, domain, _, _, context in
+        let handler: Handler = { _, domain, event, detail, context in
+            // VIR_DOMAIN_EVENT_SHUTDOWN and VIR_DOMAIN_EVENT_SHUTDOWN_HOST
+            let cause: ShutdownCause? = event != 6 ? nil : detail == 2 ? .host : .guest
             if let id = Domain.uuid(of: domain) {
-                Unmanaged<Receiver>.fromOpaque(context).takeUnretainedValue().changed(id)
+                Unmanaged<Receiver>.fromOpaque(context).takeUnretainedValue().changed(id, cause)
             }
             return 0
         }

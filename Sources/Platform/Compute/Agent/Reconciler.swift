@@ -23,6 +23,7 @@ final class Reconciler: Sendable {
     init(agent: Agent) { self.agent = agent }
 
     func runIfDue() throws {
+        guard !agent.driver.isHostStopping else { return }
         let (now, context) = (Timestamp.now, agent.context)
         let hasNews = agent.hasNews.withLock { news in
             defer { news = false }

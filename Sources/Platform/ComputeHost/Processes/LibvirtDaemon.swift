@@ -62,7 +62,7 @@ struct LibvirtDaemon: Sendable {
     var needsStart: Bool { kind == .own && !(logDaemon.isRunning && mainDaemon.isRunning) }
 
     /// Starts the private daemons that are not running, and connects.
-    func connect(changed: @escaping @Sendable (String) -> Void) throws -> Connection {
+    func connect(changed: @escaping Connection.Observer) throws -> Connection {
         guard kind != .test else { return try Connection(uri: try testURI(), changed: changed) }
         let deadline = ContinuousClock.now + .seconds(kind == .own ? 120 : 0)
         var starts = 0

@@ -1,0 +1,202 @@
+import ArgumentParser
+import ClusterMap
+import Daemon
+import Glibc
+import Ring
+import Setup
+
+/// `ringfort init`: sets the package's service up and starts it.
+struct InitCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "init",
+        abstract: "Set this machine up as a node, and start the service.",
+        discussion: """
+            Asks what it cannot find out, writes /etc/default/ringfort, starts the systemd service and prints the \
+            dashboard's address. With the package ringfort-hypervisor installed, the node also runs servers. Run it \
+            again to change an option; what you leave out stays as it is. It needs root.
+
+            Examples:
+              ringfort init
+              ringfort init --yes --lan 192.168.1.200-192.168.1.250
+              ringfort init --yes --device /disks/a --device /disks/b --device /disks/c
+              ringfort init --yes --join https://10.0.0.1:8080 --token TOKEN
+            """)
+
+    @Flag(name: .shortAndLong, help: "Ask nothing, and use the defaults.")
+    var yes = false
+
+    @Flag(help: "Print the result as JSON.")
+    var json = false
+
+    @Option(help: ArgumentHelp("The node's data directory (default: /var/lib/ringfort).", valueName: "dir"))
+    var data: String?
+
+    @Option(
+        help: ArgumentHelp("For a new node, a directory on a disk; repeat for each disk.", valueName: "path"),
+        completion: .directory)
+    var device: [String] = []
+
+    @Option(help: "How many replicas of each object a new store keeps (default: 3).")
+    var replicas: Int?
+
+    @Option(help: ArgumentHelp("The address to listen on (default: all addresses).", valueName: "address"))
+    var listen: String?
+
+    @Flag(inversion: .prefixedNo, help: "Serve HTTPS with the cluster's own certificate authority, or serve HTTP.")
+    var tls: Bool?
+
+    @Option(help: "The port for S3 and Swift clients (default: 8080).")
+    var port: Int?
+
+    @Option(help: ArgumentHelp("The port for other nodes (default: 6200).", valueName: "port"))
+    var storagePort: Int?
+
+    @Option(help: ArgumentHelp("The port of the dashboard and the OpenStack APIs (default: 5000).", valueName: "port"))
+    var cloudPort: Int?
+
+    @Flag(inversion: .prefixedNo, help: "Run servers here, or do not (default: if ringfort-hypervisor is installed).")
+    var hypervisor: Bool?
+
+    @Option(help: ArgumentHelp("kvm, or qemu to emulate guests (default: kvm if it is available).", valueName: "type"))
+    var virtType: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Take floating IPs from these unused addresses of the machine's LAN.", valueName: "[interface:]first-last"))
+    var lan: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Take floating IPs from this range, which only this machine reaches (default: 172.24.4.0/24).",
+            valueName: "cidr"))
+    var externalNetwork: String?
+
+    @Option(help: ArgumentHelp("Join the cluster of the node at this URL.", valueName: "url"))
+    var join: String?
+
+    @Option(help: "The token for --join, from `ringfort token create`.")
+    var token: String?
+
+    private static let hypervisorUnit = "/usr/lib/systemd/system/ringfort-guests.service"
+
+    func validate() throws {
+        guard (join == nil) == (token == nil) else { throw ValidationError("--join and --token go together") }
+        guard data?.hasPrefix("/") != false else { throw ValidationError("--data is an absolute path") }
+        guard !device.contains(where: { $0.contains(",") }) else {
+            throw ValidationError("--device is one path without commas; repeat it for each disk")
+        }
+    }
+
+    func run() throws {
+        guard geteuid() == 0 else { throw CommandError("this command needs root: run it with sudo") }
+        let service = try SystemService()
+        let file = try EnvironmentFile.read()
+        let current = ClusterDirectory(file.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory)
+        let directory = data.map { ClusterDirectory($0) } ?? current
+        guard directory.path == current.path || access(current.file("cluster.json"), F_OK) != 0 else {
+            throw CommandError("the service has a node in \(current.path), and `init` does not move it")
+        }
+        let machine = try describe(directory)
+        let plan = try SetupPlan(typed: typed(in: directory), file: file, machine: machine, ask: ask)
+        try checkOptions(plan, directory)
+        try plan.check(for: service)
+        let wasStarted = try plan.apply(to: service) { Self.say($0) }
+        try report(directory, plan, wasStarted: wasStarted, isNew: !machine.hasNode)
+    }
+
+    /// The options on the command line, by their names in `up`.
+    private func typed(in directory: ClusterDirectory) -> [String: String] {
+        let options: [String: (any CustomStringConvertible)?] = [
+            "data": directory.path == DataOptions.packageDirectory ? nil : data,
+            "device": device.isEmpty ? nil : device.joined(separator: ","), "replicas": replicas, "listen": listen,
+            "tls": tls, "port": port, "storage-port": storagePort, "cloud-port": cloudPort, "hypervisor": hypervisor,
+            "virt-type": virtType, "lan": lan, "external-network": externalNetwork, "join-url": join, "token": token,
+        ]
+        return options.compactMapValues { $0?.description }
+    }
+
+    private func describe(_ directory: ClusterDirectory) throws -> SetupPlan.Machine {
+        var machine = SetupPlan.Machine(dataDirectory: directory.path)
+        machine.hasNode = access(directory.file("cluster.json"), F_OK) == 0
+        machine.hasDeviceFolders = !directory.deviceFolders.isEmpty
+        machine.hasHypervisorPackage = access(Self.hypervisorUnit, F_OK) == 0
+        guard machine.hasNode else { return machine }
+        guard try join == nil || directory.storedMap()?.nodes.count != 1 else {
+            throw CommandError("this machine has a cluster of its own in \(directory.path), and cannot join another")
+        }
+        let (member, host) = (try MemberFile.open(directory), try HostSettings(directory))
+        let options: [String: (any CustomStringConvertible)?] = [
+            "listen": member?.listen, "port": member?.port, "storage-port": member?.storagePort,
+            "cloud-port": member?.cloudPort, "cloud-database": member?.cloudDatabase,
+            "hypervisor": host.isHypervisor ? true : nil, "external-network": host.externalNetwork,
+            "physical-network": host.physicalNetworks, "ovn-northbound": host.ovnNorthbound,
+        ]
+        machine.remembered = options.compactMapValues { $0?.description }
+        return machine
+    }
+
+    private func ask(_ question: String) throws -> String {
+        guard !yes else { return "" }
+        guard isatty(STDIN_FILENO) == 1 else {
+            throw CommandError("there is no terminal to ask questions on: add --yes to use the defaults")
+        }
+        Self.say(question + " ", terminator: "")
+        guard let line = readLine() else { throw CommandError("no answer was given. Nothing was changed") }
+        return line[...].withoutSpaces
+    }
+
+    /// Parses the service's options as the service will.
+    private func checkOptions(_ plan: SetupPlan, _ directory: ClusterDirectory) throws {
+        for entry in CommandEnvironment.all where entry.hasPrefix("RINGFORT_") {
+            unsetenv(String(entry.prefix { $0 != "=" }))
+        }
+        for (name, value) in plan.file.variables where name.hasPrefix("RINGFORT_") { setenv(name, value, 1) }
+        let command = plan["join-url"] == nil ? "up" : "join"
+        let arguments = try CommandEnvironment(arguments: [command, "--data", directory.path]).arguments
+        do { _ = try Ringfort.parseAsRoot(arguments) } catch { throw CommandError(Ringfort.message(for: error)) }
+        try FileOwner.returnToCaller()
+    }
+
+    private func report(_ directory: ClusterDirectory, _ plan: SetupPlan, wasStarted: Bool, isNew: Bool) throws {
+        let store = try directory.exportedVariables(in: "credentials.env")
+        let cloud = plan["cloud-port"] == nil ? [:] : try directory.exportedVariables(in: "openrc")
+        let dashboard = cloud["OS_AUTH_URL"]?.replacing("/identity/v3", with: "/dashboard/")
+        let runsServers = plan["hypervisor"] == "true"
+        guard !json else {
+            let members = [
+                JSONMember("started", .bool(wasStarted)), JSONMember("data", .string(directory.path)),
+                JSONMember("url", store["AWS_ENDPOINT_URL"].map(JSONValue.string) ?? .null),
+                JSONMember("dashboard", dashboard.map(JSONValue.string) ?? .null),
+                JSONMember("hypervisor", .bool(runsServers)),
+            ]
+            return print(JSONValue.object(members).text)
+        }
+        print(wasStarted ? "Ringfort is running." : "Ringfort is running; nothing had to change.")
+        if let dashboard {
+            let password = isNew ? cloud["OS_PASSWORD"].map { Array($0.utf8) } : nil
+            print(DashboardLine(url: dashboard, data: directory.path, password: password).text)
+        }
+        if let url = store["AWS_ENDPOINT_URL"] {
+            print("S3 and Swift \(url) (credentials in \(directory.file("credentials.env")))")
+        }
+        if let authority = store["OS_CACERT"] { print("Browsers and other machines' clients must trust \(authority)") }
+        if runsServers { print("\nStart a server:\n  ringfort launch debian-13") }
+    }
+
+    /// Writes to standard error, so that standard output has only the result.
+    private static func say(_ text: String, terminator: String = "\n") {
+        _ = write(STDERR_FILENO, text + terminator, (text + terminator).utf8.count)
+    }
+}
+
+extension ClusterDirectory {
+    /// The variables of `credentials.env` or `openrc`; none if the file is missing.
+    fileprivate func exportedVariables(in name: String) throws -> [String: String] {
+        let lines = (try AtomicFile.read(file(name), limit: 1 << 16) ?? []).split(separator: 10)
+        let pairs = lines.map { $0.dropFirst("export ".utf8.count).split(separator: UInt8(ascii: "="), maxSplits: 1) }
+        return pairs.filter { $0.count == 2 }.reduce(into: [:]) { variables, pair in
+            let value = Quoting.unquoted(Array(pair[1]))
+            variables[String(decoding: pair[0], as: UTF8.self)] = String(decoding: value, as: UTF8.self)
+        }
+    }
+}

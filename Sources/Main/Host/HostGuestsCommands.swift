@@ -1,0 +1,45 @@
+import ArgumentParser
+import ComputeHost
+import Glibc
+
+/// `ringfort host stop-guests`
+struct HostStopGuestsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "stop-guests",
+        abstract: "Shut this host's guests down, all at once, before the host goes down.",
+        discussion: """
+            The package runs this when the machine powers off or reboots. Leave the node running meanwhile, so that \
+            the guests can write to their disks. Their servers keep their status, and start again when the host has \
+            booted, or after `ringfort host start-guests`.
+            """)
+
+    @OptionGroup var location: DataOptions
+
+    @Option(help: ArgumentHelp("How long guests get before their power is cut.", valueName: "seconds"))
+    var timeout = 120
+
+    func validate() throws {
+        guard (0...3600).contains(timeout) else { throw ValidationError("--timeout is from 0 to 3600 seconds") }
+    }
+
+    func run() throws {
+        guard getuid() == 0 else { throw CommandError("this command needs root") }
+        let result = try HypervisorAssembly.shutdown(of: ClusterDirectory(location.path))
+            .stopGuests(timeout: .seconds(timeout))
+        for server in result.forced { print("Server \(server) did not shut down in time. Its power was cut.") }
+        print("Stopped \(result.count) guest\(result.count == 1 ? "" : "s").")
+    }
+}
+
+/// `ringfort host start-guests`
+struct HostStartGuestsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "start-guests", abstract: "Let the node start the guests that `host stop-guests` has stopped.")
+
+    @OptionGroup var location: DataOptions
+
+    func run() throws {
+        guard getuid() == 0 else { throw CommandError("this command needs root") }
+        try HypervisorAssembly.shutdown(of: ClusterDirectory(location.path)).cancel()
+    }
+}

@@ -1,0 +1,75 @@
+import Daemon
+import DiskImages
+import Glibc
+
+/// The systemd service `ringfort`.
+package struct SystemService {
+    private static let unit = "ringfort.service"
+    private static let mountsFile = "/etc/systemd/system/ringfort.service.d/devices.conf"
+
+    /// The user that the unit runs as.
+    package let user: String
+
+    package init() throws {
+        guard access("/run/systemd/system", F_OK) == 0 else {
+            throw SetupError("`ringfort init` needs systemd. Without it, start a node with `ringfort up`")
+        }
+        try Self.control("daemon-reload")
+        guard try Self.property("LoadState") == "loaded" else {
+            throw SetupError("\(Self.unit) is not installed, or is masked. Install Ringfort's Debian package")
+        }
+        let user = try Self.property("User")
+        self.user = user.isEmpty ? "root" : user
+    }
+
+    /// The node's process, if it is running or starting.
+    func mainProcess() throws -> Int? { Int(try Self.property("MainPID")).flatMap { $0 > 0 ? $0 : nil } }
+
+    /// Whether the node is running with these variables, and as the unit's user.
+    func isRunning(with variables: [String: String]) throws -> Bool {
+        guard let process = try mainProcess(),
+            let bytes = try? AtomicFile.read("/proc/\(process)/environ", limit: 1 << 20)
+        else { return false }
+        let entries = Set(bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) })
+        return entries.contains("USER=\(user)") && variables.allSatisfy { entries.contains("\($0.key)=\($0.value)") }
+    }
+
+    func isEnabled() throws -> Bool { try Self.property("UnitFileState") == "enabled" }
+
+    func setEnabled(_ isEnabled: Bool) throws { try Self.control(isEnabled ? "enable" : "disable", Self.unit) }
+
+    /// Returns when the node accepts requests. If it ends before that, the error has the end of its log.
+    func start(restarting: Bool) throws {
+        let began = WallClock.system.seconds
+        do { try Self.control(restarting ? "restart" : "start", Self.unit) } catch {
+            // Or systemd would keep trying.
+            try? stop()
+            let log = try? Tool.run([
+                "journalctl", "--quiet", "--output=cat", "--lines=5", "--since=@\(began)", "_SYSTEMD_UNIT=\(Self.unit)",
+            ])
+            let reason = log.flatMap { $0.isEmpty ? nil : $0 } ?? "\(error)"
+            throw SetupError("the service did not start:\n\(reason)")
+        }
+    }
+
+    func stop() throws { try Self.control("stop", Self.unit) }
+
+    /// Makes the service wait for the disks of these directories. An empty mount point would pass for a new disk.
+    func requireMounts(for paths: [String]) throws {
+        if paths.isEmpty {
+            unlink(Self.mountsFile)
+        } else {
+            let words = paths.map { "\"\($0.replacing("%", with: "%%"))\"" }.joined(separator: " ")
+            mkdir("/etc/systemd/system/\(Self.unit).d", 0o755)
+            try AtomicFile.write("[Unit]\nRequiresMountsFor=\(words)\n".utf8, to: Self.mountsFile, mode: 0o644)
+        }
+        try Self.control("daemon-reload")
+    }
+
+    private static func property(_ name: String) throws -> String {
+        try control("show", "--value", "--property=\(name)", unit)
+    }
+
+    @discardableResult
+    private static func control(_ arguments: String...) throws -> String { try Tool.run(["systemctl"] + arguments) }
+}
