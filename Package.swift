@@ -94,7 +94,7 @@ let package = Package(
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
         target("OVSDB", "Platform/OVSDB", ["JSON", "CSSL"]),
-        target("DiskImages", "Platform/DiskImages", ["JSON", "Daemon"]),
+        target("DiskImages", "Platform/DiskImages", ["JSON", "Encoding", "Daemon", "CCrypto"]),
 
         // Floor 2
         target("HostNetwork", "Platform/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
@@ -199,6 +199,9 @@ let package = Package(
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "DiskImages", "VirtualDisk", "VolumeBackups",
                 "PlatformKit", "PlatformClients", nioCore, logging,
             ]),
+        target(
+            "Launch", "Platform/Launch",
+            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "CCrypto"]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/DashboardAssets",
             exclude: ["panels", "static", "templates"]),
@@ -230,6 +233,7 @@ let package = Package(
                 "Metering",
                 "Databases",
                 "Dashboard",
+                "Launch",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],

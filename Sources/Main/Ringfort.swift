@@ -38,6 +38,7 @@ struct Ringfort: ParsableCommand {
             VerifyCommand.self, DoctorCommand.self, BenchCommand.self, BackupCommand.self,
             UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
             ObjectCommand.self,
+            LaunchCommand.self, ImageCommand.self,
             RingCommand.self,
             StorageCommand.self, ProxyCommand.self,
         ])

@@ -30,6 +30,7 @@ class ConsoleTests(test_browser.BrowserTestCase):
     def test_launch_type_attach_and_delete(self):
         browser, admin = self.browser, self.admin
         admin.do(admin.get("volumes"), "Create volume", name="data", size="3")
+        admin.do(admin.get("key-pairs"), "Create key pair", name="key")
         browser.open("images")
         browser.click("Upload image")
         browser.type("dialog [type=file]", GUEST / "guest.qcow2")

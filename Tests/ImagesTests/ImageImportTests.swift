@@ -1,3 +1,4 @@
+import DiskImages
 import PlatformKit
 import Ring
 import TestDatabases
@@ -143,7 +144,9 @@ struct ImageImportTests {
     }
 
     @Test(arguments: [
-        ImportPlan.Origin.store, .web(address: "http://a/", sha512: "00"),
+        ImportPlan.Origin.store, .web(address: "http://a/", checksum: nil),
+        .web(address: "http://a/", checksum: ImageChecksum(hex: String(repeating: "0", count: 64))),
+        .web(address: "http://a/", checksum: ImageChecksum(hex: String(repeating: "0", count: 128))),
         .region("r", interface: "public", image: "i"),
     ]) func plansAreReadAsTheyWereWritten(origin: ImportPlan.Origin) throws {
         let plan = ImportPlan(

@@ -3,13 +3,12 @@
 import json
 import os
 import subprocess
-import sys
 import threading
 import time
 
 from cloud_client import run_client
 from guests import BOOT_SECONDS, GuestAPI, GuestCloud
-from ringfort import ROOT
+from ringfort import ROOT, ringfort
 from test_join import eventually
 
 IMAGES = ROOT / ".build/databases"
@@ -161,10 +160,8 @@ class DatabaseCloud(GuestCloud):
 
     def register(self, engine):
         """Does what `make database-images` does."""
-        scripts, variables = ROOT / "scripts/database-images", {**os.environ, **self.variables()}
-        subprocess.run([scripts / "build", IMAGES, engine.name], check=True)
-        register = [sys.executable, scripts / "register", IMAGES, engine.name]
-        subprocess.run(register, env=variables, check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([ROOT / "scripts/database-images/build", IMAGES, engine.name], check=True)
+        ringfort("image", "register-databases", "--data", self.data, IMAGES, engine.name, timeout=BOOT_SECONDS)
         self.flavors[engine] = self.api.flavor(ram=engine.ram)
 
     def openstack(self, *arguments):

@@ -38,7 +38,7 @@ PARTS = {
     "guests": ("test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets"),
     "cloud": (
         "test_alarms", "test_cloud", "test_compute", "test_dashboard", "test_database", "test_federation",
-        "test_identity", "test_image", "test_load_balancer", "test_messaging", "test_metering", "test_network",
+        "test_identity", "test_image", "test_launch", "test_load_balancer", "test_messaging", "test_metering", "test_network",
         "test_placement", "test_released", "test_server", "test_stack", "test_volume",
     ),
     "s3": ("test_s3", "test_iam"),

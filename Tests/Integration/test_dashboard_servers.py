@@ -12,6 +12,12 @@ from mode import full_only
 from test_join import eventually
 
 
+def launch(visitor, **fields):
+    """The page of a new server without a floating IP. A user's first launch shows their new private key before it."""
+    page = visitor.do(visitor.get("servers"), "Launch server", ssh_access=[], **fields)
+    return visitor.click(page, "Done") if page.control("Done") else page
+
+
 class ServerTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -44,8 +50,8 @@ class ServerTests(unittest.TestCase):
 
         return eventually(check, f"{url} has {cell} {text}", DEADLINE_SECONDS, pause=0.3)
 
-    def launch(self, **fields):
-        return self.wait(self.user.do(self.user.get("servers"), "Launch server", **fields), "Active")
+    def launch(self, state="Active", **fields):
+        return self.wait(launch(self.user, **fields), state)
 
     def test_the_defaults_launch_a_server_and_every_action_works(self):
         user, page = self.user, self.launch()
@@ -93,7 +99,7 @@ class ServerTests(unittest.TestCase):
         admin.do(admin.get("flavors").row("custom"), "Add extra specs", extra_specs="a:b=c")
         self.assertIn("256 MiB 1 GiB Yes a:b=c", admin.get("flavors").row("custom").text)
         self.assertIn("Disabled", admin.do(admin.get("hosts"), "Disable", disabled_reason="repair").text)
-        failed = self.wait(self.user.do(self.user.get("servers"), "Launch server", flavorRef="custom"), "Error")
+        failed = self.launch("Error", flavorRef="custom")
         self.assertIn("No valid host", failed.text)
         admin.do(admin.get("hosts"), "Enable")
         form = self.user.click(self.user.get("servers"), "Launch server")
@@ -375,7 +381,7 @@ class EvacuationTests(unittest.TestCase):
         self.addCleanup(cloud.remove)
         admin = cloud.start().visitor()
         admin.do(admin.get("images"), "Upload image", name="base", disk_format="raw", file=b"boot" * 1024)
-        url, *urls = [admin.do(admin.get("servers"), "Launch server").url for _ in range(3)]
+        url, *urls = [launch(admin).url for _ in range(3)]
 
         def is_active_on(host, url=url):
             page = admin.get(url)

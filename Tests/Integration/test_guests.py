@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import shlex
 import signal
 import socket
 import subprocess
@@ -15,7 +16,7 @@ import websocket
 from cloud_client import run_client
 from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell, boot_sector, kill_recorded
 from mode import IS_FULL
-from ringfort import ROOT, call, ringfort
+from ringfort import BINARY, ROOT, call, ringfort
 from test_join import eventually
 
 # XML, a shell, or a split at commas would each stumble over it.
@@ -127,6 +128,23 @@ class ClientTests(unittest.TestCase):
         self.assertEqual((api.volume(volume)["status"], api.ports(f"device_id={server}")), ("available", []))
         self.assertEqual(list(cloud.data.glob(f"hypervisor/**/*{server}*.xml")), [])
         self.assertFalse((cloud.data / "hypervisor/lib/ringfort" / server).exists())
+
+
+class LaunchTests(unittest.TestCase):
+    def test_from_an_empty_project_to_a_working_ssh_command(self):
+        user, home = api.new_user(), cloud.scratch / "home"
+        home.mkdir()
+        variables = {**cloud.variables(), "HOME": str(home), "OS_PASSWORD": "secret"}
+        variables |= {"OS_USERNAME": user.name, "OS_PROJECT_NAME": user.name}
+        self.addCleanup(lambda: [user.remove(server["id"]) for server in user("GET", "servers")["servers"]])
+        launch = [BINARY, "launch", image, "--name", "first", "--flavor", small, "--timeout", str(BOOT_SECONDS)]
+        done = subprocess.run(launch, env=variables, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, (done.stderr, cloud.tail()))
+        # ssh would otherwise use the files of whoever runs the tests.
+        isolated = ["-F", "none", "-oBatchMode=yes", f"-oUserKnownHostsFile={home}/known_hosts"]
+        program, *words = shlex.split(done.stdout.splitlines()[-1])
+        printed = subprocess.check_output([program, *isolated, *words, "hostname; ip route"], text=True)
+        self.assertRegex(printed, r"(?s)^first\b.*default via")
 
 
 class BootSectorTests(GuestTestCase):

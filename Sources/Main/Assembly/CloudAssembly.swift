@@ -86,6 +86,7 @@ final class CloudAssembly: Sendable {
                 node: try MemberFile.openOrCreate(directory).node, stores: proxy.stores(in: "images"),
                 pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
                 services: { [identity] in try identity.url(of: "image", $1, in: $0) },
+                mirror: { [weak proxy] in proxy?.imageCatalog },
                 cache: ImageCacheConfiguration(
                     directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
                     report: { image, reason in

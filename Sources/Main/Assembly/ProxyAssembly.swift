@@ -146,6 +146,9 @@ final class ProxyAssembly: Sendable {
     /// How many bytes of images a node keeps in front of the store.
     var imageCacheBytes: Int64 { settings.withLock { $0.settings?.imageCacheBytes ?? 0 } }
 
+    /// The URL of the image catalog's mirror.
+    var imageCatalog: String? { settings.withLock { $0.settings?.imageCatalog } }
+
     /// What other web servers have, for services.
     func pages() -> ServicePages {
         ServicePages { [weak self] in self?.settings.withLock { $0.settings?.imageNetworks } ?? [] }

@@ -1,11 +1,12 @@
 import Access
 import Glibc
 import HTTPClient
+import Images
 import NIOCore
 import PlatformKit
 
 /// Outbound HTTP for the services: downloads from URLs that users give, and requests to identity providers.
-final class ServicePages: WebPages {
+final class ServicePages: WebPages, ImageDownloads {
     private let client = HTTPClient()
     private let allowedNetworks: @Sendable () -> [AddressRange]
 
@@ -32,19 +33,57 @@ final class ServicePages: WebPages {
     func read<Result>(
         _ address: String, token: String?, _ take: (_ next: @escaping () throws -> ByteBuffer?) throws -> Result
     ) throws -> Result {
-        guard let url = HTTPURL(address) else { throw Self.importFailure("the URL is not valid") }
-        var request = HTTPClientRequest("GET", url, headers: token.map { [HTTPField("X-Auth-Token", $0)] } ?? [])
-        request.maxRedirects = Self.maxRedirects
-        request.minProgressBytes = Self.minBytesPerMinute
+        try downloadForUser(address, token: token) { _, next in try take(next) }
+    }
+
+    func download<Result>(
+        _ request: ImageDownload, _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
+    ) throws -> Result {
+        guard request.isFromCatalog else { return try downloadForUser(request.address, token: request.token, take) }
+        var outgoing = try Self.downloadRequest(request.address)
+        outgoing.deadline = request.timeout.map { .now + $0 }
+        let url = outgoing.url
+        // No user chose the URL, so the cause of a failure can be shown.
+        func reporting<Value>(_ body: () throws -> Value) throws -> Value {
+            do { return try body() } catch let error as HTTPClientError {
+                throw client.isClosed ? Fault.ending : Fault(502, "Downloading \(url) has failed: \(error).")
+            }
+        }
+        let stream = try reporting { try client.open(outgoing) }
+        guard stream.head.status == 200 else {
+            throw Fault(502, "Downloading \(url) has failed: the response has status \(stream.head.status).")
+        }
+        return try take(Self.length(of: stream)) { try reporting { try stream.next().map { ByteBuffer(bytes: $0) } } }
+    }
+
+    private func downloadForUser<Result>(
+        _ address: String, token: String?,
+        _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
+    ) throws -> Result {
+        var request = try Self.downloadRequest(address)
+        request.headers = token.map { [HTTPField("X-Auth-Token", $0)] } ?? []
         request.allowsAddress = { [allowed = allowedNetworks()] in Self.isAllowed($0, allowed) }
+        let url = request.url
         let start = ContinuousClock.now
         let stream = try reportingImportFailure(of: url, since: start) { try client.open(request) }
         guard stream.head.status == 200 else {
             throw Self.importFailure("\(url.authority) responded with status \(stream.head.status)")
         }
-        return try take { [self] in
+        return try take(Self.length(of: stream)) { [self] in
             try reportingImportFailure(of: url, since: start) { try stream.next().map { ByteBuffer(bytes: $0) } }
         }
+    }
+
+    private static func downloadRequest(_ address: String) throws -> HTTPClientRequest {
+        guard let url = HTTPURL(address) else { throw importFailure("the URL is not valid") }
+        var request = HTTPClientRequest("GET", url)
+        request.maxRedirects = maxRedirects
+        request.minProgressBytes = minBytesPerMinute
+        return request
+    }
+
+    private static func length(of stream: HTTPResponseStream) -> Int64? {
+        stream.head.header("Content-Length").flatMap { Int64($0) }
     }
 
     /// Posts JSON to a user's webhook, under the address rules of downloads, and returns the status.

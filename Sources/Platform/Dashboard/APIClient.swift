@@ -1,5 +1,6 @@
 import Cryptography
 import Encoding
+import Glibc
 import HTTPClient
 import HTTPServer
 import JSON
@@ -24,6 +25,7 @@ final class APIClient {
     private var cache: [String: JSONValue] = [:]
 
     private static let timeout = Duration.seconds(60)
+    private static let maxWait = Duration.seconds(10)
 
     init(site: Site, request: WebRequest) {
         self.site = site
@@ -49,6 +51,17 @@ final class APIClient {
         }
         if let message = call.conflict { throw Fault.conflict(message) }
         return response.at(call.key[...])
+    }
+
+    /// Repeats a call until its response is not empty, or for ten seconds.
+    func performUntilFound(_ call: APICall, in scope: Scope) throws -> JSONValue {
+        let deadline = ContinuousClock.now + Self.maxWait
+        while true {
+            let response = try perform(call, in: scope)
+            guard response.isEmpty, ContinuousClock.now < deadline else { return response }
+            usleep(100_000)
+            cache = [:]
+        }
     }
 
     /// The response as JSON: the headers for HEAD, and a string for a body of another type. A string is sent as it is.

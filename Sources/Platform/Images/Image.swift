@@ -108,6 +108,7 @@ struct Image: Sendable {
             JSONMember("tags", .array(tags.map { .string($0) })), JSONMember("self", .string("/v2/images/\(id)")),
             JSONMember("file", .string("/v2/images/\(id)/file")), JSONMember("schema", "/v2/schemas/image"),
         ]
+        members += ImportReport.members(of: row)
         return .object(members + stores + properties.map { JSONMember($0.name, JSONValue($0.value)) })
     }
 }

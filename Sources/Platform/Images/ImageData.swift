@@ -115,6 +115,7 @@ struct ImageData: Sendable {
         try limits.expectRoom(for: 1, .uploading, of: owner, rows)
         try limits.expectRoom(for: way.copies, way.resource, of: owner, rows)
         try ImageLocation.forgetFailures(image.id, rows)
+        try ImportReport.clear(of: image.id, rows)
         try rows.run("UPDATE image SET status = ? WHERE id = ?", [.text(way.during), .text(image.id)])
         return format
     }
@@ -325,6 +326,18 @@ struct ImageData: Sendable {
     // MARK: Away
 
     private static func name(_ upload: Upload, _ number: Int) -> String { "\(upload.name)/\(number)" }
+
+    /// Deletes an image, and returns the event to publish. Its row stays, because ids are never used again.
+    func delete(_ image: Image, _ rows: SQLConnection) throws -> Event {
+        for upload in image.locations.compactMap(\.upload) {
+            try abandon(upload, size: image.row.integer("size") ?? 0, rows)
+        }
+        for table in ["property", "tag", "member", "location"] {
+            try rows.run("DELETE FROM \(table) WHERE image_id = ?", [.text(image.id)])
+        }
+        try rows.run("UPDATE image SET is_deleted = 1, name = NULL WHERE id = ?", [.text(image.id)])
+        return ImageEvents(images: images).deletion(of: image)
+    }
 
     /// Notes that the bytes of an image are to go, `size` of them.
     func abandon(_ upload: Upload, size: Int64, _ rows: SQLConnection) throws {

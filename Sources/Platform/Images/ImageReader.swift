@@ -1,5 +1,3 @@
-import Access
-internal import CCrypto
 import DiskImages
 import JSON
 import NIOCore
@@ -12,7 +10,7 @@ final class ImageReader {
     private var rest: ByteBuffer?
     private var isChecked = false
     private(set) var inspection = FormatInspection()
-    let sha512 = SHA512Hash()
+    let sha512 = ImageHasher(.sha512)
     private(set) var size: Int64 = 0
     private(set) var isOver = false
     /// Bytes that the piece under way still takes.
@@ -50,24 +48,5 @@ final class ImageReader {
     private func check(isWhole: Bool) throws {
         let refusal = inspection.refusal(of: format.disk, in: format.container, isWhole: isWhole)
         if let refusal { throw Fault(415, refusal) }
-    }
-}
-
-/// SHA-512 (FIPS 180-4) of bytes that go by.
-final class SHA512Hash {
-    private let context = EVP_MD_CTX_new()
-
-    init() { EVP_DigestInit_ex(context, EVP_sha512(), nil) }
-
-    deinit { EVP_MD_CTX_free(context) }
-
-    func update(_ bytes: UnsafeRawBufferPointer) { EVP_DigestUpdate(context, bytes.baseAddress, bytes.count) }
-
-    /// In hexadecimal digits. To be called once.
-    func finish() -> String {
-        var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
-        var length: UInt32 = 0
-        EVP_DigestFinal_ex(context, &digest, &length)
-        return String(decoding: ByteText.hex(Array(digest.prefix(Int(length)))), as: UTF8.self)
     }
 }

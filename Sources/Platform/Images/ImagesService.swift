@@ -11,6 +11,7 @@ package struct ImagesService: Sendable {
     private let data: ImageData
     private let imports: ImageImport
     private let caching: ImageCaching?
+    private let mirror: @Sendable () -> String?
     private var backends: ImageBackends { images.backends }
     private let tell: @Sendable (Event) -> Void
     private let caller: @Sendable (_ token: String) throws -> Caller?
@@ -22,6 +23,7 @@ package struct ImagesService: Sendable {
     ///   - pages: where images can be imported from.
     ///   - work: has imports done.
     ///   - services: the address of the image service in a region; `nil`: there is none.
+    ///   - mirror: the URL of the image catalog's mirror; `nil`: there is none.
     ///   - cache: for images that are read often.
     ///   - protections: of properties; `nil`: there are none.
     ///   - limit: how much of a resource such as `image_count_total` a project may have; `nil`: any.
@@ -30,8 +32,9 @@ package struct ImagesService: Sendable {
     ///   - now: seconds since 1970.
     package init(
         path: String, node: String = "local",
-        stores: any BulkStores, pages: any WebPages, work: @escaping LongWork, logger: Logger,
+        stores: any BulkStores, pages: any ImageDownloads, work: @escaping LongWork, logger: Logger,
         services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
+        mirror: @escaping @Sendable () -> String? = { nil },
         cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
         limit: @escaping @Sendable (_ resource: String, _ project: String) throws -> Int64?,
         tell: @escaping @Sendable (Event) -> Void = { _ in },
@@ -53,11 +56,12 @@ package struct ImagesService: Sendable {
         }
         self.data = data
         imports = ImageImport(
-            data: data, tasks: ImageTasks(images: images), pages: pages,
+            data: data, tasks: ImageTasks(images: images), downloads: pages,
             workflows: Workflows(database: images.database, work: work, leases: leases, logger: logger),
             services: services, tell: tell)
         try data.discardAbandonedUploads(always: true)
         try StockDefinitions(definitions: Definitions(namespaces: Namespaces(images: images))).load()
+        self.mirror = mirror
         self.tell = tell
         self.caller = caller
     }
@@ -112,12 +116,13 @@ package struct ImagesService: Sendable {
     private var routes: [Route] {
         let one = "/v2/images/{id}"
         let namespaces = Namespaces(images: images)
+        let catalog = ImageCatalog(imports: imports, mirror: mirror) { try make($0, $1) }
         let download = Rule("download_image") { $0.isService || Rule.member("download_image").allows($0, $1) }
         return ImageVersions(backends: backends, cache: data.cache).routes + ImageSchemas(backends: backends).routes
             + backends.routes
             + ImageMembers(images: images).routes + namespaces.routes
             + Definitions(namespaces: namespaces).routes + imports.tasks.routes + imports.locationRoutes
-            + (caching?.routes ?? []) + [
+            + catalog.routes + (caching?.routes ?? []) + [
                 Route("GET", "/v2/images", .anybody("get_images")) { call in
                     try database.read { try ImageList.run(call, images, $0) }
                 },
@@ -207,7 +212,7 @@ package struct ImagesService: Sendable {
         let hasContainer = properties.contains { $0.name == "container_format" }
         let container = hasContainer ? [] : [JSONMember("container_format", "bare")]
         let described = call.with(body: .object(properties + format + container))
-        _ = try imports.fetch(.web(address: address, sha512: nil), input, as: "import") { rows in
+        _ = try imports.fetch(.web(address: address, checksum: nil), input, as: "import") { rows in
             call.with(parameters: ["id": try make(described, rows).id])
         }
     }
@@ -248,14 +253,7 @@ package struct ImagesService: Sendable {
             guard !image.row.bool("protected") else {
                 throw Fault(403, "Image \(image.id) is protected and cannot be deleted.")
             }
-            for upload in image.locations.compactMap(\.upload) {
-                try data.abandon(upload, size: image.row.integer("size") ?? 0, rows)
-            }
-            for table in ["property", "tag", "member", "location"] {
-                try rows.run("DELETE FROM \(table) WHERE image_id = ?", [.text(image.id)])
-            }
-            try rows.run("UPDATE image SET is_deleted = 1, name = NULL WHERE id = ?", [.text(image.id)])
-            return ImageEvents(images: images).deletion(of: image)
+            return try data.delete(image, rows)
         }
         tell(event)
         data.cache?.remove(call["id"])

@@ -84,5 +84,15 @@ enum Schema {
         -- Attempts now count only crashes; version 0.7 counted every interruption.
         UPDATE workflow SET attempts = 0;
         """,
+        """
+        -- The progress of the last import, or why it failed.
+        ALTER TABLE image ADD COLUMN import_bytes INTEGER;
+        ALTER TABLE image ADD COLUMN import_total_bytes INTEGER;
+        ALTER TABLE image ADD COLUMN import_error TEXT;
+        -- The catalog entry that the image was pulled from, and the published checksum of that build.
+        ALTER TABLE image ADD COLUMN catalog_name TEXT;
+        ALTER TABLE image ADD COLUMN catalog_checksum TEXT;
+        CREATE INDEX image_catalog ON image(catalog_name);
+        """,
     ]
 }

@@ -124,6 +124,8 @@ struct Field: Sendable {
     let source: Source?
     /// The label of choosing nothing; for a required field, what to do if there are no choices.
     let noneLabel: String?
+    /// Where to go if there are no choices.
+    let noneLink: Labeled?
 
     init(_ definition: Definition) throws {
         name = try definition.required("name")
@@ -152,6 +154,7 @@ struct Field: Sendable {
         example = try definition.template("example")
         range = (definition["min"]?.integer ?? 0)...(definition["max"]?.integer ?? Int(Int32.max))
         noneLabel = definition.string("none")
+        noneLink = try definition.labeled("none_link").first
         refused = definition.string("refuse") ?? ""
         confirmed = definition.string("confirms")
     }

@@ -104,6 +104,8 @@ struct APICall: Sendable {
     var undo: [APICall] = []
     /// The call is made for each element of this list, which is `$each`.
     var each: Template?
+    /// Whether the call is repeated for a while until its response is not empty.
+    var isAwaited = false
 
     /// The request line alone, or an object that has it as `request`.
     init(_ json: JSONValue) throws {
@@ -119,6 +121,7 @@ struct APICall: Sendable {
                 call.conflict = definition.string("conflict")
                 call.undo = try definition.call("undo").map { [$0] } ?? []
                 call.each = try definition.template("each")
+                call.isAwaited = definition.flag("await")
                 return call
             }
             return

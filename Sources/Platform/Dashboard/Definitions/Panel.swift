@@ -62,6 +62,8 @@ struct Panel: Sendable {
     let icon: String
     let help: String?
     let emptyHelp: String?
+    /// The panel whose rows are shown below an empty list.
+    let emptyTable: String?
     /// The type that the catalog must have.
     let service: String?
     let condition: Condition
@@ -103,6 +105,7 @@ struct Panel: Sendable {
         icon = definition.string("icon") ?? "list"
         help = definition.string("help")
         emptyHelp = definition.string("empty")
+        emptyTable = definition.string("empty_table")
         self.service = service
         condition = try definition.condition("when", or: "$project")
         list = try definition.call("list")

@@ -117,6 +117,7 @@ struct ActionPages {
 
     /// A call for each element of a list goes on after a failure, and names all that failed at the end.
     private func make(_ call: APICall, in scope: Scope) throws -> JSONValue {
+        if call.isAwaited { return try page.api.performUntilFound(call, in: scope) }
         guard let elements = call.each?.value(in: scope).elements else { return try page.api.perform(call, in: scope) }
         var (scope, failures): (Scope, [String]) = (scope, [])
         for element in elements {
@@ -135,8 +136,10 @@ struct ActionPages {
         let count = doneEarlier + done.count
         if count > 1 { scope["$name"] = .string("\(count) items") }
         let message = action.message.text(in: scope) + keyNote
-        guard action.results.isEmpty else { return try results(in: scope, message: message) }
         var address = try action.destination?.url(in: scope) ?? back
+        // An action with a next page goes straight there if it has nothing to show.
+        let isShown = action.results.contains { action.destination == nil || !$0.template.value(in: scope).isEmpty }
+        guard !isShown else { return try results(in: scope, message: message, next: address) }
         if action.removes, done.contains(where: { isPage(of: $0["$id"].plain, address) }) {
             address =
                 PanelPages(page: page, panel: panel).crumbs(in: scope, id: scope["$id"].plain).last?.href
@@ -225,7 +228,7 @@ struct ActionPages {
         return try page.render(["title": panel.title], [form], panel: panel, status: status)
     }
 
-    private func results(in scope: Scope, message: String) throws -> WebResponse {
+    private func results(in scope: Scope, message: String, next: String) throws -> WebResponse {
         // The names are those of the last results.
         let unsaved = max(action.results.count - action.fileNames.count, 0)
         let results = action.results.enumerated().map { index, result -> View in
@@ -236,7 +239,7 @@ struct ActionPages {
             ]
         }
         let view: View = [
-            "template": "result", "title": action.title, "help": message, "results": results, "back": back,
+            "template": "result", "title": action.title, "help": message, "results": results, "back": next,
         ]
         return try page.render(["title": panel.title], [view], panel: panel)
     }

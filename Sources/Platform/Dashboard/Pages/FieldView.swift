@@ -43,6 +43,9 @@ struct FieldView {
             do { listed = try choices() } catch { view.set("error", page.visit.dashboard.fault(of: error).message) }
             let options = options(listed)
             view.set("options", options)
+            if options.isEmpty, let link = field.noneLink {
+                view.set("link", ["title": link.label, "href": link.template.text(in: scope)] as View)
+            }
             if options.isEmpty { view.set("help", field.noneLabel ?? "There is nothing to choose from yet.") }
         }
         return view

@@ -62,7 +62,16 @@ struct PanelPages {
             heading.set("crumbs", views(of: crumbs(in: resources.scope, id: "").filter { $0.title != panel.title }))
         }
         let summary = try blocks(of: panel.summary, in: resources.loadedScope(), id: "")
-        return try page.render(heading, summary + [table], panel: panel, isLive: panel.isLive)
+        let starters = items.isEmpty && !isSearch ? try emptyTable(in: resources.scope) : []
+        return try page.render(heading, summary + [table] + starters, panel: panel, isLive: panel.isLive)
+    }
+
+    private func emptyTable(in scope: Scope) throws -> [View] {
+        guard let name = panel.emptyTable, let other = try? page.panel(name) else { return [] }
+        let section = try Definition.read(["title": .string(other.title), "table": .string(name)]) {
+            try Section($0, service: other.service)
+        }
+        return try blocks(of: [section], in: scope, id: "")
     }
 
     private func details(_ resources: Resources) throws -> WebResponse {

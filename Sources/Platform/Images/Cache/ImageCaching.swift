@@ -1,4 +1,5 @@
 import Access
+import DiskImages
 import JSON
 import NIOCore
 import PlatformKit
@@ -98,7 +99,7 @@ struct ImageCaching: Sendable {
         guard let draft = try cache.draft(id, size: size) else {
             return report(id, "it has \(size) bytes, which are more than the cache may have")
         }
-        let hash = SHA512Hash()
+        let hash = ImageHasher(.sha512)
         let sources = try data.images.backends.sorted(image.locations, preferred: nil).map(data.source)
         try withoutActuallyEscaping(goesOn) { goesOn in
             try ImageData.give(0..<size, from: sources) { bytes in

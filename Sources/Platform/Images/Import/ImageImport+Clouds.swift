@@ -1,15 +1,12 @@
+import DiskImages
 import JSON
-import NIOCore
 import PlatformKit
 
 /// What is fetched for an image.
 struct ImageOrigin: Sendable {
-    /// Of the bytes.
-    let address: String
-    /// Shown to whoever has them.
-    var token: String?
-    /// Which they have to have, if that is known.
-    var sha512: String?
+    let download: ImageDownload
+    /// What the data must match, if that is known.
+    var checksum: ImageChecksum?
     /// What the image gets with them: formats and other properties.
     var properties: [JSONMember] = []
 
@@ -52,17 +49,12 @@ extension ImageImport {
             throw Fault(400, "The catalog has no \(interface) endpoint of images in the region \(region).")
         }
         let address = "\(service.hasSuffix("/") ? String(service.dropLast()) : service)/v2/images/\(image)"
-        let document = try pages.read(address, token: token) { next in
-            var bytes: [UInt8] = []
-            while let chunk = try next() {
-                bytes += chunk.readableBytesView
-                guard bytes.count <= Self.longestDocument else {
-                    throw Fault(400, "The document of the image is too long.")
-                }
-            }
-            do throws(JSONError) { return try JSONValue(parsing: bytes) } catch {
-                throw Fault(400, "The remote service's description of the image is not valid JSON.")
-            }
+        let request = ImageDownload(address: address, token: token)
+        guard let bytes = try downloads.document(request, maxBytes: Self.longestDocument) else {
+            throw Fault(400, "The document of the image is too long.")
+        }
+        guard let document = try? JSONValue(parsing: bytes) else {
+            throw Fault(400, "The remote service's description of the image is not valid JSON.")
         }
         guard document["status"] == "active" else {
             throw Fault(400, "The image in the region \(region) is not active.")
@@ -71,9 +63,13 @@ extension ImageImport {
             ["disk_format", "container_format"].contains(member.name)
                 || Self.kept.contains { member.name.hasPrefix($0) }
         }
+        let hash = document["os_hash_algo"] == "sha512" ? document["os_hash_value"]?.string : nil
+        let checksum = hash.flatMap { ImageChecksum(hex: $0) }
+        guard hash == nil || checksum?.algorithm == .sha512 else {
+            throw Fault(400, "The image in the region \(region) has an os_hash_value that is no SHA-512.")
+        }
         return ImageOrigin(
-            address: "\(address)/file", token: token,
-            sha512: document["os_hash_algo"] == "sha512" ? document["os_hash_value"]?.string : nil,
+            download: ImageDownload(address: "\(address)/file", token: token), checksum: checksum,
             properties: properties)
     }
 }

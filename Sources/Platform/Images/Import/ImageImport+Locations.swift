@@ -1,3 +1,4 @@
+import DiskImages
 import JSON
 import PlatformKit
 import SQL
@@ -35,16 +36,16 @@ extension ImageImport {
         let address = try address(call.body["url"]?.string)
         let input: JSONValue = ["loc_url": .string(address)]
         let hash = try expectedHash(call)
-        _ = try fetch(.web(address: address, sha512: hash), input, as: "location_import") { _ in call }
+        _ = try fetch(.web(address: address, checksum: hash), input, as: "location_import") { _ in call }
         return Reply(202)
     }
 
     /// The SHA-512 that a client has found; `nil`: none.
-    private func expectedHash(_ call: Call) throws(Fault) -> String? {
+    private func expectedHash(_ call: Call) throws(Fault) -> ImageChecksum? {
         let facts = call.body["validation_data"]
         guard let members = facts?.members, !members.isEmpty else { return nil }
-        let value = facts?["os_hash_value"]?.string?.lowercased() ?? ""
-        guard facts?["os_hash_algo"] == "sha512", value.utf8.count == 128, value.allSatisfy(\.isHexDigit) else {
+        let value = facts?["os_hash_value"]?.string.flatMap { ImageChecksum(hex: $0) }
+        guard facts?["os_hash_algo"] == "sha512", value?.algorithm == .sha512 else {
             throw .invalid("validation_data has os_hash_algo, which is sha512, and os_hash_value, of 128 digits.")
         }
         return value

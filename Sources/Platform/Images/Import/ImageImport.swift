@@ -1,3 +1,4 @@
+import DiskImages
 import JSON
 import PlatformKit
 import SQL
@@ -6,7 +7,7 @@ import SQL
 struct ImageImport: Sendable {
     let data: ImageData
     let tasks: ImageTasks
-    let pages: any WebPages
+    let downloads: any ImageDownloads
     let workflows: Workflows
     /// Where the image service of a region is; `nil`: there is none.
     let services: @Sendable (_ region: String, _ interface: String) throws -> String?
@@ -34,7 +35,7 @@ struct ImageImport: Sendable {
         case "web-download":
             let address = try address(method?["uri"]?.string)
             _ = try fetch(
-                .web(address: address, sha512: nil), to: targets,
+                .web(address: address, checksum: try Self.checksum(method?[nonEmpty: "checksum"])), to: targets,
                 Self.input("web-download", ["uri": .string(address)]), as: "api_image_import"
             ) { _ in call }
             return Reply(202)
@@ -165,6 +166,7 @@ struct ImageImport: Sendable {
         let size = image.row.integer("size") ?? 0
         try data.limits.expectRoom(for: size * Int64(copies), .size, of: image.row.text("owner"), rows)
         try ImageLocation.forgetFailures(image.id, rows)
+        try ImportReport.clear(of: image.id, rows)
         for store in others { try ImageLocation.expect(store, of: image.id, rows) }
         return ImportPlan(
             task: try tasks.begin("api_image_import", image.id, Self.input(method), call, rows),
@@ -186,12 +188,20 @@ struct ImageImport: Sendable {
 
     /// What was given as an address, if it is one.
     func address(_ text: String?) throws(Fault) -> String {
-        guard let text, text.utf8.count <= Self.longestAddress, pages.isAddress(text) else {
+        guard let text, text.utf8.count <= Self.longestAddress, downloads.isAddress(text) else {
             throw .invalid(
                 "The bytes come from an address such as https://host/disk.qcow2, of \(Self.longestAddress) bytes at most."
             )
         }
         return text
+    }
+
+    private static func checksum(_ value: JSONValue?) throws(Fault) -> ImageChecksum? {
+        guard let value else { return nil }
+        guard let checksum = value.string.flatMap({ ImageChecksum($0) }) else {
+            throw .invalid("The checksum must be \(ImageChecksum.syntax).")
+        }
+        return checksum
     }
 
     /// Has the bytes of an image fetched; the answer does not wait for them.
@@ -219,8 +229,8 @@ struct ImageImport: Sendable {
             return ImportWorkflow(imports: self, plan: plan, call: call).workflow
         } recorded: {
             announce(Self.beginning, task: task)
-            // Tasks of the older kind make their image themselves.
-            announce(type == "import" ? ["image.create", "image.prepare"] : ["image.prepare"], image)
+            // These tasks create their image themselves.
+            announce(["import", "catalog_pull"].contains(type) ? ["image.create", "image.prepare"] : ["image.prepare"], image)
         }
         return task
     }

@@ -1,3 +1,4 @@
+import DiskImages
 import JSON
 import PlatformKit
 
@@ -8,7 +9,9 @@ struct ImportPlan: Equatable, Sendable {
         /// In the store that is the source.
         case store
         /// With the hash that they have to have, if that is known.
-        case web(address: String, sha512: String?)
+        case web(address: String, checksum: ImageChecksum?)
+        /// At a distribution or its mirror. If the import fails, its image is deleted.
+        case catalog(address: String, checksum: ImageChecksum)
         /// In the image service of another region.
         case region(String, interface: String, image: String)
     }
@@ -33,7 +36,10 @@ extension ImportPlan {
         let origin: JSONValue =
             switch self.origin {
             case .store: [:]
-            case .web(let address, let sha512): ["address": .string(address), "sha512": JSONValue(sha512)]
+            case .web(let address, let checksum):
+                ["address": .string(address), checksum?.algorithm.rawValue ?? "sha512": JSONValue(checksum?.hex)]
+            case .catalog(let address, let checksum):
+                ["address": .string(address), checksum.algorithm.rawValue: .string(checksum.hex), "catalog": true]
             case .region(let region, let interface, let image):
                 ["region": .string(region), "interface": .string(interface), "image": .string(image)]
             }
@@ -52,7 +58,12 @@ extension ImportPlan {
         else { throw Fault(500, "An import was begun by another version of Ringfort.") }
         var origin = Origin.store
         if let address = from["address"]?.string {
-            origin = .web(address: address, sha512: from["sha512"]?.string)
+            let checksum = (from["sha512"]?.string ?? from["sha256"]?.string).flatMap { ImageChecksum(hex: $0) }
+            if let checksum, from["catalog"] == true {
+                origin = .catalog(address: address, checksum: checksum)
+            } else {
+                origin = .web(address: address, checksum: checksum)
+            }
         } else if let region = from["region"]?.string, let interface = from["interface"]?.string,
             let image = from["image"]?.string
         {

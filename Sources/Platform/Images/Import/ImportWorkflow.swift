@@ -1,3 +1,4 @@
+import DiskImages
 import JSON
 import NIOCore
 import PlatformKit
@@ -37,12 +38,7 @@ struct ImportWorkflow: Sendable {
         let way = ImageData.Way.fetching(copies: plan.targets.count + 1, mustAllSucceed: plan.mustAllSucceed)
         let format = origin.format(instead: try database.read { try data.format(of: image($0), way, $0) })
         try withUpload(in: plan.source) { upload in
-            let found = try imports.pages.read(origin.address, token: origin.token) { next in
-                try data.take(whileWanted(next, attempt), as: upload, format, expected: nil)
-            }
-            guard origin.sha512 == nil || origin.sha512 == found.sha512 else {
-                throw Fault(400, "The bytes at the address have the SHA-512 \(found.sha512), and not that one.")
-            }
+            let found = try download(origin, as: upload, format, attempt)
             try attempt.complete { rows in
                 try data.finish(plan.image, upload, way, found, rows)
                 if let call, !origin.properties.isEmpty {
@@ -53,10 +49,39 @@ struct ImportWorkflow: Sendable {
         imports.announce(way.after == "active" ? ["image.upload", "image.activate"] : ["image.upload"], plan.image)
     }
 
+    /// Stores the data, and throws unless it matches its checksum.
+    private func download(
+        _ origin: ImageOrigin, as upload: ImageData.Upload, _ format: ImageData.Format, _ attempt: Workflow.Attempt
+    ) throws -> ImageData.Found {
+        // Every image gets a SHA-512 anyway.
+        let sha256 = origin.checksum?.algorithm == .sha256 ? ImageHasher(.sha256) : nil
+        let found = try imports.downloads.download(origin.download) { length, next in
+            let progress = ImportProgress(of: plan.image, total: length, in: database)
+            func counted() throws -> ByteBuffer? {
+                guard let chunk = try next() else { return nil }
+                chunk.withUnsafeReadableBytes { sha256?.update($0) }
+                progress.add(chunk.readableBytes)
+                return chunk
+            }
+            return try data.take(whileWanted(counted, attempt), as: upload, format, expected: nil)
+        }
+        let actual = sha256?.finish() ?? found.sha512
+        if let expected = origin.checksum, expected.hex != actual {
+            throw Fault(
+                400,
+                "The import has failed: the checksum does not match. The download has the "
+                    + "\(expected.algorithm.title) \(actual), and \(expected.hex) was expected.")
+        }
+        return found
+    }
+
     private func origin() throws -> ImageOrigin {
         switch plan.origin {
         case .store: throw Fault(500, "There is nothing to fetch.")
-        case .web(let address, let sha512): return ImageOrigin(address: address, sha512: sha512)
+        case .web(let address, let checksum):
+            return ImageOrigin(download: ImageDownload(address: address), checksum: checksum)
+        case .catalog(let address, let checksum):
+            return ImageOrigin(download: ImageDownload(address: address, isFromCatalog: true), checksum: checksum)
         case .region(let region, let interface, let image):
             guard let call else {
                 throw Fault(
@@ -99,6 +124,9 @@ struct ImportWorkflow: Sendable {
                 try ImageLocation.set(.there, source, of: image.id, rows)
             }
             try data.activate(image.id, rows)
+            if case .catalog = plan.origin {
+                try ImageCatalog.hideEarlierBuilds(of: image, now: data.images.now(), rows)
+            }
             event = "image.activate"
         }
         imports.announce([event], plan.image)
@@ -117,11 +145,19 @@ struct ImportWorkflow: Sendable {
     }
 
     private func fail(_ problem: String, _ attempt: Workflow.Attempt) throws {
+        var deletion: Event?
         try attempt.complete { rows in
             try ImageLocation.failAwaited(plan.image, rows)
-            if let image = try find(rows), image.status == "importing" { try data.takeBack(image, rows) }
             try imports.tasks.end(plan.task, problem, rows)
+            guard let image = try find(rows), image.status == "importing" else { return }
+            try ImportReport.setError(problem, of: image.id, rows)
+            if case .catalog = plan.origin {
+                deletion = try data.delete(image, rows)
+            } else {
+                try data.takeBack(image, rows)
+            }
         }
+        if let deletion { imports.tell(deletion) }
         imports.announce(["image.update"], plan.image)
         imports.announce(["task.failure"], task: plan.task)
     }

@@ -1,5 +1,6 @@
 package import AMQP
 package import Access
+import HTTPClient
 
 /// What operators have set, as requests need it. Event loops have none while everything is as by default.
 ///
@@ -36,6 +37,8 @@ package final class ProxySettings: Sendable {
     package let imageNetworks: [AddressRange]
     /// Images that a node keeps in front of the store; 0: none.
     package let imageCacheBytes: Int64
+    /// The URL of the image catalog's mirror; `nil`: the distributions' own servers.
+    package let imageCatalog: String?
     /// The elements of `/crossdomain.xml`.
     private let crossDomain: String
     /// `nil` when no container can be synced.
@@ -82,6 +85,12 @@ package final class ProxySettings: Sendable {
         cloudBrokerQueues = queueType
         imageNetworks = try values.networks(.imageNetworks)
         imageCacheBytes = Int64(try values.number(.imageCache, in: 0...1_000_000) * Double(1 << 30))
+        let mirror = values.text(.imageCatalog)
+        // The value is not repeated, because it may have a password in it.
+        guard mirror.isEmpty || HTTPURL(mirror) != nil && !mirror.contains("?") && !mirror.contains("#") else {
+            throw SettingError("images.catalog takes \(Setting.Form.url.rawValue)")
+        }
+        imageCatalog = mirror.isEmpty ? nil : mirror
         sync = try SyncSettings(values)
         notifications = try NotificationTargets(values)
     }

@@ -54,7 +54,7 @@ extension Setting {
             return nil
         case .realms, .targets: return problem(withEntries: value)
         case .flag, .rate, .sizedRates, .domains, .address, .characters, .gibibytes, .pattern, .prefix, .addresses,
-            .cluster, .broker, .queueType:
+            .cluster, .broker, .queueType, .url:
             return nil
         }
     }

@@ -32,6 +32,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case syncHosts = "sync.hosts"
     case imageNetworks = "images.networks"
     case imageCache = "images.cache"
+    case imageCatalog = "images.catalog"
     case cloudBroker = "cloud.broker"
     case cloudBrokerQueues = "cloud.broker-queues"
 
@@ -57,6 +58,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case cluster = "REALM/CLUSTER"
         case hosts = "names or addresses, separated by commas"
         case broker = "amqp://USER:PASSWORD@HOST/ or amqps://..."
+        case url = "an http or https URL without credentials or a query"
         case queueType = "transient, durable or quorum"
         case targets =
             "NAME=https://HOST/PATH token=TOKEN or NAME=amqp://USER:PASSWORD@HOST/ exchange=NAME key=KEY, several separated by semicolons"
@@ -127,6 +129,8 @@ package enum Setting: String, CaseIterable, Sendable {
             (.queueType, "transient", "The type of new queues at cloud.broker. Durable where transient is refused.")
         case .imageNetworks:
             (.addresses, "", "Non-public addresses that images can also be imported from.")
+        case .imageCatalog:
+            (.url, "", "A mirror of the image catalog, with a folder for each distribution's host.")
         case .imageCache:
             (.gibibytes, "0", "Images that are read often are kept on the disk of the node with the image service.")
         }

@@ -1,0 +1,153 @@
+import HTTPClient
+import JSON
+import PlatformKit
+
+/// Calls a cloud's public APIs with a project's token. Blocks.
+package final class CloudSession {
+    /// By their types in the service catalog.
+    enum Service: String {
+        case image, network, compute, database
+    }
+
+    /// A response that is no success.
+    struct Refusal: Error, CustomStringConvertible {
+        let status: Int
+        /// The networking service's name for the error.
+        let type: String?
+        let description: String
+    }
+
+    private struct Token {
+        let text: String
+        let project: String
+        let catalog: [JSONValue]
+    }
+
+    private let credentials: CloudCredentials
+    private let client: HTTPClient
+    private var token: Token
+
+    private static let computeVersion = "compute 2.79"
+    /// Longer than the image service takes to read a publisher's index and checksums.
+    private static let idleTimeout = Duration.seconds(120)
+
+    /// Signs in.
+    package init(_ credentials: CloudCredentials) throws {
+        let client = HTTPClient(HTTPClientConfiguration(caFile: credentials.caFile))
+        self.credentials = credentials
+        self.client = client
+        token = try Self.signIn(credentials, client)
+    }
+
+    /// The id of the token's project.
+    var project: String { token.project }
+
+    /// Returns the body of the response, or null if it has none.
+    @discardableResult
+    func send(
+        _ service: Service, _ method: String, _ path: String, _ body: JSONValue? = nil, headers: [HTTPField] = []
+    ) throws -> JSONValue {
+        func attempt() throws -> JSONValue {
+            var request = try self.request(service, method, path)
+            request.headers += headers + (body == nil ? [] : [HTTPField("Content-Type", "application/json")])
+            let bytes: HTTPClientBody = body.map { .bytes($0.encoded) } ?? .none
+            return try Self.document(Self.exchange(request, bytes, client))
+        }
+        do { return try attempt() } catch let refusal as Refusal where refusal.status == 401 {
+            // A long download can outlast a token.
+            token = try Self.signIn(credentials, client)
+            return try attempt()
+        }
+    }
+
+    /// Sends `length` bytes, which `next` returns piece by piece.
+    func upload(_ service: Service, _ path: String, length: Int64, next: @escaping () throws -> [UInt8]?) throws {
+        var request = try request(service, "PUT", path)
+        request.headers.append(HTTPField("Content-Type", "application/octet-stream"))
+        _ = try Self.exchange(request, .stream(length: length, next: next), client)
+    }
+
+    /// The resources that a response lists under `key`.
+    func list<Resource: Decodable>(
+        _ service: Service, _ path: String, _ key: String, where query: KeyValuePairs<String, String> = [:]
+    ) throws -> [Resource] {
+        let fields = query.map { "\($0.key)=\(RequestTarget.encoded($0.value))" }.joined(separator: "&")
+        guard let elements = try send(service, "GET", fields.isEmpty ? path : "\(path)?\(fields)")[key]?.array else {
+            throw LaunchError("the \(service.rawValue) service sent no list of \(key)")
+        }
+        return try elements.map { try $0.decoded() }
+    }
+
+    private func request(_ service: Service, _ method: String, _ path: String) throws -> HTTPClientRequest {
+        let endpoints = token.catalog.filter { $0["type"]?.string == service.rawValue }
+            .flatMap { $0["endpoints"]?.array ?? [] }
+        let endpoint = endpoints.first { endpoint in
+            endpoint["interface"]?.string == credentials.interface
+                && (credentials.region == nil || endpoint["region_id"]?.string == credentials.region)
+        }
+        guard let base = endpoint?["url"]?.string else {
+            throw LaunchError("the cloud's catalog has no \(credentials.interface) \(service.rawValue) endpoint")
+        }
+        var headers = [(name: "X-Auth-Token", value: token.text), (name: "Accept", value: "application/json")]
+        if service == .compute { headers.append(("OpenStack-API-Version", Self.computeVersion)) }
+        var request = try HTTPClientRequest(method, url: base.withoutFinalSlash + path, headers: headers)
+        request.idleTimeout = Self.idleTimeout
+        return request
+    }
+
+    private static func signIn(_ credentials: CloudCredentials, _ client: HTTPClient) throws -> Token {
+        guard let url = HTTPURL(credentials.tokenURL) else { throw LaunchError("OS_AUTH_URL is not a valid URL") }
+        let request = HTTPClientRequest("POST", url, headers: [HTTPField("Content-Type", "application/json")])
+        let response: HTTPClientResponse
+        do { response = try exchange(request, .bytes(credentials.request.encoded), client) } catch let error as Refusal
+        {
+            throw LaunchError("cannot sign in at \(url.authority): \(error)")
+        }
+        let token = try document(response)["token"]
+        guard let text = response.header("X-Subject-Token"), let project = token?["project"]?["id"]?.string,
+            let catalog = token?["catalog"]?.array
+        else { throw LaunchError("\(url.authority) sent no token for a project") }
+        return Token(text: text, project: project, catalog: catalog)
+    }
+
+    private static func exchange(_ request: HTTPClientRequest, _ body: HTTPClientBody, _ client: HTTPClient) throws
+        -> HTTPClientResponse
+    {
+        let response: HTTPClientResponse
+        do { response = try client.send(request, body: body) } catch let error as HTTPClientError {
+            let hint = error.kind == .unreachable ? ". Is the node running?" : ""
+            throw LaunchError("\(request.method) \(request.url) has failed: \(error)\(hint)")
+        }
+        guard !response.isSuccess else { return response }
+        // Each service wraps its message in a member of another name.
+        let fault = try? document(response)
+        let message = fault?["message"]?.string ?? fault?.members?.compactMap { $0.value["message"]?.string }.first
+        let fallback = "\(request.method) \(request.url) has failed with status \(response.status)"
+        let type = fault?["NeutronError"]?["type"]?.string
+        throw Refusal(status: response.status, type: type, description: (message ?? fallback).printable)
+    }
+
+    private static func document(_ response: HTTPClientResponse) throws -> JSONValue {
+        guard !response.body.isEmpty else { return .null }
+        do { return try JSONValue(parsing: response.body) } catch {
+            throw LaunchError("the cloud sent a response that is not JSON")
+        }
+    }
+}
+
+extension JSONValue {
+    /// This resource, or the one under `key`, as a typed value.
+    func decoded<Resource: Decodable>(_ key: String? = nil) throws -> Resource {
+        let value = key.map { self[$0] ?? JSONValue.null } ?? self
+        do {
+            return try ValueDecoder.decode(Resource.self, from: value, named: key ?? "body", source: .lenientRequest)
+        } catch let fault as Fault {
+            throw LaunchError("the cloud sent an unexpected response: \(fault.message)")
+        }
+    }
+}
+
+/// A resource of which only the id matters.
+struct Identified: Decodable {
+    let id: String
+}

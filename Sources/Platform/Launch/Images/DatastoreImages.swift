@@ -1,0 +1,94 @@
+import Daemon
+import Encoding
+import Glibc
+import JSON
+import PlatformKit
+
+/// A directory of database images, as their build writes it: `ENGINE.qcow2`, and its declaration in `ENGINE.json`.
+package struct DatastoreImages {
+    /// A datastore version that uses one of the images.
+    package struct Registered {
+        package let name: String
+        package let version: String
+        package let image: String
+    }
+
+    private struct Declaration: Decodable {
+        let name: String
+        let version: String
+        let minRam: Int
+    }
+
+    private struct Version: Decodable {
+        let id: String
+        let name: String
+        let datastoreName: String
+    }
+
+    private let directory: String
+    private let engines: [(name: String, declaration: Declaration, json: JSONValue)]
+
+    private static let maxDeclarationBytes = 64 << 10
+    private static let versions = "/mgmt/datastore-versions"
+
+    /// - Parameter engines: none means all that the directory has.
+    package init(directory: String, engines: [String]) throws {
+        let names = engines.isEmpty ? try Self.engines(in: directory) : engines
+        guard !names.isEmpty else { throw LaunchError("\(directory) has no database images") }
+        self.directory = directory
+        self.engines = try names.map { name in
+            let path = "\(directory)/\(name).json"
+            guard let bytes = try AtomicFile.read(path, limit: Self.maxDeclarationBytes),
+                access("\(directory)/\(name).qcow2", F_OK) == 0
+            else { throw LaunchError("\(directory) does not have both \(name).qcow2 and \(name).json") }
+            guard let json = try? JSONValue(parsing: SavedText.utf8(bytes)),
+                let declaration: Declaration = try? json.decoded()
+            else { throw LaunchError("\(path) is not the declaration of a database engine") }
+            return (name, declaration, json)
+        }
+    }
+
+    /// Uploads each image unless the project has it, and makes it the default version of its datastore. A version
+    /// that exists gets the new image, which its instances use from their next rebuild.
+    package func register(_ session: CloudSession, log: ProgressLog) throws -> [Registered] {
+        let known: [Version] = try session.list(.database, Self.versions, "versions")
+        return try engines.map { engine in
+            let declaration = engine.declaration
+            let file = try ImageFile("\(directory)/\(engine.name).qcow2", log: log)
+            let properties = [
+                JSONMember("disk_format", "qcow2"), JSONMember("container_format", "bare"),
+                JSONMember("min_ram", .integer(declaration.minRam)), JSONMember("hw_guest_channel", "true"),
+                JSONMember("ringfort_datastore", .string(engine.json.text)),
+            ]
+            let image = try ImageImporter(
+                session: session, log: log, name: "database-\(declaration.name)-\(declaration.version)",
+                source: ImageChoice.digest(of: file.sha512 + engine.json.text), properties: properties
+            ).upload(file)
+            let fields: JSONValue = ["image": .string(image.id), "active": true, "default": true]
+            if let same = known.first(where: { $0.datastoreName == declaration.name && $0.name == declaration.version })
+            {
+                try session.send(.database, "PATCH", "\(Self.versions)/\(same.id)", fields)
+            } else {
+                let names = [
+                    JSONMember("name", .string(declaration.version)),
+                    JSONMember("datastore_name", .string(declaration.name)),
+                    JSONMember("datastore_manager", .string(declaration.name)),
+                ]
+                try session.send(.database, "POST", Self.versions, ["version": fields.with(names)])
+            }
+            return Registered(name: declaration.name, version: declaration.version, image: image.id)
+        }
+    }
+
+    private static func engines(in directory: String) throws -> [String] {
+        guard let stream = opendir(directory) else { throw FileError(operation: "open", path: directory, code: errno) }
+        defer { closedir(stream) }
+        var names: [String] = []
+        while let entry = readdir(stream) {
+            let start = UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
+            let name = String(cString: start.assumingMemoryBound(to: CChar.self))
+            if name.hasSuffix(".qcow2") { names.append(String(name.dropLast(".qcow2".count))) }
+        }
+        return names.sorted()
+    }
+}

@@ -1,0 +1,13 @@
+/// Why a command cannot go on, for the user.
+package struct LaunchError: Error, CustomStringConvertible {
+    package let description: String
+
+    init(_ description: String) { self.description = description.printable }
+}
+
+extension String {
+    /// Without the control characters that text from a server could use to take over a terminal.
+    package var printable: String {
+        String(String.UnicodeScalarView(unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }))
+    }
+}

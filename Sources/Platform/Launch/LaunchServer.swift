@@ -1,0 +1,175 @@
+import JSON
+import PlatformKit
+
+/// What `ringfort launch` was asked for. What is `nil` gets a default.
+package struct LaunchRequest {
+    /// A catalog name, an image's name or id, a file or a URL.
+    package let image: String
+    package var name: String?
+    package var flavor: String?
+    /// The path of a public key.
+    package var key: String?
+    package var user: String?
+    package var network: String?
+    /// Of a file or a URL.
+    package var checksum: String?
+    package var format: String?
+    /// How long to wait for the server and its SSH. Getting the image does not count.
+    package let timeout: Duration
+
+    package init(image: String, timeout: Duration) {
+        self.image = image
+        self.timeout = timeout
+    }
+}
+
+/// A server whose SSH port answers.
+package struct LaunchedServer {
+    package let id: String
+    package let name: String
+    package let address: String
+    package let user: String
+    package let identityFile: String?
+
+    /// The words of the command that logs in. The host key is remembered under the server's id, because a later server
+    /// may get the same address.
+    package var sshCommand: [String] {
+        let identity = identityFile.map { ["-i", $0] } ?? []
+        let options = ["-o", "StrictHostKeyChecking=accept-new", "-o", "HostKeyAlias=\(id)"]
+        return ["ssh"] + identity + options + ["\(user)@\(address)"]
+    }
+}
+
+/// Takes an image to a server that the user can log in to, through the public APIs.
+///
+/// Every step looks for its resource before it creates one, so an interrupted run can be repeated. All input is checked
+/// before the first change.
+package struct LaunchServer {
+    private let request: LaunchRequest
+    private let session: CloudSession
+    private let log: ProgressLog
+    private var compute: LaunchCompute { LaunchCompute(session: session, log: log) }
+    private var networking: LaunchNetwork { LaunchNetwork(session: session, log: log) }
+
+    /// The server's metadata, by which a later run recognizes it.
+    private static let imageKey = "ringfort_launch"
+    private static let userKey = "ringfort_login"
+    private static let maxNameLength = 255
+    private static let statusInterval = Duration.seconds(5)
+
+    package init(_ request: LaunchRequest, _ session: CloudSession, log: ProgressLog) {
+        self.request = request
+        self.session = session
+        self.log = log
+    }
+
+    package func run() throws -> LaunchedServer {
+        if let user = request.user { try Self.check(user: user) }
+        let ownKey = try request.key.map { try SSHKey.read($0) } ?? SSHKey.find(for: InvokingUser())
+        let flavor = try request.flavor.map { try compute.flavor(named: $0) }
+        let choice = try ImageChoice(request, session, log: log)
+        let name = request.name ?? choice.name
+        guard (1...Self.maxNameLength).contains(name.unicodeScalars.count), name.first != " ", name.last != " ",
+            name == name.printable
+        else {
+            throw LaunchError(
+                "--name takes 1 to \(Self.maxNameLength) printable characters, without spaces at its ends")
+        }
+        let (server, key): (LaunchCompute.Server, SSHKey)
+        if let earlier = try earlierServer(named: name) {
+            server = earlier
+            key = try resume(earlier, choice, flavor, ownKey)
+        } else {
+            (server, key) = try create(name, choice, flavor, ownKey)
+        }
+        let user = request.user ?? server.metadata[Self.userKey] ?? "root"
+        try Self.check(user: user)
+        let deadline = ContinuousClock.now + request.timeout
+        try compute.activate(server.id, deadline: deadline)
+        let address = try networking.address(of: server.id)
+        try waitForSSH(of: server, at: address, deadline: deadline)
+        return LaunchedServer(id: server.id, name: name, address: address, user: user, identityFile: key.identityFile)
+    }
+
+    private func earlierServer(named name: String) throws -> LaunchCompute.Server? {
+        guard let server = try compute.server(named: name) else { return nil }
+        guard server.taskState == "deleting" else { return server }
+        try compute.waitUntilDeleted(server.id, deadline: .now + request.timeout)
+        return nil
+    }
+
+    /// Returns the server's key. Throws unless an earlier run has created the server for the same request.
+    private func resume(
+        _ server: LaunchCompute.Server, _ choice: ImageChoice, _ flavor: LaunchCompute.Flavor?, _ key: SSHKey?
+    ) throws -> SSHKey {
+        func conflict(_ difference: String) -> LaunchError {
+            LaunchError("a server named \(server.name) exists, \(difference); choose another --name")
+        }
+        guard server.metadata[Self.imageKey] == choice.identity else {
+            throw conflict("but was not launched from \(choice.name) by this command")
+        }
+        if let flavor, server.flavor["original_name"]?.string != flavor.name { throw conflict("with another flavor") }
+        guard let key, let pair = server.keyName, try compute.keyPairs(with: key).contains(pair) else {
+            throw conflict("with another SSH key")
+        }
+        log.step("The server \(server.name) exists; pass --name to launch another")
+        return key
+    }
+
+    private func create(_ name: String, _ choice: ImageChoice, _ flavor: LaunchCompute.Flavor?, _ key: SSHKey?) throws
+        -> (LaunchCompute.Server, SSHKey)
+    {
+        let knownNetwork = try networking.find(request.network)
+        let image = try choice.image(session, log: log)
+        let flavor = try flavor ?? compute.flavor(for: image)
+        let user = request.user ?? image.loginUser
+        if user == nil { log.step("The image names no login user; pass --user if it is not root") }
+        try Self.check(user: user ?? "root")
+        let key = try key ?? SSHKey.generate(for: InvokingUser(), log: log)
+        let pair = try compute.keyPair(for: key)
+        let network = try knownNetwork ?? networking.create()
+        var fields: JSONValue = [
+            "name": .string(name), "imageRef": .string(image.id), "flavorRef": .string(flavor.id),
+            "key_name": .string(pair), "networks": [["uuid": .string(network.id)]],
+            "metadata": [Self.imageKey: .string(choice.identity), Self.userKey: .string(user ?? "root")],
+        ]
+        if network.portSecurityEnabled != false {
+            let groups: JSONValue = [["name": "default"], ["name": .string(try networking.securityGroup())]]
+            fields = fields.with([JSONMember("security_groups", groups)])
+        }
+        log.step("Creating the server \(name) with the flavor \(flavor.name)")
+        let created: Identified = try session.send(.compute, "POST", "/servers", ["server": fields]).decoded("server")
+        return (try compute.server(created.id), key)
+    }
+
+    private func waitForSSH(of server: LaunchCompute.Server, at address: String, deadline: ContinuousClock.Instant)
+        throws
+    {
+        log.step("Waiting for SSH at \(address)")
+        let hint = "See its console log in the dashboard, or with: openstack console log show \(server.id)"
+        var nextStatus = ContinuousClock.now + Self.statusInterval
+        let isUp = try waitFor(until: deadline) { () -> Bool? in
+            if SSHProbe.isGreeted(by: address) { return true }
+            guard ContinuousClock.now >= nextStatus else { return nil }
+            nextStatus = .now + Self.statusInterval
+            let status = try compute.server(server.id).status
+            guard status != "SHUTOFF", status != "ERROR" else {
+                throw LaunchError("the server \(server.name) has become \(status) before its SSH answered. \(hint)")
+            }
+            return nil
+        }
+        guard isUp != nil else {
+            throw LaunchError(
+                "the server \(server.name) is running, but SSH at \(address) does not answer. Repeat the command to "
+                    + "wait longer. \(hint)")
+        }
+    }
+
+    /// The name may come from another project's image, and must not become an option of `ssh`.
+    private static func check(user: String) throws {
+        let isPlain = user.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+        guard isPlain, (1...64).contains(user.count), user.first != "-" else {
+            throw LaunchError("\"\(user.prefix(100))\" is no valid login name; pass one with --user")
+        }
+    }
+}
