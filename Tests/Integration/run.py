@@ -35,7 +35,10 @@ LONG = (
 # The parts of `make test-all`. A file belongs to the first one with a name that its own begins with.
 PARTS = {
     "torture": ("test_torture",),
-    "guests": ("test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets"),
+    "guests": (
+        "test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets",
+        "test_network_machine",
+    ),
     "cloud": (
         "test_alarms", "test_cloud", "test_compute", "test_dashboard", "test_database", "test_federation",
         "test_identity", "test_image", "test_launch", "test_load_balancer", "test_messaging", "test_metering", "test_network",

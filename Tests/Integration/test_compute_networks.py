@@ -46,14 +46,32 @@ class NetworkTests(ComputeTestCase):
         server = self.user.boot(self.image, networks=networks, config_drive=True)
         self.assertEqual(self.addresses(server), {"first": ["10.1.0.9"], "second": ["10.2.0.7"]})
         self.assertEqual([port["binding:host_id"] for port in self.admin.ports(f"device_id={server}")], ["one"] * 2)
+        self.assertEqual([port["dns_name"] for port in self.user.ports(f"device_id={server}")], ["server"] * 2)
         self.assertEqual([one["id"] for one in self.user("GET", "servers?ip=10.2.0")["servers"]], [server])
         self.refused(409, "POST", "servers", self.user.request(self.image, networks=[{"port": own}]))
         stranger = self.admin.new_user()
         for networks in ([{"uuid": first}], [{"port": own}]):
             self.refused(400, "POST", "servers", stranger.request(self.image, networks=networks), user=stranger)
         self.user.remove(server)
-        self.assertEqual([(port["id"], port["device_id"]) for port in self.user.ports(f"id={own}")], [(own, "")])
+        self.assertEqual([(port["device_id"], port["dns_name"]) for port in self.user.ports(f"id={own}")], [("", "")])
         self.assertEqual(self.admin.ports(f"device_id={server}"), [])
+
+    def test_a_first_server_gets_a_network_although_its_project_owns_the_external_one(self):
+        owner = self.admin.new_user()
+        external = self.admin.neutron("network", project_id=owner.project, **{"router:external": True})["id"]
+        self.addCleanup(self.admin, "DELETE", f"/networking/v2.0/networks/{external}")
+        owner.neutron("subnet", network_id=external, cidr="192.0.2.0/24", ip_version=4)
+        server = owner.boot(self.image, networks="auto")
+        self.assertEqual(list(owner.server(server)["addresses"]), ["auto_allocated_network"])
+
+    def test_projects_on_a_shared_network_can_have_servers_of_the_same_name(self):
+        first, second = self.admin.new_user(), self.admin.new_user()
+        network = first.network()
+        grant = {"object_type": "network", "object_id": network, "action": "access_as_shared"}
+        first("POST", "/networking/v2.0/rbac-policies", {"rbac_policy": {**grant, "target_tenant": second.project}})
+        for user, name in ((first, "server"), (second, "")):
+            server = user.boot(self.image, networks=[{"uuid": network}])
+            self.assertEqual([port["dns_name"] for port in user.ports(f"device_id={server}")], [name])
 
     def test_interfaces_come_and_go(self):
         network, server = self.user.network(), self.user.boot(self.image)

@@ -12,6 +12,7 @@ import unittest
 import urllib.parse
 
 import isolation
+import name_server
 import websocket
 from cloud_client import run_client
 from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell, boot_sector, kill_recorded
@@ -81,6 +82,10 @@ class ClientTests(unittest.TestCase):
         self.assertIn("datasource metadata-service", openstack("console", "log", "show", server))
         ssh = Shell(address, key)
         self.assertEqual(ssh("cat /greeting"), "from-user-data")
+        with name_server.host_resolver():
+            self.assertIn(name_server.ADDRESS, ssh(f"nslookup -type=a {name_server.NAME}"))
+            own_address = api.ports(f"device_id={server}")[0]["fixed_ips"][0]["ip_address"]
+            self.assertIn(f"Address: {own_address}", ssh("nslookup -type=a $(hostname)"))
 
         volume = api.new_volume()
         openstack("server", "add", "volume", server, volume)

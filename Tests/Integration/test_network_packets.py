@@ -10,6 +10,7 @@ import time
 import unittest
 
 import isolation
+import name_server
 from network_api import NetworkAPI, address_of, path_of
 from network_hosts import EXTERNAL_NETWORK, Guest, Hypervisor, Namespace, clean_host, run
 from ringfort import ringfort
@@ -47,6 +48,22 @@ class HostTestCase(CloudTestCase):
         self.guests.append(guest)
         self.addCleanup(guest.serve(80))
         return guest
+
+    def resolve(self, guest, name, kind=1):
+        """The response's code, and its last record."""
+        query = name_server.query(name, kind)
+
+        def ask():
+            with guest.socket("", udp=True) as client, contextlib.suppress(OSError):
+                client.settimeout(0.7)
+                client.connect(("169.254.169.254", 53))
+                client.send(b"\xff" * 20)
+                client.send(query)
+                return client.recv(512)
+            return None
+
+        response = eventually(ask, f"a response for {name}")
+        return response[3] & 15, response[12 + len(query) :]
 
 
 class SwitchingTests(HostTestCase):
@@ -128,24 +145,6 @@ class SwitchingTests(HostTestCase):
             sink.setsockopt(socket.IPPROTO_IP, socket.IP_RECVTOS, 1)
             source.sendto(b"?", (receiver.address, 9))
             self.assertEqual(sink.recvmsg(1, 100)[1][0][2][0] >> 2, 26)
-
-    def resolve(self, guest, name, kind=1):
-        """The response's code, and its last record."""
-        question = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + struct.pack(
-            "!x2H", kind, 1
-        )
-
-        def ask():
-            with guest.socket("", udp=True) as client, contextlib.suppress(OSError):
-                client.settimeout(0.7)
-                client.connect(("169.254.169.254", 53))
-                client.send(b"\xff" * 20)
-                client.send(struct.pack("!6H", 7, 0x100, 1, 0, 0, 0) + question)
-                return client.recv(512)
-            return None
-
-        response = eventually(ask, f"a response for {name}")
-        return response[3] & 15, response[24 + len(question) :]
 
     def test_ports_have_dns_names_on_their_own_network_only(self):
         subnet = self.api.subnet("10.2.0.0/24", self.api.create("network", dns_domain="example.test.")["id"])
@@ -361,6 +360,14 @@ class RoutingTests(HostTestCase):
         self.assertIsNone(self.host.ask(address, 80))
         self.openstack("security", "group", "rule", "create", "--protocol", "tcp", "--dst-port", "80", "web")
         self.assertEqual(self.host.reach(address, 80), (guest.name, "172.24.4.1"))
+
+        def ping(size):
+            done = run("ping", "-c1", "-W1", "-Mdo", f"-s{size - 28}", address, check=False)
+            return done.stdout + done.stderr
+
+        self.admin.allow(group, protocol="icmp")
+        eventually(lambda: " 1 received" in ping(1442), "a packet of the network's MTU passes")
+        eventually(lambda: "mtu=1442" in ping(1500).replace(" ", ""), "a larger one gets `fragmentation needed`")
         self.openstack("floating", "ip", "unset", "--port", address)
         self.host.lose(address, 80)
 
@@ -370,6 +377,36 @@ class RoutingTests(HostTestCase):
         )
         self.assertEqual(self.host.reach(address, 8000)[0], guest.name)
         self.assertIsNone(self.host.ask(address, 80))
+
+    def test_routed_guests_use_the_hosts_resolvers(self):
+        self.enterContext(name_server.host_resolver())
+        subnet = self.api.subnet("10.1.0.0/24")
+        guest = self.guest(subnet, dns_name="app")
+        found, no_such_name, refused = (0, socket.inet_aton(name_server.ADDRESS)), (3, b""), (5, b"")
+        self.assertEqual(self.resolve(guest, name_server.NAME), refused)
+        self.api.router(subnet, gateway=self.public)
+        with guest.socket("", udp=True) as waiting:
+            for _ in range(20):
+                waiting.sendto(name_server.query(name_server.SILENT_NAME), ("169.254.169.254", 53))
+            self.assertEqual(self.resolve(guest, name_server.NAME), found)
+        self.assertEqual(self.resolve(guest, "app.openstacklocal"), (0, socket.inet_aton(guest.address)))
+        for name in ("missing.example.test", f"{name_server.NAME}.openstacklocal"):
+            self.assertEqual(self.resolve(guest, name), no_such_name)
+        self.assertEqual(self.resolve(guest, "example.test", 252), refused)
+
+        with guest.socket("") as client, client.makefile("rb") as stream:
+            client.settimeout(60)
+            client.connect(("169.254.169.254", 53))
+            client.sendall(
+                b"".join(name_server.frame(name_server.query(name)) for name in (name_server.LARGE_NAME, "app"))
+            )
+            for address, count in ((name_server.ADDRESS, name_server.LARGE_COUNT), (guest.address, 1)):
+                self.assertEqual(name_server.read_message(stream).count(socket.inet_aton(address)), count)
+            client.sendall(b"\xff\xff")
+            self.assertEqual(stream.read(), b"")
+
+        self.api.change("subnet", subnet, dns_nameservers=["10.1.0.53"])
+        self.assertEqual(self.resolve(guest, name_server.NAME), refused)
 
     def test_a_router_reaches_a_gateway_outside_the_external_subnet(self):
         network = self.admin.create("network", router__external=True)["id"]

@@ -13,7 +13,8 @@
 #include <unistd.h>
 
 struct creation {
-    int space, listener, resolver, error;
+    int space, error;
+    struct namespace_sockets sockets;
 };
 
 static int bind_new(int *descriptor, int type, uint16_t port) {
@@ -26,14 +27,15 @@ static int bind_new(int *descriptor, int type, uint16_t port) {
 static void *create(void *argument) {
     struct creation *job = argument;
     if (unshare(CLONE_NEWNET) != 0 || (job->space = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)) < 0 ||
-        bind_new(&job->listener, SOCK_STREAM, 80) != 0 || listen(job->listener, 128) != 0 ||
-        bind_new(&job->resolver, SOCK_DGRAM, 53) != 0)
+        bind_new(&job->sockets.http, SOCK_STREAM, 80) != 0 || listen(job->sockets.http, 128) != 0 ||
+        bind_new(&job->sockets.dns_tcp, SOCK_STREAM, 53) != 0 || listen(job->sockets.dns_tcp, 128) != 0 ||
+        bind_new(&job->sockets.dns_udp, SOCK_DGRAM, 53) != 0)
         job->error = errno;
     return NULL;
 }
 
-int namespace_create(int *listener, int *resolver) {
-    struct creation job = {.space = -1, .listener = -1, .resolver = -1};
+int namespace_create(struct namespace_sockets *sockets) {
+    struct creation job = {.space = -1, .sockets = {-1, -1, -1}};
     pthread_t thread;
     int error = pthread_create(&thread, NULL, create, &job);
     if (error == 0) {
@@ -42,13 +44,13 @@ int namespace_create(int *listener, int *resolver) {
     }
     if (error != 0) {
         if (job.space >= 0) close(job.space);
-        if (job.listener >= 0) close(job.listener);
-        if (job.resolver >= 0) close(job.resolver);
+        if (job.sockets.http >= 0) close(job.sockets.http);
+        if (job.sockets.dns_tcp >= 0) close(job.sockets.dns_tcp);
+        if (job.sockets.dns_udp >= 0) close(job.sockets.dns_udp);
         errno = error;
         return -1;
     }
-    *listener = job.listener;
-    *resolver = job.resolver;
+    *sockets = job.sockets;
     return job.space;
 }
 

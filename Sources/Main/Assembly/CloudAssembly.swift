@@ -28,6 +28,8 @@ final class CloudAssembly: Sendable {
     private let movers: WorkerPool
     private let encryption: ClientEncryption
     private let host: String
+    /// Whether the node listens on every address and none was named as its own.
+    private let isOnEveryAddress: Bool
     private let frontend: FrontendSettings
     private let logger: Logger
     private let group: MultiThreadedEventLoopGroup
@@ -69,6 +71,7 @@ final class CloudAssembly: Sendable {
         self.group = group
         encryption = places.encryption
         host = places.host
+        isOnEveryAddress = places.listensEverywhere && places.advertise == nil
         frontend = places.frontend
         movers = WorkerPool(named: "mover", threads: Transfers.most)
         try movers.start()
@@ -225,13 +228,16 @@ final class CloudAssembly: Sendable {
     func open(for proxy: ProxyAssembly, directory: ClusterDirectory, password: [UInt8]) throws {
         let password = String(decoding: password, as: UTF8.self)
         let store = "\(frontend.publicURL ?? origin(of: proxy.listener))/v1/AUTH_%(project_id)s"
+        func place(_ type: String, _ name: String, _ path: String) -> IdentityService.Place {
+            .init(type: type, name: name, url: origin + path, isOnEveryAddress: isOnEveryAddress && frontend.cloudOrigin == nil)
+        }
         try identity.bootstrap(
             password: password, node: try MemberFile.openOrCreate(directory).node,
             places: [
-                .init(type: "identity", name: "keystone", url: "\(url)/v3"),
-                .init(type: "object-store", name: "swift", url: store),
-                .init(type: "image", name: "glance", url: "\(origin)/image"),
-            ] + assemblies.flatMap(\.catalog).map { .init(type: $0.type, name: $0.name, url: origin + $0.path) })
+                place("identity", "keystone", "/identity/v3"),
+                .init(type: "object-store", name: "swift", url: store, isOnEveryAddress: isOnEveryAddress && frontend.publicURL == nil),
+                place("image", "glance", "/image"),
+            ] + assemblies.flatMap(\.catalog).map { place($0.type, $0.name, $0.path) })
         proxy.users.trust(tokens)
         sweep(wasWell: true)
         let authority = encryption == .own ? ClientCertificates.authorityFile(directory) : nil

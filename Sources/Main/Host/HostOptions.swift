@@ -32,6 +32,16 @@ struct HostOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
+            "Put the external network `public` on this machine's LAN, such as 192.168.1.200-192.168.1.249.",
+            discussion: """
+                Other machines then reach floating IPs. The addresses must be free and outside the LAN's DHCP range; the \
+                machine takes the first. The interface defaults to the one whose subnet has them, and keeps its own \
+                address. Takes the place of --external-network.
+                """, valueName: "[interface:]first-last"))
+    var lan: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Connect a physical network, for flat and VLAN networks; repeat for several.",
             discussion:
                 "The interface is put on the bridge br-NAME and must have no address. ADDRESS goes on the bridge.",
@@ -42,6 +52,12 @@ struct HostOptions: ParsableArguments {
         help: ArgumentHelp(
             "The address of this host's Geneve and GRE tunnels (default: --advertise).", valueName: "address"))
     var tunnelAddress: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The MTU of the network between the hosts, from which new networks get theirs (default: the interface's).",
+            valueName: "bytes"))
+    var underlayMtu: String?
 
     @Option(
         help: ArgumentHelp(
@@ -77,17 +93,37 @@ struct HostOptions: ParsableArguments {
         try applyNetworks(to: &settings)
         guard hasCloud || !settings.isHypervisor else { throw CommandError("--hypervisor requires --cloud-port") }
         // Servers and ports refer to the host by name, so it stays when the machine is renamed.
-        if settings.isHypervisor { settings.hostName = settings.name }
+        if settings.isHypervisor {
+            settings.hostName = settings.name
+            try Self.checkPublicNetwork(&settings, after: before, in: directory)
+        }
         if settings != before { try settings.write(to: directory) }
+    }
+
+    /// Checks a new range before it is remembered. A known one is not checked again: a node must come back after a reboot,
+    /// whatever the LAN does meanwhile.
+    private static func checkPublicNetwork(
+        _ settings: inout HostSettings, after before: HostSettings, in directory: ClusterDirectory
+    ) throws {
+        let isKnown =
+            before.isHypervisor && before.publicNetwork != nil && settings.lan == before.lan
+            && (settings.lan != nil || settings.externalNetwork == before.externalNetwork)
+        guard !isKnown else { return }
+        if settings.lan != nil || settings.externalNetwork != nil { try NetworkAgent.checkRequirements() }
+        let network = try NetworkingAssembly.check(
+            lan: settings.lan, externalNetwork: settings.externalNetwork, host: settings.name, in: directory)
+        settings.lanNetwork = settings.lan == nil ? nil : network?.description
     }
 
     private static func given(_ value: String?) -> String? { value?.lowercased() == "none" ? nil : value }
 
     private func validateNetworks() throws {
-        if let text = Self.given(externalNetwork) {
-            guard let range = IPPrefix(text), range.version == 4, (8...29).contains(range.length) else {
-                throw ValidationError("--external-network is an IPv4 range from /8 to /29, such as 172.24.4.0/24")
-            }
+        do {
+            if let text = Self.given(externalNetwork) { _ = try PublicNetwork.parse(externalNetwork: text) }
+            if let text = Self.given(lan) { _ = try LANRange(text) }
+        } catch { throw ValidationError("\(error)") }
+        if let text = Self.given(underlayMtu), Int(text).map((1280...9216).contains) != true {
+            throw ValidationError("--underlay-mtu is a number from 1280 to 9216")
         }
         let networks = physicalNetwork.compactMap(Self.given).map { PhysicalNetwork($0) }
         guard Set(networks.compactMap { $0?.name }).count == networks.count else {
@@ -115,23 +151,31 @@ struct HostOptions: ParsableArguments {
 
     private func applyNetworks(to settings: inout HostSettings) throws {
         let options: [(String?, WritableKeyPath<HostSettings, String?>)] = [
-            (externalNetwork, \.externalNetwork), (tunnelAddress, \.tunnelAddress), (ovnNorthbound, \.ovnNorthbound),
+            (externalNetwork, \.externalNetwork), (lan, \.lan), (tunnelAddress, \.tunnelAddress),
+            (ovnNorthbound, \.ovnNorthbound),
             (ovnSouthbound, \.ovnSouthbound), (ovnCertificates, \.ovnCertificates),
             (physicalNetwork.isEmpty ? nil : physicalNetwork.joined(separator: ","), \.physicalNetworks),
         ]
         for (value, path) in options where value != nil { settings[keyPath: path] = Self.given(value) }
+        if underlayMtu != nil { settings.underlayMtu = Self.given(underlayMtu).flatMap { Int($0) } }
         guard
             settings.isHypervisor
-                || options.prefix(2).allSatisfy({ Self.given($0.0) == nil })
+                || options.prefix(3).allSatisfy({ Self.given($0.0) == nil })
                     && physicalNetwork.compactMap(Self.given).isEmpty
-        else { throw CommandError("--external-network, --physical-network and --tunnel-address require --hypervisor") }
+        else {
+            throw CommandError(
+                "--external-network, --lan, --physical-network and --tunnel-address require --hypervisor")
+        }
         guard (settings.ovnNorthbound == nil) == (settings.ovnSouthbound == nil) else {
             throw CommandError("give both --ovn-northbound and --ovn-southbound")
         }
         let names = (settings.physicalNetworks ?? "").split(separator: ",").map { PhysicalNetwork($0)?.name }
-        guard settings.externalNetwork == nil || !names.contains(HostPlan.externalPhysicalNetwork) else {
+        guard
+            settings.externalNetwork == nil && settings.lan == nil || !names.contains(HostPlan.externalPhysicalNetwork)
+        else {
             throw CommandError(
-                "--external-network uses the physical network \(HostPlan.externalPhysicalNetwork): choose another name")
+                "--external-network and --lan use the physical network \(HostPlan.externalPhysicalNetwork): choose another name"
+            )
         }
         guard [settings.ovnNorthbound, settings.ovnSouthbound].contains(where: { $0?.contains("ssl:") == true }) else {
             return

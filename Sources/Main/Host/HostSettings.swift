@@ -1,6 +1,7 @@
 import Daemon
 import HostNetwork
 import JSON
+import NetworkAgent
 import PlatformKit
 
 /// How a node takes part in networking and compute: `DIR/host.json`.
@@ -12,6 +13,12 @@ struct HostSettings: StoredValue, Equatable {
     var hostName: String?
     /// The address range of the network `public`, which this machine routes.
     var externalNetwork: String?
+    /// The value of `--lan`, which takes the place of `externalNetwork`.
+    var lan: String?
+    /// The `PublicNetwork` that `lan` was found to mean, so that a start does not depend on the LAN being up.
+    var lanNetwork: String?
+    /// The MTU of the network that carries the tunnels; `nil`: that of its interface.
+    var underlayMtu: Int?
     var ovnNorthbound: String?
     var ovnSouthbound: String?
     var ovnCertificates: String?
@@ -24,6 +31,12 @@ struct HostSettings: StoredValue, Equatable {
 
     /// The name of this host in the compute and networking APIs.
     var name: String { hostName ?? MemberOptions.machineName }
+
+    /// The network `public`, if this host routes it.
+    var publicNetwork: PublicNetwork? {
+        guard lan == nil else { return lanNetwork.flatMap { PublicNetwork($0) } }
+        return externalNetwork.flatMap { try? PublicNetwork.parse(externalNetwork: $0) }
+    }
 
     /// The site's own OVN, if it has one.
     var siteDatabases: OVNDatabases? {

@@ -30,7 +30,8 @@ extension NetworkingAssembly {
             let task = try agent.startTask(logger: context.logger)
             cleanups.append(task.stop)
             context.health.watch([task])
-            try context.watch(HostCommand.hostSwitch(of: context.directory).healthChecks, until: &cleanups)
+            let checks = try HostCommand.hostSwitch(of: context.directory).healthChecks + [agent.healthCheck]
+            try context.watch(checks, until: &cleanups)
             context.hostNetwork = agent
         }
     }

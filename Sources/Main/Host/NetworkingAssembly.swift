@@ -28,6 +28,7 @@ final class NetworkingAssembly: ServiceAssembly {
     private let cleanups: [@Sendable () -> Void]
 
     private static let topic = Topic("ringfort", "network-reports")
+    private static let firstProject = "admin"
 
     init(_ context: ServiceContext) throws {
         var cleanups: [@Sendable () -> Void] = []
@@ -74,6 +75,23 @@ final class NetworkingAssembly: ServiceAssembly {
 
     func close() { for cleanup in cleanups.reversed() { cleanup() } }
 
+    /// Checks a value of `--lan` or `--external-network` against the machine and against the addresses that the cloud in
+    /// `directory` uses, if there is one. Changes nothing, and works while the node runs.
+    @discardableResult
+    static func check(
+        lan: String?, externalNetwork: String?, host: String, in directory: ClusterDirectory
+    ) throws -> PublicNetwork? {
+        guard let network = try PublicNetwork.check(lan: lan, externalNetwork: externalNetwork) else { return nil }
+        guard let member = try MemberFile.open(directory) else { return network }
+        let path = CloudAssembly.database(of: database, directory, server: member.cloudDatabase)
+        guard member.cloudDatabase != nil || access(path, F_OK) == 0 else { return network }
+        let networking = try NetworkingService(
+            database: path, nodeID: member.node, hostName: host, logger: Logger(label: "host"))
+        defer { networking.close() }
+        try VolumeCommand.reportingFaults { try networking.check(network, host: host, owner: firstProject) }
+        return network
+    }
+
     /// Where a node keeps OVN's databases, logs and certificates.
     static func ovnDirectory(_ directory: ClusterDirectory) throws -> String {
         guard let path = realpath(directory.path, nil) else {
@@ -86,9 +104,8 @@ final class NetworkingAssembly: ServiceAssembly {
     static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws {
         try VolumeCommand.reportingFaults {
             try agent.synchronize()
-            // The first project has this id.
-            if let range = context.host.externalNetwork.flatMap({ IPPrefix($0) }) {
-                try networking.ensureExternalNetwork(range, owner: "admin")
+            if let network = context.host.publicNetwork {
+                try networking.ensure(network, host: context.host.name, owner: firstProject)
             }
         }
     }
@@ -103,10 +120,13 @@ final class NetworkingAssembly: ServiceAssembly {
         configuration.physicalNetworks = (host.physicalNetworks ?? "").split(separator: ",").compactMap {
             PhysicalNetwork($0)
         }
-        configuration.externalNetwork = host.externalNetwork.flatMap { IPPrefix($0) }
+        configuration.publicNetwork = host.publicNetwork
+        configuration.underlayMTU = host.underlayMtu
         (configuration.siteDatabases, configuration.isShared) = (host.siteDatabases, context.isShared)
         let cloudPort = try MemberFile.openOrCreate(context.directory).cloudPort
         configuration.openPorts = [cloudPort, context.proxy.listener.address.port].compactMap { $0 }
+        let listen = context.proxy.listener.address.ipAddress
+        configuration.servesOtherMachines = listen.map { !$0.hasPrefix("127.") && $0 != "::1" } ?? false
         let identity = try context.directory.open()
         // Not the authority that clients trust: whoever holds one of these certificates controls every network.
         let authority = CertificateAuthority(

@@ -59,7 +59,7 @@ package enum QemuImage {
             ["prlimit", "--as=\(maxAddressSpace)", "--core=0"] + limits + ["--", "qemu-img"] + arguments)
         while true {
             switch child.wait(milliseconds: 200) {
-            case true?: return child.text
+            case true?: return child.output
             case false?: throw Failure(description: "qemu-img failed: \(child.text.prefix(500))")
             case nil: try progress(0)
             }

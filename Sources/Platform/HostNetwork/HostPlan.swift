@@ -13,6 +13,9 @@ package struct HostReport: StoredValue {
     package let tunnelAddress: String
     /// Separated by commas.
     let physicalNetworkNames: String
+    /// In the same order. This and the next are missing from the reports of 0.10.
+    let physicalNetworkMtus: String?
+    let underlayMtu: Int?
     /// Whether it was given the addresses of OVN's databases. If not, it can run them.
     package let usesSiteDatabases: Bool
     /// Seconds since 1970.
@@ -20,13 +23,23 @@ package struct HostReport: StoredValue {
 
     package init(
         host: String, nodeID: String, chassis: String, address: String, tunnelAddress: String,
-        physicalNetworks: [String],
+        physicalNetworks: [(name: String, mtu: Int?)], underlayMTU: Int?,
         usesSiteDatabases: Bool, startedAt: Int64
     ) {
         (self.host, self.nodeID, self.chassis, self.address) = (host, nodeID, chassis, address)
         (self.tunnelAddress, self.usesSiteDatabases, self.startedAt) = (tunnelAddress, usesSiteDatabases, startedAt)
-        physicalNetworkNames = physicalNetworks.joined(separator: ",")
+        physicalNetworkNames = physicalNetworks.map(\.name).joined(separator: ",")
+        physicalNetworkMtus = physicalNetworks.map { "\($0.mtu ?? Self.standardMTU)" }.joined(separator: ",")
+        underlayMtu = underlayMTU
     }
+
+    /// Ethernet's, which is assumed where nothing else is known.
+    package static let standardMTU = 1500
+
+    /// The MTU of the network that carries the host's tunnels.
+    package var underlayMTU: Int { underlayMtu ?? Self.standardMTU }
+    /// The MTUs of the host's interfaces to `physicalNetworks`; empty if they are unknown.
+    package var physicalMTUs: [Int] { physicalNetworkMtus?.split(separator: ",").compactMap { Int($0) } ?? [] }
 
     package var physicalNetworks: [String] { physicalNetworkNames.split(separator: ",").map(String.init) }
 }
@@ -44,7 +57,7 @@ package struct HostPlan: Equatable, Sendable {
 
     /// OVN has no GRE, so it sees a GRE network as a VLAN on this physical network. Users' names have no dot.
     package static let grePhysicalNetwork = "ringfort.gre"
-    /// The physical network of `--external-network`.
+    /// The physical network of `--external-network` and `--lan`.
     package static let externalPhysicalNetwork = "public"
     package static let metadataAddress = "169.254.169.254"
     package static let metadataMAC = "fa:16:3f:00:00:01"

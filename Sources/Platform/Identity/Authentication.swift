@@ -431,7 +431,8 @@ struct Authentication: Sendable {
             throw Fault(404, "Could not find token.")
         }
         let hasCatalog = call.query("nocatalog") == nil
-        let document = try known.document(of: text, hasCatalog: hasCatalog, revision: revision, now: now()) {
+        let base = hasCatalog ? call.base : nil
+        let document = try known.document(of: text, catalogFor: base, revision: revision, now: now()) {
             try self.document(facts, call)
         }
         return Reply(200, document, headers: [("X-Subject-Token", text)])
@@ -518,7 +519,8 @@ struct Authentication: Sendable {
                     "OS-OAUTH1", ["access_token_id": .string(access.id), "consumer_id": .string(access.consumer)]))
         }
         if call.query("nocatalog") == nil {
-            members.append(JSONMember("catalog", try database.read { try Catalog.document(for: caller, endpoints, $0) }))
+            let catalog = try database.read { try Catalog.document(for: caller, call, endpoints, $0) }
+            members.append(JSONMember("catalog", catalog))
         }
         return ["token": .object(members)]
     }
@@ -532,7 +534,7 @@ struct Authentication: Sendable {
         return Reply(
             200,
             [
-                "catalog": try database.read { try Catalog.document(for: caller, endpoints, $0) },
+                "catalog": try database.read { try Catalog.document(for: caller, call, endpoints, $0) },
                 "links": ["self": .string("\(call.base)/v3/auth/catalog"), "previous": .null, "next": .null],
             ])
     }

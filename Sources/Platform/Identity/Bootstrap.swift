@@ -7,9 +7,12 @@ extension IdentityService {
         let type: String
         let name: String
         let url: String
+        let isOnEveryAddress: Bool
 
         /// - Parameter url: may have `%(project_id)s` in it.
-        package init(type: String, name: String, url: String) {
+        /// - Parameter isOnEveryAddress: `url` names 127.0.0.1, and each client gets the host that it has used instead.
+        package init(type: String, name: String, url: String, isOnEveryAddress: Bool = false) {
+            self.isOnEveryAddress = isOnEveryAddress
             self.type = type
             self.name = name
             self.url = url
@@ -91,7 +94,7 @@ extension IdentityService {
         let service = SQLValue.text(
             try known?.text("service_id") ?? earlierEntry(of: place, rows) ?? enter(place, rows))
         if known == nil { try rows.run("INSERT INTO own_service VALUES (?, ?)", [.text(place.type), service]) }
-        localEndpoints.set(place.url, forService: service.text ?? "")
+        localEndpoints.set(place, forService: service.text ?? "")
         guard updatesURLs else { return }
         try rows.run(
             """

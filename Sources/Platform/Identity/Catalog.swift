@@ -8,7 +8,10 @@ enum Catalog {
     static let ownRegion = "RegionOne"
 
     /// The part of a token that tells its owner. What is for projects is left out where the token is for none.
-    static func document(for caller: Caller, _ local: LocalEndpoints, _ rows: SQLConnection) throws -> JSONValue {
+    static func document(
+        for caller: Caller, _ call: Call, _ local: LocalEndpoints, _ rows: SQLConnection
+    ) throws -> JSONValue {
+        let host = LocalEndpoints.clientHost(of: call)
         let shown = try caller.project.flatMap { try EndpointFilter.shown(to: $0.id, rows) }
         let services = try rows.rows("SELECT id, type, name FROM service WHERE enabled = 1 ORDER BY type, id")
         let endpoints = Dictionary(
@@ -22,7 +25,8 @@ enum Catalog {
                 return [
                     "id": .string(id), "type": JSONValue(service.text("type")),
                     "name": .string(service.text("name") ?? ""),
-                    "endpoints": .array((endpoints[id] ?? []).compactMap { endpoint($0, local, for: caller) }),
+                    "endpoints": .array(
+                        (endpoints[id] ?? []).compactMap { endpoint($0, local.url(of: $0, clientHost: host), for: caller) }),
                 ]
             })
     }
@@ -41,8 +45,8 @@ enum Catalog {
         ).flatMap { local.url(of: $0) }
     }
 
-    private static func endpoint(_ row: SQLRow, _ local: LocalEndpoints, for caller: Caller) -> JSONValue? {
-        guard let url = expand(local.url(of: row) ?? "", for: caller) else { return nil }
+    private static func endpoint(_ row: SQLRow, _ template: String?, for caller: Caller) -> JSONValue? {
+        guard let url = expand(template ?? "", for: caller) else { return nil }
         let region = JSONValue(row.text("region_id"))
         return [
             "id": JSONValue(row.text("id")), "interface": JSONValue(row.text("interface")), "region": region,

@@ -8,8 +8,8 @@ final class KnownTokens: Sendable {
         let revision: UInt64
         /// Seconds since 1970.
         let time: Int64
-        /// What clients are told, with the catalog and without.
-        var documents: [Bool: JSONValue] = [:]
+        /// What clients are told, with the catalog and without. The catalog depends on the URL that a client has used.
+        var documents: [Bool: (base: String?, body: JSONValue)] = [:]
     }
 
     private let known = Mutex<[String: Known]>([:])
@@ -33,15 +33,16 @@ final class KnownTokens: Sendable {
         return facts
     }
 
+    /// - Parameter base: the URL of the service that the client has used; `nil` for a document without the catalog.
     /// - Parameter make: asks the database.
     func document(
-        of token: String, hasCatalog: Bool, revision: UInt64, now: Int64, _ make: () throws -> JSONValue
+        of token: String, catalogFor base: String?, revision: UInt64, now: Int64, _ make: () throws -> JSONValue
     ) rethrows -> JSONValue {
         func isGood(_ known: Known?) -> Bool { known?.revision == revision && known?.time == now }
         let last = known.withLock { $0[token] }
-        if isGood(last), let document = last?.documents[hasCatalog] { return document }
+        if isGood(last), let document = last?.documents[base != nil], document.base == base { return document.body }
         let document = try make()
-        known.withLock { if isGood($0[token]) { $0[token]?.documents[hasCatalog] = document } }
+        known.withLock { if isGood($0[token]) { $0[token]?.documents[base != nil] = (base, document) } }
         return document
     }
 }

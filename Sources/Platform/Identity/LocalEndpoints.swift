@@ -1,3 +1,4 @@
+import PlatformKit
 import SQL
 import Synchronization
 
@@ -6,16 +7,30 @@ import Synchronization
 /// The endpoint table holds the URLs of one node. Every other node lists its own in their place, so that a client
 /// that could sign in is never sent to a node that is down. A URL that an administrator has set is listed as it is.
 final class LocalEndpoints: Sendable {
-    private let urls = Mutex<[String: String]>([:])
+    private let places = Mutex<[String: IdentityService.Place]>([:])
 
-    func set(_ url: String, forService id: String) { urls.withLock { $0[id] = url } }
+    private static let loopback = "://127.0.0.1:"
 
-    /// The URL to list for a row of the endpoint table.
-    func url(of endpoint: SQLRow) -> String? {
+    func set(_ place: IdentityService.Place, forService id: String) { places.withLock { $0[id] = place } }
+
+    /// The host name or address by which a request has reached this node; `nil` if it is local or not a plain one.
+    static func clientHost(of call: Call) -> String? {
+        guard let authority = call.base.split(separator: "/").dropFirst().first else { return nil }
+        let isIPv6 = authority.hasPrefix("[")
+        let name = isIPv6 ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
+        guard (1...253).contains(name.utf8.count), name != "localhost",
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) || ".-_:".contains($0) })
+        else { return nil }
+        return isIPv6 ? "[\(name)]" : String(name)
+    }
+
+    /// The URL to list for a row of the endpoint table, for a client that has reached this node as `clientHost`.
+    func url(of endpoint: SQLRow, clientHost: String? = nil) -> String? {
         let stored = endpoint.text("url")
-        guard endpoint.text("region_id") == Catalog.ownRegion, stored == endpoint.text("usual_url") else {
-            return stored
-        }
-        return urls.withLock { $0[endpoint.text("service_id") ?? ""] } ?? stored
+        guard endpoint.text("region_id") == Catalog.ownRegion, stored == endpoint.text("usual_url"),
+            let place = places.withLock({ $0[endpoint.text("service_id") ?? ""] })
+        else { return stored }
+        guard place.isOnEveryAddress, let clientHost else { return place.url }
+        return place.url.replacing(Self.loopback, with: "://\(clientHost):", maxReplacements: 1)
     }
 }

@@ -18,7 +18,7 @@ enum Command {
         directories.contains { access("\($0)/\(program)", X_OK) == 0 }
     }
 
-    /// Returns what the program has printed, without the final line break.
+    /// Returns the program's standard output, without the final line break.
     @discardableResult
     static func run(_ arguments: [String], environment: [String] = []) throws -> String {
         let child = try ChildProcess(
@@ -26,9 +26,11 @@ enum Command {
         let deadline = MonotonicClock.system.nanoseconds + timeoutNanoseconds
         while MonotonicClock.system.nanoseconds < deadline {
             guard let succeeded = child.wait(milliseconds: 1000) else { continue }
-            let text = child.text.hasSuffix("\n") ? String(child.text.dropLast()) : child.text
-            guard succeeded else { throw HostNetworkError("\(arguments[0]) failed: \(text.suffix(500))") }
-            return text
+            func trimmed(_ text: String) -> String { text.hasSuffix("\n") ? String(text.dropLast()) : text }
+            guard succeeded else {
+                throw HostNetworkError("\(arguments[0]) failed: \(trimmed(child.text).suffix(500))")
+            }
+            return trimmed(child.output)
         }
         throw HostNetworkError("\(arguments[0]) did not finish within a minute")
     }

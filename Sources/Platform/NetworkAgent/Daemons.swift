@@ -1,16 +1,19 @@
 import Daemon
 import Glibc
+import Synchronization
 
 /// The Open vSwitch and OVN processes of a node. They outlive it, so that packets flow while it restarts.
 ///
-/// Where the system runs Open vSwitch or ovn-controller, those are used. Databases and logs are in the data directory,
-/// and sockets under `/run`, where their paths are short and a reboot removes them.
-struct Daemons: Sendable {
+/// A host has one ovs-vswitchd and one ovn-controller. The system's take precedence: once one is enabled or has been seen
+/// running, the node ends its own and starts no other, also while the system's restarts. Databases and logs are in the
+/// data directory, and sockets under `/run`, where their paths are short and a reboot removes them.
+final class Daemons: Sendable {
     let directory: String
     let runDirectory: String
-    let usesSystemSwitch: Bool
+    /// Neither ever goes back to false.
+    private let hasSystemSwitch: Atomic<Bool>
+    private let hasSystemController: Atomic<Bool>
 
-    private static let systemDirectory = "/run/openvswitch"
     static let centralNames = ["northd", "ovnnb", "ovnsb"]
     static let hostNames = ["ovn-controller", "ovs-vswitchd", "ovsdb-server"]
     /// A log beyond this size replaces the previous one.
@@ -19,31 +22,76 @@ struct Daemons: Sendable {
     init(directory: String, nodeID: String) {
         self.directory = directory
         runDirectory = "/run/ringfort-ovn/\(nodeID.prefix(12))"
-        usesSystemSwitch =
-            Self.process(in: "\(Self.systemDirectory)/ovs-vswitchd.pid") != nil
-            && Self.process(in: "\(runDirectory)/ovs-vswitchd.pid") == nil
+        hasSystemSwitch = Atomic(SystemUnit.openVSwitch.process != nil || SystemUnit.openVSwitch.isEnabled)
+        hasSystemController = Atomic(SystemUnit.controller.process != nil || SystemUnit.controller.isEnabled)
     }
+
+    var usesSystemSwitch: Bool { hasSystemSwitch.load(ordering: .relaxed) }
+    /// The system's controller works only with the system's switch.
+    private var usesSystemController: Bool { usesSystemSwitch && hasSystemController.load(ordering: .relaxed) }
 
     var switchDatabase: String { "unix:\(switchDirectory)/db.sock" }
     var northbound: String { "unix:\(runDirectory)/ovnnb.sock" }
     var southbound: String { "unix:\(runDirectory)/ovnsb.sock" }
-    private var switchDirectory: String { usesSystemSwitch ? Self.systemDirectory : runDirectory }
+    /// Whether the node has had an Open vSwitch of its own since the last cleaning or handover.
+    var hasOwnSwitchDatabase: Bool { access(ownSwitchFile, F_OK) == 0 }
+    private var ownSwitchFile: String { "\(directory)/ovsdb-server.db" }
+    private var switchDirectory: String { usesSystemSwitch ? SystemUnit.switchDirectory : runDirectory }
+
+    /// The processes of the Open vSwitch in use. They differ after any restart.
+    var switchProcesses: [pid_t] {
+        ["ovsdb-server", "ovs-vswitchd"].compactMap { Self.process(in: "\(switchDirectory)/\($0).pid") }
+    }
+
+    var isSwitchRunning: Bool { Self.process(in: "\(switchDirectory)/ovs-vswitchd.pid") != nil }
+
+    /// The system's daemons that the node relies on and that are not running.
+    var warnings: [HostWarning] {
+        let units = [
+            (usesSystemSwitch, SystemUnit.openVSwitch, "The system's Open vSwitch is not running"),
+            (usesSystemController, SystemUnit.controller, "The system's ovn-controller is not running"),
+        ]
+        return units.compactMap { isUsed, unit, problem in
+            isUsed && unit.process == nil ? HostWarning(problem: problem, fix: unit.startCommand) : nil
+        }
+    }
 
     func isRunning(_ name: String) -> Bool { Self.process(in: "\(runDirectory)/\(name).pid") != nil }
 
-    /// Starts what is not running of Open vSwitch. Returns whether anything was started.
-    @discardableResult
-    func ensureSwitch() throws -> Bool {
-        guard !usesSystemSwitch else { return false }
+    func makeRunDirectory() { for path in ["/run/ringfort-ovn", runDirectory] { mkdir(path, 0o700) } }
+
+    /// Starts what is not running of the node's own Open vSwitch, or ends it in favor of the system's.
+    func ensureSwitch() throws {
+        if SystemUnit.openVSwitch.process != nil { hasSystemSwitch.store(true, ordering: .relaxed) }
+        guard usesSystemSwitch else {
+            try ensure("ovs-vswitchd", ["ovs-vswitchd", try ensureOwnSwitchDatabase()])
+            return
+        }
+        guard isSwitchRunning else {
+            throw HostNetworkError(
+                "the system's Open vSwitch is not running. Start it with: \(SystemUnit.openVSwitch.startCommand)")
+        }
+        if hasOwnSwitchDatabase { try stop(["ovn-controller", "ovs-vswitchd"]) }
+    }
+
+    /// Serves the database of the node's own Open vSwitch, and returns its address.
+    func ensureOwnSwitchDatabase() throws -> String {
+        let address = "unix:\(runDirectory)/db.sock"
         let isNew = try ensureDatabase(
-            "ovsdb-server", schema: "/usr/share/openvswitch/vswitch.ovsschema", ["--remote=p\(switchDatabase)"])
-        if isNew { try Command.run(["ovs-vsctl", "--db=\(switchDatabase)", "--no-wait", "init"]) }
-        return try ensure("ovs-vswitchd", ["ovs-vswitchd", switchDatabase]) || isNew
+            "ovsdb-server", schema: "/usr/share/openvswitch/vswitch.ovsschema", ["--remote=p\(address)"])
+        if isNew { try Command.run(["ovs-vsctl", "--db=\(address)", "--no-wait", "init"]) }
+        return address
+    }
+
+    func removeOwnSwitchDatabase() throws {
+        try stop(["ovsdb-server"])
+        unlink(ownSwitchFile)
     }
 
     /// `certificates` is a directory with `ca.pem`, `cert.pem` and `key.pem`.
     func ensureController(certificates: String) throws {
-        if usesSystemSwitch, Self.process(in: "/run/ovn/ovn-controller.pid") != nil { return }
+        if SystemUnit.controller.process != nil { hasSystemController.store(true, ordering: .relaxed) }
+        guard !usesSystemController else { return try stop(["ovn-controller"]) }
         try ensure("ovn-controller", ["ovn-controller", switchDatabase] + Self.tlsOptions(certificates))
     }
 
@@ -84,7 +132,7 @@ struct Daemons: Sendable {
         }
     }
 
-    private static func tlsOptions(_ directory: String) -> [String] {
+    static func tlsOptions(_ directory: String) -> [String] {
         ["--private-key=\(directory)/key.pem", "--certificate=\(directory)/cert.pem", "--ca-cert=\(directory)/ca.pem"]
     }
 
@@ -107,7 +155,7 @@ struct Daemons: Sendable {
         let (base, wanted) = ("\(runDirectory)/\(name)", Array(command.joined(separator: "\n").utf8))
         if isRunning(name), try AtomicFile.read("\(base).arguments", limit: 1 << 16) == wanted { return false }
         try stop([name])
-        for path in ["/run/ringfort-ovn", runDirectory] { mkdir(path, 0o700) }
+        makeRunDirectory()
         // ovn-controller has no option for its control socket.
         let control = name == "ovn-controller" ? [] : ["--unixctl=\(base).ctl"]
         try Command.run(
@@ -124,7 +172,7 @@ struct Daemons: Sendable {
     }
 
     /// These daemons lock their pid file, so a reused process id is never mistaken for one.
-    private static func process(in pidFile: String) -> pid_t? {
+    static func process(in pidFile: String) -> pid_t? {
         let file = open(pidFile, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return nil }
         defer { close(file) }

@@ -15,7 +15,7 @@ package struct HostSwitch: Sendable {
     /// `directory` holds the node's OVN files.
     package init(directory: String, nodeID: String) { daemons = Daemons(directory: directory, nodeID: nodeID) }
 
-    package var isRunning: Bool { daemons.usesSystemSwitch || daemons.isRunning("ovs-vswitchd") }
+    package var isRunning: Bool { daemons.isSwitchRunning }
 
     /// Connects a port to the device `device` in a named network namespace, which is created if it does not exist.
     package func plug(port: String, mac: String, mtu: Int, namespace: String, device: String) throws {
@@ -32,14 +32,18 @@ package struct HostSwitch: Sendable {
     /// Removes the bridges, devices, firewall rules and processes of a node that is not running.
     package func clean() throws {
         try daemons.stop(["ovn-controller"] + Daemons.centralNames)
+        let wasHypervisor = access(daemons.directory, F_OK) == 0
         try ExternalNetwork(self).remove()
-        if access(daemons.directory, F_OK) == 0 { try HostFirewall.remove() }
-        // Only a running switch can delete the devices of its bridges.
-        if access("\(daemons.directory)/ovsdb-server.db", F_OK) == 0 { try daemons.ensureSwitch() }
-        if isRunning {
-            if daemons.usesSystemSwitch {
-                try control("remove open . external_ids ovn-remote ovn-bridge-mappings ovn-chassis-mac-mappings")
-            }
+        if wasHypervisor {
+            try HostFirewall.remove()
+            try MachineFirewall().admit(nil)
+            // Only a running switch can delete its bridges and their devices.
+            try SystemUnit.openVSwitch.startIfEnabled()
+            if daemons.usesSystemSwitch || daemons.hasOwnSwitchDatabase { try daemons.ensureSwitch() }
+            try handOverPorts()
+        }
+        if wasHypervisor, isRunning {
+            if daemons.usesSystemSwitch { try releaseSystemController() }
             let interfaces = try marked("interface")
             try remove(interfaces.filter { $0.value != "uplink" }.map(\.key))
             for (name, role) in interfaces where role == "uplink" {
@@ -65,30 +69,39 @@ package struct HostSwitch: Sendable {
 
     /// Runs `ovs-vsctl` with the service's own words.
     @discardableResult
-    func control(_ line: String) throws -> String {
-        try Command.run(["ovs-vsctl", "--db=\(daemons.switchDatabase)", "--timeout=30"] + Command.words(line))
+    func control(_ line: String, database: String? = nil) throws -> String {
+        try Command.run(
+            ["ovs-vsctl", "--db=\(database ?? daemons.switchDatabase)", "--timeout=30"] + Command.words(line))
     }
 
     /// The bridges or interfaces that Ringfort has created, with their roles.
     func marked(_ table: String) throws -> [String: String] {
-        let rows =
-            try JSONValue(parsing: control("--format=json --columns=name,external_ids list \(table)").utf8)["data"]?
-            .array ?? []
-        return Dictionary(
-            rows.compactMap { row in
-                let pairs = row.array?.last?.array?.last?.array?.compactMap(\.array) ?? []
-                return pairs.first { $0.first?.string == "ringfort" }.map {
-                    (row.array?.first?.string ?? "", $0.last?.string ?? "")
-                }
-            }
-        ) { $1 }
+        try externalIDs(in: table).compactMapValues { $0["ringfort"] }
     }
 
+    /// `settings` apply to a new bridge.
     func ensureBridge(_ name: String, settings: String = "") throws {
-        guard (try? control("br-exists \(name)")) == nil else { return }
-        try control(
-            "add-br \(name) -- set bridge \(name) datapath_type=\(isUserspace ? "netdev" : "system") external_ids:ringfort=bridge \(settings)"
-        )
+        // The database outlives a reboot, after which the kernel module may have come or gone.
+        let datapath = "set bridge \(name) datapath_type=\(isUserspace ? "netdev" : "system")"
+        guard (try? control(datapath)) == nil else { return }
+        try control("--may-exist add-br \(name) -- \(datapath) external_ids:ringfort=bridge \(settings)")
+    }
+
+    func ensureIntegrationBridge() throws {
+        try ensureBridge(Self.integrationBridge, settings: "fail-mode=secure other-config:disable-in-band=true")
+    }
+
+    /// Moves guests' ports from the node's own Open vSwitch to the system's, once that has taken its place.
+    ///
+    /// The node's database goes last, so an interrupted handover is repeated.
+    func handOverPorts() throws {
+        guard daemons.usesSystemSwitch, daemons.hasOwnSwitchDatabase else { return }
+        let interfaces = try externalIDs(in: "interface", database: daemons.ensureOwnSwitchDatabase())
+        try ensureIntegrationBridge()
+        for (name, ids) in interfaces where ids["ringfort"] == "port" && Command.hasDevice(name) {
+            if let port = ids["iface-id"] { try addPort(name, for: port, role: "port") }
+        }
+        try daemons.removeOwnSwitchDatabase()
     }
 
     /// Creates a guest's tap device, unless it exists, and attaches it.
@@ -147,8 +160,33 @@ package struct HostSwitch: Sendable {
         _ = try? Command.run(line: "sysctl -q -w net.ipv6.conf.\(name).disable_ipv6=1")
         try Command.run(line: "ip link set \(name) mtu \(mtu) arp off up")
         if isUserspace { try HostFirewall.isolate(name) }
+        try addPort(name, for: port, role: role)
+    }
+
+    private func addPort(_ name: String, for port: String, role: String) throws {
         try control(
             "-- --if-exists del-port \(name) -- add-port \(Self.integrationBridge) \(name) "
                 + "-- set interface \(name) external_ids:iface-id=\(port) external_ids:ringfort=\(role)")
+    }
+
+    /// The `external_ids` of a table's rows, by the rows' names.
+    private func externalIDs(in table: String, database: String? = nil) throws -> [String: [String: String]] {
+        let listing = try control("--format=json --columns=name,external_ids list \(table)", database: database)
+        var rows: [String: [String: String]] = [:]
+        for row in try JSONValue(parsing: listing.utf8)["data"]?.array ?? [] {
+            guard let name = row.array?.first?.string else { continue }
+            for pair in row.array?.last?.array?.last?.array ?? [] {
+                if let key = pair.array?.first?.string { rows[name, default: [:]][key] = pair.array?.last?.string }
+            }
+        }
+        return rows
+    }
+
+    /// Leaves the system's ovn-controller idle, as its package installs it.
+    private func releaseSystemController() throws {
+        try control(
+            "remove open . external_ids ovn-remote ovn-bridge-mappings ovn-chassis-mac-mappings ovn-encap-type "
+                + "ovn-encap-ip ovn-remote-probe-interval ovn-openflow-probe-interval")
+        if try control("get-ssl").contains("\(daemons.directory)/key.pem") { try control("del-ssl") }
     }
 }

@@ -9,24 +9,16 @@ import Synchronization
 
 /// Serves HTTP and DNS at 169.254.169.254 on each network that has ports on this host.
 ///
-/// A network gets a namespace without a name, which holds only those two sockets and ends with this process. One thread
+/// A network gets a namespace without a name, which holds only those sockets and ends with this process. One thread
 /// reads requests without blocking, so a slow guest holds up no other.
 final class MetadataProxy: Sendable {
     typealias Handler =
         @Sendable (_ network: String, _ address: IPAddress, _ mac: MACAddress, RequestHead, _ body: [UInt8]) ->
         MetadataResponse
 
-    typealias Resolver = @Sendable (_ name: String, _ network: String) throws -> [String]
-
-    /// Closes its descriptor with the last reference.
-    private final class Descriptor: Sendable {
-        let number: Int32
-        init(_ number: Int32) { self.number = number }
-        deinit { Glibc.close(number) }
-    }
-
     private struct Endpoint {
-        let namespace, listener, resolver: Descriptor
+        let namespace, listener: Descriptor
+        let names: NameServer.Sockets
         let mtu: Int
     }
 
@@ -43,21 +35,20 @@ final class MetadataProxy: Sendable {
 
     private let endpoints = Mutex<[String: Endpoint]>([:])
     private let isClosed = Atomic(false)
-    /// Requests that are being handled, by network and address; DNS queries by network.
+    /// Requests that are being handled, by network and address.
     private let busy = Mutex<[String: Int]>([:])
     private let workers = WorkerPool(named: "metadata", threads: 4)
     private let thread = Mutex<ServiceThread?>(nil)
     private let hostSwitch: HostSwitch
     private let handler: Handler
-    private let resolver: Resolver
+    private let nameServer: NameServer
 
     private static let device = "eth0"
     private static let (maxRequestBytes, maxConnections, maxPerNetwork, maxPerGuest) = (32 << 10, 512, 64, 4)
-    private static let maxQueriesPerNetwork = 16
     private static let timeoutNanoseconds: UInt64 = 10_000_000_000
 
-    init(_ hostSwitch: HostSwitch, resolver: @escaping Resolver, handler: @escaping Handler) throws {
-        self.resolver = resolver
+    init(_ hostSwitch: HostSwitch, resolver: @escaping NameServer.Resolver, handler: @escaping Handler) throws {
+        nameServer = try NameServer(resolver: resolver)
         self.hostSwitch = hostSwitch
         self.handler = handler
         try workers.start()
@@ -72,17 +63,17 @@ final class MetadataProxy: Sendable {
             all = all.filter { networks[$0.key] == $0.value.mtu && present[Self.deviceName(of: $0.key)] != nil }
             return Set(all.keys)
         }
+        defer { nameServer.update(endpoints.withLock { $0.mapValues(\.names) }) }
         let missing = networks.filter { !kept.contains($0.key) }
         try hostSwitch.remove(
             Array(Set(present.keys).subtracting(kept.map(Self.deviceName)).union(missing.keys.map(Self.deviceName))))
         for (network, mtu) in missing {
-            var (listener, resolver): (Int32, Int32) = (-1, -1)
-            let namespace = try FileError.check("create", "a network namespace") {
-                namespace_create(&listener, &resolver)
-            }
+            var sockets = namespace_sockets()
+            let namespace = try FileError.check("create", "a network namespace") { namespace_create(&sockets) }
+            let names = NameServer.Sockets(
+                datagrams: Descriptor(sockets.dns_udp), listener: Descriptor(sockets.dns_tcp))
             let endpoint = Endpoint(
-                namespace: Descriptor(namespace), listener: Descriptor(listener), resolver: Descriptor(resolver),
-                mtu: mtu)
+                namespace: Descriptor(namespace), listener: Descriptor(sockets.http), names: names, mtu: mtu)
             let path = "/proc/\(getpid())/fd/\(namespace)"
             try hostSwitch.connect(
                 Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC,
@@ -99,6 +90,7 @@ final class MetadataProxy: Sendable {
         isClosed.store(true, ordering: .relaxed)
         thread.withLock { $0.take() }?.join()
         workers.close()
+        nameServer.close()
         endpoints.withLock { $0 = [:] }
     }
 
@@ -108,18 +100,15 @@ final class MetadataProxy: Sendable {
         var connections: [Connection] = []
         while !isClosed.load(ordering: .relaxed) {
             let networks = endpoints.withLock { Array($0) }
-            let sockets = connections.map(\.socket) + networks.flatMap { [$0.value.listener, $0.value.resolver] }
-            var events = sockets.map { pollfd(fd: $0.number, events: Int16(POLLIN), revents: 0) }
+            let sockets = connections.map(\.socket) + networks.map(\.value.listener)
+            var events = sockets.map { $0.event() }
             poll(&events, nfds_t(events.count), 200)
             let (now, count) = (MonotonicClock.system.nanoseconds, connections.count)
             connections = zip(connections, events).compactMap {
                 $0.deadline < now ? nil : $1.revents == 0 ? $0 : read($0)
             }
-            for (index, (network, endpoint)) in networks.enumerated() {
-                if events[count + 2 * index].revents != 0 {
-                    accept(from: endpoint.listener, on: network, into: &connections)
-                }
-                if events[count + 2 * index + 1].revents != 0 { receiveQuery(from: endpoint.resolver, on: network) }
+            for (index, (network, endpoint)) in networks.enumerated() where events[count + index].revents != 0 {
+                accept(from: endpoint.listener, on: network, into: &connections)
             }
         }
     }
@@ -136,20 +125,6 @@ final class MetadataProxy: Sendable {
         // The oldest is the most likely to be idle. Guests send their request right after connecting.
         if connections.count >= Self.maxConnections { connections.removeFirst() }
         connections.append(new)
-    }
-
-    private func receiveQuery(from socket: Descriptor, on network: String) {
-        var (packet, peer, length) = (
-            [UInt8](repeating: 0, count: 1500), sockaddr(), socklen_t(MemoryLayout<sockaddr>.size)
-        )
-        let count = recvfrom(socket.number, &packet, packet.count, 0, &peer, &length)
-        guard count > 0, busy.withLock({ $0[network] ?? 0 }) < Self.maxQueriesPerNetwork,
-            let query = DNSQuery(Array(packet[..<count]))
-        else { return }
-        perform(for: network) { [resolver, peer, length] in
-            var (response, peer) = (query.response(records: (try? resolver(query.name, network)) ?? []), peer)
-            sendto(socket.number, &response, response.count, 0, &peer, length)
-        }
     }
 
     /// Runs work on a worker thread, and counts it in `busy` meanwhile.
@@ -198,16 +173,10 @@ final class MetadataProxy: Sendable {
         }
     }
 
-    /// The socket's buffer is made to hold the whole response, so that a guest that does not read blocks nothing.
     private static func send(_ response: MetadataResponse, on socket: Descriptor) {
         let head =
             "HTTP/1.1 \(response.status) \(response.status < 300 ? "OK" : "Error")\r\nContent-Type: \(response.contentType)\r\n"
             + "Content-Length: \(response.body.count)\r\nConnection: close\r\n\r\n"
-        let bytes = Array(head.utf8) + response.body
-        var size = Int32(clamping: 2 * bytes.count + (64 << 10))
-        if setsockopt(socket.number, SOL_SOCKET, SO_SNDBUFFORCE, &size, 4) != 0 {
-            setsockopt(socket.number, SOL_SOCKET, SO_SNDBUF, &size, 4)
-        }
-        _ = Glibc.send(socket.number, bytes, bytes.count, Int32(MSG_NOSIGNAL))
+        socket.sendAtOnce(Array(head.utf8) + response.body)
     }
 }

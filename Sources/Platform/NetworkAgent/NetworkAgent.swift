@@ -8,65 +8,20 @@ package import Logging
 package import PlatformKit
 import Synchronization
 
-/// A physical network and the host's interface to it: `NAME:INTERFACE[:ADDRESS/LENGTH]`.
-package struct PhysicalNetwork: Sendable {
-    package let name: String
-    let interface: String
-    /// For the host itself, on the bridge.
-    let address: String?
-
-    var bridge: String { "br-\(name)" }
-
-    package init?(_ text: some StringProtocol) {
-        let parts = String(text).split(separator: ":" as Character, maxSplits: 2, omittingEmptySubsequences: false).map(
-            String.init)
-        func isName(_ name: String, _ limit: Int, also: String) -> Bool {
-            (1...limit).contains(name.count) && name.first != "-"
-                && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || also.contains($0) }
-        }
-        guard parts.count >= 2, isName(parts[0], 12, also: "-_"), isName(parts[1], 15, also: "-_."),
-            !["int", "gre"].contains(parts[0]),
-            parts.count == 2 || parts[2].contains("/") && IPPrefix(parts[2]) != nil
-        else { return nil }
-        (name, interface, address) = (parts[0], parts[1], parts.count > 2 ? parts[2] : nil)
-    }
-}
-
-/// What the agent needs to know about its node.
-package struct AgentConfiguration: Sendable {
-    /// For OVN's databases, logs and certificates.
-    let directory: String
-    let nodeID, hostName: String
-    let address, tunnelAddress: IPAddress
-    package var physicalNetworks: [PhysicalNetwork] = []
-    package var externalNetwork: IPPrefix?
-    /// The TCP ports of this host that guests on the external network may reach.
-    package var openPorts: [Int] = []
-    /// The site's own OVN; `nil`: one of the hosts runs the databases.
-    package var siteDatabases: OVNDatabases?
-    /// Whether other hosts may join.
-    package var isShared = false
-
-    package init(directory: String, nodeID: String, hostName: String, address: IPAddress, tunnelAddress: IPAddress) {
-        (self.directory, self.nodeID, self.hostName) = (directory, nodeID, hostName)
-        (self.address, self.tunnelAddress) = (address, tunnelAddress)
-    }
-}
-
 /// Keeps a host's Open vSwitch and OVN running and as the networking service wants them.
 package final class NetworkAgent: HostNetworking {
     /// The agent's ways to the rest of the cloud.
     package struct Links: Sendable {
         let report: @Sendable (HostReport) throws -> HostPlan
         let identify: @Sendable (MetadataSource) throws -> PortIdentity?
-        let resolve: @Sendable (_ name: String, _ network: String) throws -> [String]
+        let resolve: NameServer.Resolver
         /// Returns the contents of `ca.pem`, `cert.pem` and `key.pem` by their names.
         let certificates: @Sendable () throws -> [String: [UInt8]]
 
         package init(
             report: @escaping @Sendable (HostReport) throws -> HostPlan,
             identify: @escaping @Sendable (MetadataSource) throws -> PortIdentity?,
-            resolve: @escaping @Sendable (_ name: String, _ network: String) throws -> [String],
+            resolve: @escaping @Sendable (_ name: String, _ network: String, _ guest: IPAddress) throws -> NameLookup,
             certificates: @escaping @Sendable () throws -> [String: [UInt8]]
         ) {
             (self.report, self.identify, self.resolve, self.certificates) = (report, identify, resolve, certificates)
@@ -75,6 +30,8 @@ package final class NetworkAgent: HostNetworking {
 
     private struct State {
         var applied: HostPlan?
+        var report: HostReport?
+        var switchProcesses: [pid_t] = []
         var (repairedAt, certifiedAt): (Int64, Int64) = (0, 0)
     }
 
@@ -83,6 +40,7 @@ package final class NetworkAgent: HostNetworking {
     }
 
     static let southboundPort = 6642
+    private static let genevePort = 6081
     /// In seconds: between reports, between repairs of an unchanged plan, and between new certificates.
     private static let (reportInterval, repairInterval, certificateInterval): (UInt64, Int64, Int64) = (
         2, 60, 30 * 86_400
@@ -93,12 +51,14 @@ package final class NetworkAgent: HostNetworking {
     private let configuration: AgentConfiguration
     private let links: Links
     private let hostSwitch: HostSwitch
-    private let report: HostReport
+    private let startedAt = WallClock.system.seconds
     private let metadata: MetadataProxy
     private let box = HandlerBox()
     /// Held during a whole synchronization.
     private let state = Mutex(State())
     private let isCentral = Atomic(false)
+    private let firewallWarnings = Mutex<[HostWarning]>([])
+    private let loggedWarnings = Mutex<[HostWarning]>([])
 
     /// Throws, with the command that helps, if this machine cannot forward guests' packets.
     package static func checkRequirements() throws {
@@ -117,18 +77,9 @@ package final class NetworkAgent: HostNetworking {
         _ = try? Command.run(line: "modprobe openvswitch")
         let hostSwitch = HostSwitch(directory: configuration.directory, nodeID: configuration.nodeID)
         self.hostSwitch = hostSwitch
+        try SystemUnit.openVSwitch.startIfEnabled()
         try hostSwitch.daemons.ensureSwitch()
-        var chassis = try hostSwitch.control("--if-exists get open . external_ids:system-id").filter { $0 != "\"" }
-        if chassis.isEmpty {
-            chassis = configuration.nodeID
-            try hostSwitch.control("set open . external_ids:system-id=\(chassis)")
-        }
-        report = HostReport(
-            host: configuration.hostName, nodeID: configuration.nodeID, chassis: chassis,
-            address: "\(configuration.address)",
-            tunnelAddress: "\(configuration.tunnelAddress)",
-            physicalNetworks: Self.mappings(configuration).map(\.network),
-            usesSiteDatabases: configuration.siteDatabases != nil, startedAt: WallClock.system.seconds)
+        if hostSwitch.daemons.usesSystemSwitch { try SystemUnit.controller.startIfEnabled() }
         metadata = try MetadataProxy(hostSwitch, resolver: links.resolve) { [box] network, address, mac, head, body in
             guard let handler = box.handler.withLock({ $0 }) else { return MetadataResponse(status: 503) }
             do {
@@ -152,9 +103,33 @@ package final class NetworkAgent: HostNetworking {
         return configuration.siteDatabases ?? (isCentral.load(ordering: .relaxed) ? own : nil)
     }
 
-    /// Starts the heartbeat. The caller stops it before it closes the agent.
+    /// What blocks traffic on this host and needs the operator. The firewall is examined once a minute. Does not block.
+    package var warnings: [HostWarning] { hostSwitch.daemons.warnings + trafficWarnings }
+
+    /// Reports blocked traffic. The daemons have checks of their own.
+    package var healthCheck: HealthCheck {
+        HealthCheck("host-network", every: .seconds(10)) { [self] outcome in
+            outcome.findings = trafficWarnings.map { warning in
+                Finding.note("traffic-blocked", "\(warning.problem).", fix: "Run `\(warning.fix)`.")
+            }
+        }
+    }
+
+    private var trafficWarnings: [HostWarning] {
+        var warnings = firewallWarnings.withLock { $0 }
+        if let interface = configuration.publicNetwork?.lanInterface, !Command.hasDevice(interface) {
+            warnings.append(
+                HostWarning(
+                    problem: "The LAN's interface \(interface) does not exist, so other machines cannot reach guests",
+                    fix: "ringfort up --lan INTERFACE:FIRST-LAST"))
+        }
+        return warnings
+    }
+
+    /// Starts the heartbeat, which also logs new warnings. The caller stops it before it closes the agent.
     package func startTask(logger: Logger) throws -> PeriodicTask {
         try PeriodicTask("network-agent", everySeconds: Self.reportInterval, logger: logger) { [self] _ in
+            defer { logNewWarnings(to: logger) }
             try synchronize()
         }
     }
@@ -163,7 +138,14 @@ package final class NetworkAgent: HostNetworking {
     package func synchronize() throws {
         try state.withLock { state in
             let now = WallClock.system.seconds
-            if try hostSwitch.daemons.ensureSwitch() { state.repairedAt = 0 }
+            try hostSwitch.daemons.ensureSwitch()
+            try hostSwitch.handOverPorts()
+            let processes = hostSwitch.daemons.switchProcesses
+            if processes != state.switchProcesses { state.repairedAt = 0 }
+            state.switchProcesses = processes
+            let needsRepair = !(0..<Self.repairInterval).contains(now - state.repairedAt)
+            let report = try (needsRepair ? nil : state.report) ?? makeReport()
+            state.report = report
             // Without the service, the processes of the last plan are still kept running.
             let answer = Result { try links.report(report) }
             guard let plan = (try? answer.get()) ?? state.applied else { return try answer.map { _ in }.get() }
@@ -173,11 +155,15 @@ package final class NetworkAgent: HostNetworking {
                 }
                 state.certifiedAt = now
             }
-            let needsRepair = !(0..<Self.repairInterval).contains(now - state.repairedAt)
             // One broken bridge must not stop the rest.
-            let bridges = Result { if needsRepair { try setUpBridges() } }
+            let bridges = Result {
+                if needsRepair { try setUpBridges() }
+                if let network = configuration.publicNetwork {
+                    try ExternalNetwork(hostSwitch).routes.ensureProxies(network)
+                }
+            }
             let isDue = needsRepair || plan != state.applied
-            try keepOVNRunning(plan, isDue: isDue)
+            try keepOVNRunning(plan, chassis: report.chassis, isDue: isDue)
             if isDue {
                 try metadata.update(plan.networkMTUs)
                 try hostSwitch.updateTunnels(plan)
@@ -205,14 +191,45 @@ package final class NetworkAgent: HostNetworking {
         configuration.physicalNetworks.map { ($0.name, $0.bridge) } + [
             (HostPlan.grePhysicalNetwork, HostSwitch.greBridge)
         ]
-            + (configuration.externalNetwork == nil ? [] : [(HostPlan.externalPhysicalNetwork, ExternalNetwork.bridge)])
+            + (configuration.publicNetwork == nil ? [] : [(HostPlan.externalPhysicalNetwork, ExternalNetwork.bridge)])
+    }
+
+    private func logNewWarnings(to logger: Logger) {
+        let current = warnings
+        loggedWarnings.withLock { logged in
+            for warning in current where !logged.contains(warning) {
+                logger.warning(
+                    "The host's networking needs attention",
+                    metadata: ["problem": "\(warning.problem)", "fix": "\(warning.fix)"])
+            }
+            logged = current
+        }
+    }
+
+    private func makeReport() throws -> HostReport {
+        var chassis = try hostSwitch.control("--if-exists get open . external_ids:system-id").filter { $0 != "\"" }
+        if chassis.isEmpty {
+            chassis = configuration.nodeID
+            try hostSwitch.control("set open . external_ids:system-id=\(chassis)")
+        }
+        let links = try configuration.linkMTUs()
+        return HostReport(
+            host: configuration.hostName, nodeID: configuration.nodeID, chassis: chassis,
+            address: "\(configuration.address)", tunnelAddress: "\(configuration.tunnelAddress)",
+            physicalNetworks: Self.mappings(configuration).map { ($0.network, links.physical[$0.network]) },
+            underlayMTU: links.underlay, usesSiteDatabases: configuration.siteDatabases != nil, startedAt: startedAt)
+    }
+
+    /// A locally administered address that depends only on the node and the purpose.
+    private func hostMAC(for purpose: String) -> MACAddress {
+        MACAddress(
+            bytes: [0x1E] + KeyedDigest.sha256.code(of: Array(purpose.utf8), key: Array(configuration.nodeID.utf8)))
     }
 
     private func setUpBridges() throws {
         hostSwitch.daemons.rotateLogs()
         if hostSwitch.isUserspace { try HostFirewall.install() }
-        try hostSwitch.ensureBridge(
-            HostSwitch.integrationBridge, settings: "fail-mode=secure other-config:disable-in-band=true")
+        try hostSwitch.ensureIntegrationBridge()
         try hostSwitch.ensureBridge(HostSwitch.greBridge)
         for network in configuration.physicalNetworks {
             guard Command.hasDevice(network.interface) else {
@@ -233,14 +250,57 @@ package final class NetworkAgent: HostNetworking {
             try Command.run(line: "ip address replace \(address) dev \(network.bridge)")
             try Command.run(line: "ip link set \(network.bridge) up")
         }
-        if let range = configuration.externalNetwork {
-            try ExternalNetwork(hostSwitch).ensure(range, openPorts: configuration.openPorts)
+        if let network = configuration.publicNetwork {
+            try ExternalNetwork(hostSwitch).ensure(
+                network, mac: hostMAC(for: "ringfort.gateway"), openPorts: configuration.openPorts)
         } else {
             try ExternalNetwork(hostSwitch).remove()
+            // The system's Open vSwitch keeps the bridge across a reboot.
+            let bridge = ExternalNetwork.bridge
+            if !configuration.physicalNetworks.map(\.bridge).contains(bridge), Command.hasDevice(bridge),
+                try hostSwitch.marked("bridge")[bridge] != nil
+            {
+                try hostSwitch.control("del-br \(bridge)")
+            }
         }
+        updateFirewall()
     }
 
-    private func keepOVNRunning(_ plan: HostPlan, isDue: Bool) throws {
+    /// Another program's firewall never keeps the node from starting.
+    private func updateFirewall() {
+        let tcp =
+            (configuration.servesOtherMachines ? configuration.openPorts : [])
+            + (configuration.isShared && configuration.siteDatabases == nil ? [Self.southboundPort] : [])
+        let ports =
+            tcp.map { MachineFirewall.Port(number: $0, transport: "tcp") }
+            + (configuration.isShared ? [MachineFirewall.Port(number: Self.genevePort, transport: "udp")] : [])
+        let warnings: [HostWarning]
+        do { warnings = try MachineFirewall().admit(configuration.publicNetwork, ports: ports) } catch {
+            let commands = ["-i", "-o"].map { "iptables -A FORWARD \($0) \(ExternalNetwork.bridge) -j ACCEPT" }
+            warnings = [
+                HostWarning(
+                    problem: "The firewall could not be examined or changed, and may drop guests' packets: \(error)",
+                    fix: commands.joined(separator: " && "))
+            ]
+        }
+        firewallWarnings.withLock { $0 = warnings }
+    }
+
+    /// Each Open vSwitch has its own name for the host, and OVN refuses a second chassis with the same tunnel address.
+    private func removeFormerChassis(keeping chassis: String, southbound: String, certificates: String) throws {
+        let path = "\(configuration.directory)/chassis"
+        let recorded = try AtomicFile.read(path, limit: 4096).map { String(decoding: $0, as: UTF8.self) }
+        let former = recorded ?? configuration.nodeID
+        guard former != chassis else { return }
+        let tls = southbound.contains("ssl:") ? Daemons.tlsOptions(certificates) : []
+        let command =
+            ["ovn-sbctl", "--db=\(southbound)", "--timeout=5"] + tls + ["--if-exists", "chassis-del", former]
+        // While OVN is unreachable, the next repair tries again.
+        guard (try? Command.run(command)) != nil else { return }
+        try AtomicFile.write(Array(chassis.utf8), to: path)
+    }
+
+    private func keepOVNRunning(_ plan: HostPlan, chassis: String, isDue: Bool) throws {
         let (daemons, site) = (hostSwitch.daemons, configuration.siteDatabases)
         let runsDatabases = site == nil && plan.centralNode == configuration.nodeID
         let certificates = site?.certificates ?? configuration.directory
@@ -256,6 +316,7 @@ package final class NetworkAgent: HostNetworking {
                 throw HostNetworkError("no host runs OVN's databases")
             }
             try configureController(southbound: southbound, certificates: certificates)
+            try removeFormerChassis(keeping: chassis, southbound: southbound, certificates: certificates)
         }
         try daemons.ensureController(certificates: certificates)
     }
@@ -263,10 +324,7 @@ package final class NetworkAgent: HostNetworking {
     private func configureController(southbound: String, certificates: String) throws {
         let mappings = Self.mappings(configuration)
         // Each host sends routed packets on a physical network with an address of its own, so switches see no flapping.
-        let macs = mappings.map { mapping in
-            let hash = KeyedDigest.sha256.code(of: Array(mapping.network.utf8), key: Array(configuration.nodeID.utf8))
-            return "\(mapping.network):\(MACAddress(bytes: [0x1E] + hash))"
-        }
+        let macs = mappings.map { "\($0.network):\(hostMAC(for: $0.network))" }
         let settings = [
             "hostname": configuration.hostName, "ovn-remote": southbound, "ovn-encap-type": "geneve",
             "ovn-encap-ip": "\(configuration.tunnelAddress)",

@@ -90,14 +90,25 @@ package final class NetworkingService: Sendable {
         try context.read { try Agents.identify(source, $0) }
     }
 
-    /// The DNS records of a name on a network.
-    package func resolve(_ name: String, on network: String) throws -> [String] {
-        try context.read { try PortNames.resolve(name, on: network, $0) }
+    /// What to do with a DNS query from a guest on a network.
+    package func resolve(_ name: String, on network: String, from guest: IPAddress) throws -> NameLookup {
+        try context.read { try PortNames.lookUp(name, on: network, from: guest, $0) }
     }
 
-    /// Creates the network `public` of `--external-network`, unless it exists.
-    package func ensureExternalNetwork(_ range: IPPrefix, owner project: String) throws {
-        try context.write { try AutomaticTopology.ensureExternalNetwork(range, owner: project, $0) }
+    /// Creates the network `public` that `host` routes, or moves it to other addresses.
+    package func ensure(_ network: PublicNetwork, host: String, owner project: String) throws {
+        try context.write { try PublicSubnet.ensure(network, host: host, owner: project, $0) }
+    }
+
+    /// Throws what `ensure` would throw, and changes nothing.
+    package func check(_ network: PublicNetwork, host: String, owner project: String) throws {
+        struct RollBack: Error {}
+        do {
+            try context.write { tx -> Void in
+                try PublicSubnet.ensure(network, host: host, owner: project, tx)
+                throw RollBack()
+            }
+        } catch is RollBack {}
     }
 
     /// Binds a port that no device uses to a host, or unbinds it with an empty host. `port` is an id or a unique name.

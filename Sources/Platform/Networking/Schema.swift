@@ -2,7 +2,9 @@ import PlatformKit
 
 /// The tables. A resource has one column for each stored attribute of its `Kind`; lists and objects are JSON text.
 enum Schema {
-    static let migrations = [Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets]
+    static let migrations = [
+        Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs,
+    ]
 
     private static let inferredSubnets = "ALTER TABLE member ADD COLUMN is_subnet_inferred INTEGER;"
 
@@ -133,6 +135,12 @@ enum Schema {
         CREATE INDEX subnetpool_default ON subnetpool (is_default);
         CREATE INDEX floatingip_network ON floatingip (floating_network_id);
         CREATE INDEX port_forwarding_external ON port_forwarding (floatingip_id, external_port);
+        """
+
+    /// What hosts report about their interfaces.
+    private static let linkMTUs = """
+        ALTER TABLE agent ADD COLUMN underlay_mtu INTEGER;
+        ALTER TABLE agent ADD COLUMN physical_mtus TEXT;
         """
 
     private static let balancing = "name TEXT, admin_state_up INTEGER, provisioning_status TEXT, operating_status TEXT"

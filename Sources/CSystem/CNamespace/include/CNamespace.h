@@ -2,9 +2,14 @@
 #pragma once
 #include <stdint.h>
 
-/// Creates a network namespace and returns a descriptor of it. `*listener` becomes a TCP socket that listens on port 80
-/// in it, and `*resolver` a UDP socket on port 53; neither blocks. The namespace ends when all three are closed.
-int namespace_create(int *listener, int *resolver);
+/// Non-blocking sockets on TCP port 80, and on TCP and UDP port 53.
+struct namespace_sockets {
+    int http, dns_tcp, dns_udp;
+};
+
+/// Creates a network namespace with those sockets in it, and returns a descriptor of it. The namespace ends when all four
+/// are closed.
+int namespace_create(struct namespace_sockets *sockets);
 
 /// Accepts a connection as a non-blocking socket, and writes the peer's IPv4 address in host order.
 int namespace_accept(int listener, uint32_t *address);

@@ -46,10 +46,13 @@ struct NetworkPlan {
         server.securityGroups = .array((names.isEmpty ? ["default"] : names).map { ["name": $0.stored] })
     }
 
-    /// The project's only network, if it has one.
+    /// The project's only network, if it has one. An external network that is not shared is for routers, and is only the
+    /// last resort of a request that allocates none.
     func defaultNetwork(allocates: Bool) throws -> String? {
         let usable = try client.list(.network, [("project_id", project)]) + client.list(.network, [("shared", "true")])
-        let ids = Set(usable.filter { $0["admin_state_up"]?.bool != false }.map { $0.field("id") })
+        let enabled = usable.filter { $0["admin_state_up"]?.bool != false }
+        let forServers = enabled.filter { $0["router:external"]?.bool != true || $0["shared"]?.bool == true }
+        let ids = Set((forServers.isEmpty && !allocates ? enabled : forServers).map { $0.field("id") })
         guard ids.count <= 1 else {
             throw Fault.conflict("Multiple possible networks found, use a Network ID to be more specific.")
         }

@@ -98,7 +98,7 @@ extension JobRunner {
         try resources.attach(disks, to: server.host)
         try resources.dropStaleAttachments(of: disks)
         try resources.complete(disks)
-        _ = try resources.bind(server.portIDs, to: server.host)
+        _ = try resources.bind(server.portIDs, to: server.host, as: server.hostname)
         return { server, _ in server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil } }
     }
 

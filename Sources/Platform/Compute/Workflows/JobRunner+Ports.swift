@@ -106,7 +106,7 @@ extension JobRunner {
 
     var bindPort: Step {
         Step("bind port") { server in
-            guard let bound = try resources.bind([job.portID ?? ""], to: server.host).first else {
+            guard let bound = try resources.bind([job.portID ?? ""], to: server.host, as: server.hostname).first else {
                 throw Fault.notFound("Port", job.portID ?? "")
             }
             return { server, _ in

@@ -118,7 +118,7 @@ struct ServerResources: Sendable {
             interfaces[index].portID = try (found.map { spare.remove(at: $0) } ?? client.create(.port, request)).field(
                 "id")
         }
-        let bound = try bind(interfaces.compactMap(\.portID), to: server.host)
+        let bound = try bind(interfaces.compactMap(\.portID), to: server.host, as: server.hostname)
         guard bound.count == interfaces.count else {
             throw Fault.conflict("One of the server's ports has been deleted.")
         }
@@ -127,7 +127,9 @@ struct ServerResources: Sendable {
     }
 
     /// Binds those of the ports that still exist, in order. Without a host they stay the server's, but unbound.
-    func bind(_ ports: [String], to host: String?) throws -> [(mac: String, mtu: Int)] {
+    ///
+    /// A port without a DNS name gets `hostname`, as in Nova.
+    func bind(_ ports: [String], to host: String?, as hostname: String? = nil) throws -> [(mac: String, mtu: Int)] {
         let client = context.networks(requestID)
         let zone = try context.read { try Zones(in: $0)[host ?? ""] }
         return try ports.compactMap { id in
@@ -140,7 +142,13 @@ struct ServerResources: Sendable {
                 "binding:host_id": (host ?? "").stored,
             ]
             if fields.members?.contains(where: { port[$0.name] != $0.value }) == true {
-                try client.update(.port, id, fields)
+                let name = port.field("dns_name").isEmpty ? hostname : nil
+                do {
+                    try client.update(.port, id, name.map { fields + ["dns_name": $0.stored] } ?? fields)
+                } catch let fault as Fault where name != nil && [400, 409].contains(fault.status) {
+                    // Another project has the name on this network, or it is too long for the network's domain.
+                    try client.update(.port, id, fields)
+                }
             }
             return (
                 port.field("mac_address"), try client.find(.network, port.field("network_id"))?["mtu"]?.integer ?? 1500
@@ -156,7 +164,9 @@ struct ServerResources: Sendable {
             // The parent port of a trunk cannot be deleted, which must not keep its server from going.
             let outlivesServer = chosen == nil && port["trunk_details"]?.members != nil
             if outlivesServer || server.interfaces.contains(where: { $0.portID == id && $0.isPreexisting }) {
-                try client.update(.port, id, ["device_id": "", "device_owner": "", "binding:host_id": ""])
+                let fields: JSONValue = ["device_id": "", "device_owner": "", "binding:host_id": ""]
+                let hasServersName = port.field("dns_name") == server.hostname
+                try client.update(.port, id, hasServersName ? fields + ["dns_name": ""] : fields)
             } else {
                 try client.delete(.port, id)
             }

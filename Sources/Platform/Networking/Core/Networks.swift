@@ -11,7 +11,7 @@ enum Networks: Resource {
             .name, .adminStateUp, .status("ACTIVE"), .shared, .qosPolicy,
             Attribute("router:external", .bool, .admin, default: false),
             Attribute("is_default", .bool, .admin, default: false),
-            Attribute("mtu", .unsetBy(0, .integer(68...9216))),
+            Attribute("mtu", .unsetBy(0, .integer(NetworkMTU.range))),
             Attribute("port_security_enabled", .bool, default: true),
             Attribute(
                 "segments", .list(.object(segment.map { ($0.name + "?", $0.type) }), maxCount: 16),
@@ -31,13 +31,10 @@ enum Networks: Resource {
         Attribute("provider:segmentation_id", .unsetBy(0, .integer(1...0xFFFF_FFFF)), provider),
     ]
 
-    /// What fits into a 1,500-byte frame after the tunnel's headers.
-    private static let defaultMTUs = ["geneve": 1442, "gre": 1458, "vlan": 1500, "flat": 1500]
-
     static func prepare(_ network: inout Entity, _ tx: Transaction) throws {
         try unpackSegments(&network)
         try assignSegment(&network, tx)
-        if network["mtu"] == .null { network["mtu"] = .integer(defaultMTU(network)) }
+        if network["mtu"] == .null { network["mtu"] = .integer(try NetworkMTU.supported(by: network, tx)) }
         if !network.given.contains("qos_policy_id") {
             let policy = try tx.first(QoSPolicies.self, "project_id = ? AND is_default = 1", network.project)
             network["qos_policy_id"] = JSONValue(policy?.id)
@@ -58,7 +55,7 @@ enum Networks: Resource {
             }
             network[name] = old[name]
         }
-        if network["mtu"] == .null { network["mtu"] = .integer(defaultMTU(network)) }
+        if network["mtu"] == .null { network["mtu"] = .integer(try NetworkMTU.supported(by: network, tx)) }
         try check(network, tx)
         if network.changes("router:external", from: old) {
             guard try network.flag("router:external") || !hasExternalUsers(network.id, tx) else {
@@ -111,10 +108,6 @@ enum Networks: Resource {
             ? HostPlan.grePhysicalNetwork : network["provider:physical_network"].string
     }
 
-    private static func defaultMTU(_ network: Entity) -> Int {
-        defaultMTUs[network.text("provider:network_type")] ?? 1500
-    }
-
     private static func hasExternalUsers(_ id: String, _ tx: Transaction) throws -> Bool {
         try tx.count(
             "port", "network_id = ? AND device_owner IN (?, ?)", id, DeviceOwner.gateway, DeviceOwner.floatingIP) > 0
@@ -124,8 +117,11 @@ enum Networks: Resource {
         try PortNames.checkDomain(network.text("dns_domain"))
         try QoSPolicies.checkReference(of: network, tx)
         // Only an administrator knows whether the hosts' network carries larger frames.
-        guard tx.isAdmin || !network.given.contains("mtu") || network.number("mtu") <= defaultMTU(network) else {
-            throw Fault.invalidInput("Requested MTU is too big, maximum is \(defaultMTU(network))")
+        if !tx.isAdmin, network.given.contains("mtu") {
+            let maximum = try NetworkMTU.supported(by: network, tx)
+            guard network.number("mtu") <= maximum else {
+                throw Fault.invalidInput("Requested MTU is too big, maximum is \(maximum)")
+            }
         }
         let condition = "is_default = 1 AND router_external = 1 AND id <> ?"
         if network.flag("is_default"), network.flag("router:external"),

@@ -1,4 +1,5 @@
 import Addressing
+import HostNetwork
 import JSON
 import PlatformKit
 import SQL
@@ -57,14 +58,39 @@ enum PortNames {
             })
     }
 
-    /// The addresses of a name, or the name behind an IPv4 reverse name. `name` is in lower case, without a final dot.
-    static func resolve(_ name: String, on networkID: String, _ tx: Transaction) throws -> [String] {
-        guard let network = try tx.find(Networks.self, networkID), isName(name[...]) else { return [] }
+    /// What to do with a guest's query. `name` is in lower case, without a final dot.
+    static func lookUp(_ name: String, on networkID: String, from guest: IPAddress, _ tx: Transaction) throws
+        -> NameLookup
+    {
+        guard let network = try tx.find(Networks.self, networkID) else { return .refuse }
+        let records = try resolve(name, on: network, tx)
+        guard records.isEmpty else { return .records(records) }
+        guard
+            let subnet = try tx.all(Subnets.self, "network_id = ?", networkID).first(where: { $0.cidr.contains(guest) }
+            ),
+            subnet.texts("dns_nameservers").allSatisfy({ IPAddress($0)?.version != 4 })
+        else { return .refuse }
+        if name.hasSuffix("." + defaultDomain.dropLast()) { return .noSuchName }
+        return try reachesOutside(network, tx) ? .forward : .refuse
+    }
+
+    /// Queries can carry data, so the host's resolvers are only for networks that have a way out anyway.
+    private static func reachesOutside(_ network: Entity, _ tx: Transaction) throws -> Bool {
+        if network.flag("router:external") || network["provider:physical_network"].string != nil { return true }
+        return try tx.count(
+            "router",
+            "gateway_port_id IS NOT NULL AND id IN (SELECT device_id FROM port WHERE device_owner = ? AND network_id = ?)",
+            DeviceOwner.interface, network.id) > 0
+    }
+
+    /// The addresses of a name, or the name behind an IPv4 reverse name.
+    private static func resolve(_ name: String, on network: Entity, _ tx: Transaction) throws -> [String] {
+        guard isName(name[...]) else { return [] }
         let labels = name.split(separator: ".")
         if name.hasSuffix(".in-addr.arpa"),
             let address = IPAddress(labels.dropLast(2).reversed().joined(separator: "."))
         {
-            let port = try tx.find(Ports.self, Allocations(tx).holder(of: address, onNetwork: networkID) ?? "")
+            let port = try tx.find(Ports.self, Allocations(tx).holder(of: address, onNetwork: network.id) ?? "")
             return port.flatMap { hostName(of: $0) == nil ? nil : [fullName(of: $0, on: network)] } ?? []
         }
         let full = labels.count == 1 ? "\(name).\(domain(network.text("dns_domain")))" : name + "."

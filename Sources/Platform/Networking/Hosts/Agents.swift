@@ -15,6 +15,8 @@ enum Agents: Resource {
             Attribute("node_id", .name, .hidden), Attribute("chassis", .name, .hidden),
             Attribute("address", .name, .hidden), Attribute("tunnel_address", .name, .hidden),
             Attribute("physical_networks", .list(.name, maxCount: 100), .hidden),
+            Attribute("physical_mtus", .list(.integer(0...Int.max), maxCount: 100), .hidden),
+            Attribute("underlay_mtu", .integer(0...Int.max), .hidden),
             // It runs OVN's databases.
             Attribute("is_central", .bool, .hidden, default: false),
             Attribute("heartbeat", .integer(0...Int.max), .hidden),
@@ -38,6 +40,7 @@ enum Agents: Resource {
         view["configurations"] = [
             "chassis_name": agent["chassis"], "physical_networks": agent["physical_networks"],
             "tunnel_address": agent["tunnel_address"], "runs_ovn_databases": agent["is_central"],
+            "underlay_mtu": agent["underlay_mtu"],
         ]
         for name in ["project_id", "tenant_id", "tags", "revision_number", "updated_at"] {
             view.removeValue(forKey: name)
@@ -70,7 +73,8 @@ enum Agents: Resource {
         let values: [String: JSONValue] = [
             "node_id": .string(report.nodeID), "chassis": .string(report.chassis), "address": .string(report.address),
             "tunnel_address": .string(report.tunnelAddress), "physical_networks": JSONValue(report.physicalNetworks),
-            "started_at": .string(Moment.text(report.startedAt)),
+            "started_at": .string(Moment.text(report.startedAt)), "underlay_mtu": .integer(report.underlayMTU),
+            "physical_mtus": .array(report.physicalMTUs.map { .integer($0) }),
         ]
         let isCurrent = try context.read { tx in
             guard let agent = try tx.first(Self.self, "host = ?", report.host) else { return false }

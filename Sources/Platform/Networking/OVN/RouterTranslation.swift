@@ -16,7 +16,9 @@ enum RouterTranslation {
         var rows = [DesiredRow(key, ["enabled": Datum(router.flag("admin_state_up")), "options": Datum(options)])]
         let ports = try Routers.ports(of: router.id, tx).filter { !$0.fixedIPs.isEmpty }
         let gateway = ports.first { $0.id == router.text("gateway_port_id") }
-        rows += try ports.map { try row(of: $0, in: key, hasGateway: gateway != nil, tx) }
+        let networks = try ports.map { try tx.get(Networks.self, $0.text("network_id")) }
+        let gatewayMTU = gateway == nil ? nil : networks.map { $0.number("mtu") }.min()
+        rows += try zip(ports, networks).map { try row(of: $0, on: $1, in: key, gatewayMTU: gatewayMTU, tx) }
         var routes = router.list("routes").map { ($0.text("destination"), $0.text("nexthop")) }
         // OVN finds the port by the next hop, unless that is outside the port's subnets.
         var outputPorts: [String: Datum] = [:]
@@ -73,10 +75,10 @@ enum RouterTranslation {
         }
     }
 
-    private static func row(of port: Entity, in router: RowKey, hasGateway: Bool, _ tx: Transaction) throws
-        -> DesiredRow
-    {
-        let network = try tx.get(Networks.self, port.text("network_id"))
+    /// `gatewayMTU` is the smallest MTU of the router's networks, if it has a gateway.
+    private static func row(
+        of port: Entity, on network: Entity, in router: RowKey, gatewayMTU: Int?, _ tx: Transaction
+    ) throws -> DesiredRow {
         let subnets = try port.fixedIPs.map { try tx.get(Subnets.self, $0.subnet) }
         var columns = [
             "mac": Datum(port.text("mac_address")), "enabled": Datum(port.flag("admin_state_up")),
@@ -84,7 +86,7 @@ enum RouterTranslation {
         ]
         if port.text("device_owner") == DeviceOwner.interface {
             // Packets to the outside then reach the gateway's host on the physical network, at its full MTU.
-            if hasGateway, Networks.physicalNetwork(of: network) != nil {
+            if gatewayMTU != nil, Networks.physicalNetwork(of: network) != nil {
                 columns["options"] = Datum(["reside-on-redirect-chassis": "true"])
             }
             if let mode = subnets.compactMap({ $0["ipv6_ra_mode"].string }).first {
@@ -93,6 +95,9 @@ enum RouterTranslation {
                     "mtu": "\(network.number("mtu"))",
                 ])
             }
+        } else if let gatewayMTU {
+            // The router answers larger packets with "fragmentation needed" (RFC 1191), as Neutron's does.
+            columns["options"] = Datum(["gateway_mtu": "\(gatewayMTU)"])
         }
         return DesiredRow(portKey(port.id), columns, in: [(router, "ports")])
     }

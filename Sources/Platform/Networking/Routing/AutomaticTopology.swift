@@ -1,13 +1,12 @@
 import Addressing
-import HostNetwork
 import JSON
 import PlatformKit
 import SQL
 
-/// Networks that the service sets up itself.
+/// The network and router that a project gets on request.
 enum AutomaticTopology {
-    /// The range of a project's network where no default subnet pool exists.
-    private static let fallbackRange: JSONValue = "10.100.0.0/24"
+    /// Where no default subnet pool exists, a project's network has the first of these that the external one leaves free.
+    private static let fallbackRanges = ["10.100.0.0/24", "172.30.100.0/24"].compactMap { IPPrefix($0) }
 
     /// `GET /auto-allocated-topology/{project}`: a network with a subnet, routed to the default external network if
     /// there is one.
@@ -17,20 +16,22 @@ enum AutomaticTopology {
         own.project = project
         let network = try own.create(Networks.self, ["name": "auto_allocated_network"], preset: ["is_automatic": true])
         let versions = try tx.all(SubnetPools.self, "is_default = 1").map { $0.number("ip_version") }
+        let usable = RBACPolicies.grants("network.id", to: project, action: .external)
+        let external = try tx.all(Networks.self, where: ("is_default = 1 AND \(usable.sql)", usable.values)).first
+        let taken = try external.map { try tx.all(Subnets.self, "network_id = ?", $0.id).map(\.cidr) } ?? []
+        let fallbackRange = fallbackRanges.first { !taken.contains(where: $0.overlaps) } ?? fallbackRanges[0]
         var subnets: [Entity] = []
         for version in Set(versions + [4]).sorted() {
             let range =
                 versions.contains(version)
-                ? JSONMember("use_default_subnetpool", true) : JSONMember("cidr", fallbackRange)
+                ? JSONMember("use_default_subnetpool", true) : JSONMember("cidr", JSONValue(fallbackRange))
             let body: JSONValue = [
                 "name": .string("auto_allocated_subnet_v\(version)"), "network_id": network["id"],
                 "ip_version": .integer(version),
             ]
             subnets.append(try own.create(Subnets.self, body.with([range])))
         }
-        let usable = RBACPolicies.grants("network.id", to: project, action: .external)
-        guard let external = try tx.all(Networks.self, where: ("is_default = 1 AND \(usable.sql)", usable.values)).first
-        else { return network }
+        guard let external else { return network }
         let router = try own.create(
             Routers.self, ["name": "auto_allocated_router", "external_gateway_info": ["network_id": external["id"]]])
         for subnet in subnets { _ = try Routers.addInterface(router, ["subnet_id": subnet["id"]], own) }
@@ -47,34 +48,5 @@ enum AutomaticTopology {
             if isUnused, router.text("name") == "auto_allocated_router" { try tx.delete(Routers.self, router) }
         }
         try tx.delete(Networks.self, network)
-    }
-
-    /// Creates the flat network `public` for `--external-network`, unless it exists.
-    static func ensureExternalNetwork(_ range: IPPrefix, owner project: String, _ tx: Transaction) throws {
-        var own = tx
-        own.project = project
-        let physical = HostPlan.externalPhysicalNetwork
-        let network =
-            try tx.first(Networks.self, "provider_network_type = 'flat' AND provider_physical_network = ?", physical)
-            ?? own.create(
-                Networks.self,
-                [
-                    "name": "public", "router:external": true, "provider:network_type": "flat",
-                    "provider:physical_network": .string(physical),
-                    "is_default": .bool(try tx.count("network", "is_default = 1 AND router_external = 1") == 0),
-                ])
-        let subnets = try tx.all(Subnets.self, "network_id = ? AND ip_version = 4", network.id)
-        guard !subnets.contains(where: { $0.cidr == range }) else { return }
-        guard subnets.isEmpty else {
-            throw Fault.conflict(
-                "the network \(network.text("name")) has the subnet \(subnets[0].cidr): start with that as "
-                    + "--external-network, or delete the subnet first")
-        }
-        try own.create(
-            Subnets.self,
-            [
-                "name": "public", "network_id": network["id"], "ip_version": 4, "cidr": JSONValue(range),
-                "enable_dhcp": false,
-            ])
     }
 }

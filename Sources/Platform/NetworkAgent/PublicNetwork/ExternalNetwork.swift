@@ -3,7 +3,7 @@ import Daemon
 import Glibc
 import HostNetwork
 
-/// The host's side of `--external-network`: the gateway address on a bridge, and NAT towards everything else.
+/// The host's side of the network `public`: the gateway address on a bridge, and NAT towards everything but its LAN.
 struct ExternalNetwork {
     static let bridge = "br-\(HostPlan.externalPhysicalNetwork)"
     private static let table = "inet ringfort_external"
@@ -13,22 +13,25 @@ struct ExternalNetwork {
     /// Exists while the rules do. If IP forwarding was off before, it lists the indexes of the interfaces of that time.
     private var record: String { "\(hostSwitch.daemons.runDirectory)/forwarding" }
 
+    var routes: PublicRoutes { PublicRoutes(runDirectory: hostSwitch.daemons.runDirectory) }
+
     init(_ hostSwitch: HostSwitch) { self.hostSwitch = hostSwitch }
 
     /// Of the host itself, guests reach only the TCP ports in `openPorts`.
-    func ensure(_ range: IPPrefix, openPorts: [Int]) throws {
-        let (bridge, gateway) = (Self.bridge, range.address(range.hosts.lowerBound))
-        try requireUnused(range)
-        try hostSwitch.ensureBridge(bridge)
-        mkdir("/run/ringfort-ovn", 0o700)
-        mkdir(hostSwitch.daemons.runDirectory, 0o700)
+    func ensure(_ network: PublicNetwork, mac: MACAddress, openPorts: [Int]) throws {
+        let bridge = Self.bridge
+        let range = "\(network.addresses.lowerBound)-\(network.addresses.upperBound)"
+        if network.lanInterface == nil { try network.requireNoRoute(in: "main") }
+        // Routers remember the gateway's MAC address, also across a reboot.
+        try hostSwitch.ensureBridge(bridge, settings: "other-config:hwaddr=\"\(mac)\"")
+        hostSwitch.daemons.makeRunDirectory()
         if access(record, F_OK) != 0 {
             let former = try Command.run(line: "sysctl -n \(Self.forwarding)") == "0" ? try Self.otherInterfaces() : []
             try AtomicFile.write(Array(former.sorted().joined(separator: ",").utf8), to: record)
         }
         // A machine that forwarded nothing must not start to route between its other networks.
-        let former = try formerInterfaces()?.joined(separator: ", ") ?? ""
-        let others = former.isEmpty ? "" : "meta nfproto ipv4 iif { \(former) } oif { \(former) } drop;"
+        let others = Self.separation(of: try formerInterfaces() ?? [])
+        let lan = network.lanInterface.map { "oifname != \"\($0)\"" } ?? ""
         let ports = openPorts.map { "iifname \(bridge) tcp dport \($0) accept;" }.joined(separator: " ")
         try Command.run([
             "nft",
@@ -51,17 +54,17 @@ struct ExternalNetwork {
                 }
                 chain translate {
                     type nat hook postrouting priority srcnat;
-                    ip saddr \(range) oifname != \(bridge) oifname != lo masquerade;
+                    ip saddr \(range) oifname != \(bridge) oifname != lo \(lan) masquerade;
                 }
             }
             """,
         ])
-        try Command.run(line: "ip address replace \(gateway)/\(range.length) dev \(bridge)")
-        try Command.run(line: "ip link set \(bridge) up")
+        try routes.ensure(network)
         try Command.run(line: "sysctl -q -w \(Self.forwarding)=1")
     }
 
     func remove() throws {
+        try routes.remove()
         guard let former = try formerInterfaces() else { return }
         if hostSwitch.isRunning { try hostSwitch.control("--if-exists del-br \(Self.bridge)") }
         // A new interface with an address, such as a container bridge, may depend on forwarding by now.
@@ -72,16 +75,14 @@ struct ExternalNetwork {
         unlink(record)
     }
 
-    private func requireUnused(_ range: IPPrefix) throws {
-        for route in try Command.run(line: "ip -4 route show").split(separator: "\n")
-        where !route.contains("dev \(Self.bridge) ") {
-            // VPN clients replace the default route with two halves.
-            guard let prefix = IPPrefix(route.prefix { $0 != " " }), prefix.length > 1, prefix.overlaps(range) else {
-                continue
-            }
-            throw HostNetworkError(
-                "--external-network \(range) overlaps this machine's route to \(prefix); choose another range")
-        }
+    /// The rules that drop routed packets between these interfaces.
+    private static func separation(of interfaces: [String]) -> String {
+        guard !interfaces.isEmpty else { return "" }
+        let all = interfaces.joined(separator: ", ")
+        let pairs = interfaces.map { "\($0) . \($0)" }.joined(separator: ", ")
+        // With br_netfilter, the frames that a Linux bridge passes between its ports come through this chain too.
+        return "meta iifkind \"bridge\" iif . oif { \(pairs) } accept; "
+            + "meta nfproto ipv4 iif { \(all) } oif { \(all) } drop;"
     }
 
     private func formerInterfaces() throws -> [String]? {

@@ -5,6 +5,15 @@ import Addressing
 /// OVN could answer these itself. But in 23.03, a DNS record on a switch lets all UDP from port 53 pass its
 /// security groups (CVE-2025-0650).
 struct DNSQuery {
+    /// Response codes.
+    enum Failure: UInt8 {
+        case serverFailure = 2
+        case noSuchName = 3
+        case refused = 5
+    }
+
+    /// The whole query, with its extensions.
+    let packet: [UInt8]
     /// In lower case, without the final dot.
     let name: String
     private let type: Int
@@ -25,13 +34,31 @@ struct DNSQuery {
             rest = rest.dropFirst(length)
         }
         guard rest.count >= 4, rest.startIndex <= Self.headerLength + 255 else { return nil }
+        self.packet = packet
         name = labels.joined(separator: ".")
         type = rest.prefix(2).reduce(0) { $0 << 8 | Int($1) }
         bytes = Array(packet[..<(rest.startIndex + 4)])
     }
 
-    /// `records` are the addresses of the name or, for a reverse name, the name of the address. Without any the query is
-    /// refused, so that the guest asks its next server.
+    /// IXFR or AXFR.
+    var isZoneTransfer: Bool { type == 251 || type == 252 }
+
+    /// Whether a packet is a response with this query's id.
+    func isAnswered(by response: [UInt8]) -> Bool {
+        response.count >= Self.headerLength && response[..<2] == bytes[..<2] && response[2] & 0x80 != 0
+    }
+
+    /// Whether a response says that its server cannot answer, so that another should be tried.
+    static func isFailure(_ response: [UInt8]) -> Bool {
+        response.count < headerLength || [.serverFailure, .refused].contains(Failure(rawValue: response[3] & 15))
+    }
+
+    func response(_ failure: Failure) -> [UInt8] {
+        header(isAuthoritative: failure == .noSuchName, code: failure.rawValue, answers: 0)
+            + bytes[Self.headerLength...]
+    }
+
+    /// `records` are the addresses of the name or, for a reverse name, the name of the address.
     func response(records: [String]) -> [UInt8] {
         var (answers, count): ([UInt8], UInt8) = ([], 0)
         for data in records.compactMap(encode)
@@ -41,8 +68,12 @@ struct DNSQuery {
             answers += [UInt8(data.count >> 8), UInt8(data.count & 255)] + data
             count += 1
         }
-        let flags: [UInt8] = records.isEmpty ? [0x80 | bytes[2] & 1, 5] : [0x84 | bytes[2] & 1, 0x80]
-        return Array(bytes[..<2]) + flags + [0, 1, 0, count, 0, 0, 0, 0] + bytes[Self.headerLength...] + answers
+        return header(isAuthoritative: true, code: 0, answers: count) + bytes[Self.headerLength...] + answers
+    }
+
+    private func header(isAuthoritative: Bool, code: UInt8, answers: UInt8) -> [UInt8] {
+        let flags: UInt8 = (isAuthoritative ? 0x84 : 0x80) | bytes[2] & 1
+        return [bytes[0], bytes[1], flags, 0x80 | code, 0, 1, 0, answers, 0, 0, 0, 0]
     }
 
     /// The data of a record, if it has the type that was asked for.

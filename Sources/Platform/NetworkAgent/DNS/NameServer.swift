@@ -1,0 +1,172 @@
+import Addressing
+import CNamespace
+import Daemon
+import Glibc
+import HostNetwork
+import Synchronization
+
+/// The guests' name server, over UDP and TCP: it knows the names of ports, and forwards others to the host's resolvers.
+///
+/// One thread serves all networks in turn and never waits for a guest or a resolver. Nothing is cached, so no guest can
+/// influence another's answers.
+final class NameServer: Sendable {
+    typealias Resolver = @Sendable (_ name: String, _ network: String, _ guest: IPAddress) throws -> NameLookup
+
+    /// Port 53 in a network's namespace.
+    struct Sockets: Sendable {
+        let datagrams, listener: Descriptor
+    }
+
+    private let networks = Mutex<[String: Sockets]>([:])
+    private let isClosed = Atomic(false)
+    private let thread = Mutex<ServiceThread?>(nil)
+
+    init(resolver: @escaping Resolver) throws {
+        let started = try ServiceThread(named: "dns") { [self] in
+            var loop = NameServerLoop(resolver: resolver)
+            while !isClosed.load(ordering: .relaxed) { loop.step(networks.withLock { Array($0) }) }
+        }
+        thread.withLock { $0 = started }
+    }
+
+    /// Serves exactly these networks, by id.
+    func update(_ sockets: [String: Sockets]) { networks.withLock { $0 = sockets } }
+
+    func close() {
+        isClosed.store(true, ordering: .relaxed)
+        thread.withLock { $0.take() }?.join()
+        update([:])
+    }
+}
+
+/// The state of the name server's thread.
+private struct NameServerLoop {
+    /// A TCP connection, or a UDP query that waits for a resolver.
+    private struct Client {
+        let network: String
+        let address: UInt32
+        let socket: Descriptor
+        /// `nil` for TCP.
+        let peer: sockaddr?
+        let deadline: UInt64
+        var stream = DNSStream(maxMessageBytes: maxQueryBytes)
+        var forwarded: ForwardedQuery?
+    }
+
+    private let resolver: NameServer.Resolver
+    private var clients: [Client] = []
+    /// Resolvers that are tried last, and until when.
+    private var silentUntil: [String: UInt64] = [:]
+    /// Networks whose last unknown name was forwarded. They keep the outside's names while the database is down.
+    private var forwardingNetworks: Set<String> = []
+    private var now: UInt64 = 0
+
+    private static let maxQueryBytes = 1500
+    private static let (maxClients, maxPerNetwork, maxPerGuest) = (1024, 256, 64)
+    private static let connectionNanoseconds: UInt64 = 10_000_000_000
+    private static let silenceNanoseconds: UInt64 = 30_000_000_000
+
+    init(resolver: @escaping NameServer.Resolver) { self.resolver = resolver }
+
+    mutating func step(_ networks: [(key: String, value: NameServer.Sockets)]) {
+        let waiting = clients
+        var events = waiting.map { $0.forwarded?.event ?? $0.socket.event() }
+        events += networks.flatMap { [$0.value.datagrams.event(), $0.value.listener.event()] }
+        poll(&events, nfds_t(events.count), 200)
+        now = MonotonicClock.system.nanoseconds
+        clients = []
+        for (client, event) in zip(waiting, events) where now < client.deadline {
+            advance(client, isReady: event.revents != 0)
+        }
+        for (index, (network, sockets)) in networks.enumerated() {
+            if events[waiting.count + 2 * index].revents != 0 { receive(from: sockets.datagrams, on: network) }
+            if events[waiting.count + 2 * index + 1].revents != 0 { accept(from: sockets.listener, on: network) }
+        }
+        if forwardingNetworks.count > networks.count { forwardingNetworks.formIntersection(networks.map(\.key)) }
+    }
+
+    private mutating func receive(from socket: Descriptor, on network: String) {
+        var packet = [UInt8](repeating: 0, count: Self.maxQueryBytes)
+        var peer = sockaddr()
+        var length = socklen_t(MemoryLayout<sockaddr>.size)
+        let count = recvfrom(socket.number, &packet, packet.count, 0, &peer, &length)
+        guard count > 0, let query = DNSQuery(Array(packet[..<count])) else { return }
+        let address = UInt32(
+            bigEndian: withUnsafeBytes(of: peer) { $0.loadUnaligned(as: sockaddr_in.self) }.sin_addr.s_addr)
+        guard makeRoom(for: address, on: network) else { return }
+        let deadline = now + Self.connectionNanoseconds
+        answer(query, for: Client(network: network, address: address, socket: socket, peer: peer, deadline: deadline))
+    }
+
+    private mutating func accept(from listener: Descriptor, on network: String) {
+        var address: UInt32 = 0
+        let number = namespace_accept(listener.number, &address)
+        guard number >= 0 else { return }
+        let deadline = now + Self.connectionNanoseconds
+        let client = Client(
+            network: network, address: address, socket: Descriptor(number), peer: nil, deadline: deadline)
+        if makeRoom(for: address, on: network) { clients.append(client) }
+    }
+
+    /// Returns whether a guest may start another query. On a full host the oldest goes, as the least likely to succeed.
+    private mutating func makeRoom(for address: UInt32, on network: String) -> Bool {
+        let neighbors = clients.filter { $0.network == network }
+        guard neighbors.count < Self.maxPerNetwork, neighbors.count(where: { $0.address == address }) < Self.maxPerGuest
+        else { return false }
+        if clients.count >= Self.maxClients { clients.removeFirst() }
+        return true
+    }
+
+    /// This and the functions below put the client back into `clients` if it still waits for something.
+    private mutating func advance(_ waiting: Client, isReady: Bool) {
+        var client = waiting
+        if client.forwarded != nil {
+            guard let response = client.forwarded?.advance(isReady: isReady, now: now) else {
+                return clients.append(client)
+            }
+            for server in client.forwarded?.silentServers ?? [] { silentUntil[server] = now + Self.silenceNanoseconds }
+            client.forwarded = nil
+            return send(response, to: client)
+        }
+        switch isReady ? client.stream.read(from: client.socket) : .incomplete {
+        case .incomplete: clients.append(client)
+        case .message(let packet): if let query = DNSQuery(packet) { answer(query, for: client) }
+        case .failed: break
+        }
+    }
+
+    private mutating func answer(_ query: DNSQuery, for client: Client) {
+        let guest = IPAddress(version: 4, value: UInt128(client.address))
+        switch try? resolver(query.name, client.network, guest) {
+        case .records(let records): send(query.response(records: records), to: client)
+        case .noSuchName: send(query.response(.noSuchName), to: client)
+        case .refuse:
+            forwardingNetworks.remove(client.network)
+            send(query.response(.refused), to: client)
+        case .forward:
+            forwardingNetworks.insert(client.network)
+            forward(query, for: client)
+        case nil where forwardingNetworks.contains(client.network): forward(query, for: client)
+        case nil: send(query.response(.serverFailure), to: client)
+        }
+    }
+
+    private mutating func forward(_ query: DNSQuery, for waiting: Client) {
+        // The host's address may be trusted with whole zones.
+        guard !query.isZoneTransfer else { return send(query.response(.refused), to: waiting) }
+        silentUntil = silentUntil.filter { [now] in $0.value > now }
+        let servers = ForwardedQuery.hostResolvers()
+        let ordered = servers.filter { silentUntil[$0] == nil } + servers.filter { silentUntil[$0] != nil }
+        var client = waiting
+        client.forwarded = ForwardedQuery(query, to: ordered, usesTCP: client.peer == nil)
+        advance(client, isReady: false)
+    }
+
+    private mutating func send(_ response: [UInt8], to client: Client) {
+        if var peer = client.peer {
+            sendto(client.socket.number, response, response.count, 0, &peer, socklen_t(MemoryLayout<sockaddr>.size))
+        } else if client.socket.sendAtOnce(DNSStream.frame(response)) {
+            clients.append(client)
+        }
+    }
+}
