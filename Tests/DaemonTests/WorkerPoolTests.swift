@@ -53,8 +53,22 @@ struct WorkerPoolTests {
         pool.close()
     }
 
-    @Test func thePoolGrowsUntilAllItsThreadsWorkAtOnce() throws {
-        let pool = WorkerPool(threads: 20)
+    @Test func threadsComeWithWorkAndGoWithoutIt() throws {
+        let pool = WorkerPool(threads: 4, idleSeconds: 0)
+        try pool.start()
+        #expect(pool.threadCount == 0)
+        let record = Record()
+        // Each piece of work races with the end of the thread before it.
+        for number in 0..<500 {
+            pool.submit { _ in record.note(number) }
+            #expect(record.wait(for: 1).last == number)
+        }
+        while pool.threadCount > 0 { Wakeup().wait(after: 0, nanoseconds: 1_000_000) }
+        pool.close()
+    }
+
+    @Test(arguments: [10, nil]) func thePoolGrowsUntilAllItsThreadsWorkAtOnce(idleSeconds: Int?) throws {
+        let pool = WorkerPool(threads: 20, idleSeconds: idleSeconds)
         try pool.start()
         let (record, gate) = (Record(), Semaphore())
         for number in 0..<25 {

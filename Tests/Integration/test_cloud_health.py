@@ -1,13 +1,15 @@
 """What `doctor`, `status`, `/healthcheck` and the metrics say about the cloud, and hypervisors that cannot start."""
 
 import json
+import os
 import pathlib
 import re
+import signal
 import unittest
 
 import isolation
 from compute_api import ComputeAPI, ComputeCloud
-from guests import GuestAPI, boot_sector
+from guests import GuestAPI, boot_sector, kill_recorded
 from mode import full_only
 from network_hosts import EXTERNAL_NETWORK, Hypervisor, clean_host, run
 from ringfort import Store, call, free_port, ringfort, ringfort_json
@@ -143,6 +145,43 @@ class HypervisorStartTests(HealthTestCase):
         self.assertIn("libvirt", self.appears(cloud, "hypervisor-failed"))
         repair()
         self.recovers(cloud)
+
+    @full_only
+    def test_daemons_that_hang_and_an_export_that_cannot_start_are_named(self):
+        cloud = self.service("RINGFORT_VIRT_TYPE=").start()
+        has_kvm = pathlib.Path("/dev/kvm").exists() and re.search(
+            r" (vmx|svm) ", pathlib.Path("/proc/cpuinfo").read_text()
+        )
+        notes = {note["check"] for note in status(cloud)["notes"]}
+        self.assertEqual("emulation" in notes, not has_kvm)
+        self.assertEqual("userspace-datapath" in notes, not pathlib.Path("/sys/module/openvswitch").exists())
+        api = GuestAPI(cloud, cloud.cloud_port)
+        server = api.boot(api.public_image(boot_sector("booted")))
+        sockets = pathlib.Path("/run/ringfort-ovn", json.loads((cloud.data / "member.json").read_text())["node"][:12])
+        files = [sockets / f"{name}.pid" for name in ("northd", "ovn-controller", "ovnnb")]
+        processes = [int(path.read_text()) for path in (*files, cloud.data / "hypervisor/libvirtd.pid")]
+        for process in processes:
+            os.kill(process, signal.SIGSTOP)
+        try:
+            kill_recorded(next((cloud.data / "hypervisor/lib/ringfort" / server).glob("private/*.pid")))
+            self.assertIn(server, self.appears(cloud, "export-down"))
+            for name in ("libvirt", "ovn-northd", "ovn-controller", "ovn-database"):
+                self.appears(cloud, f"{name}-unavailable")
+            self.assertFalse(status(cloud)["hypervisor"]["ready"])
+            self.assertEqual(call(cloud.cloud_port, "GET", "/healthcheck").status, 200)
+        finally:
+            for process in processes:
+                os.kill(process, signal.SIGCONT)
+        self.recovers(cloud)
+
+        def error():
+            workers = ringfort_json("workers", "--data", cloud.data)["workers"]
+            return next(
+                (worker["errors"], worker["last_error"]) for worker in workers if worker["name"] == "network-ovn"
+            )
+
+        eventually(lambda: not error()[1], "the error that has passed is no longer shown", SECONDS, pause=0.5)
+        self.assertGreater(error()[0], 0)
 
 
 @full_only

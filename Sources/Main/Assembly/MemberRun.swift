@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import Glibc
 import HTTPServer
 import Logging
@@ -34,6 +35,8 @@ struct MemberRun {
         try member.serve(places, replication: replication, isFounding: isFounding, process: process)
         let health = try startHealthMonitor()
         defer { HealthFile(member.directory).remove() }
+        let trim = try cloudPort.map { _ in try IdleTrim.start() }
+        defer { trim?.cancel() }
         try NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort

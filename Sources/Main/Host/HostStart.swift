@@ -56,7 +56,14 @@ struct HostStart: Sendable {
     /// The settings. Throws as long as the options cannot be applied.
     func settle() throws -> HostSettings {
         if !isSettled { try options.settle(in: directory, hasCloud: hasCloud) }
-        return try HostSettings(directory)
+        return try settings()
+    }
+
+    /// The remembered settings. The services keep the host's name, so that is right even before the options apply.
+    func settings() throws -> HostSettings {
+        var settings = try HostSettings(directory)
+        settings.hostName = options.hostName ?? settings.hostName
+        return settings
     }
 
     /// After a start that has failed: forgets the new options, and removes what a first attempt has set up.

@@ -17,8 +17,8 @@ extension NetworkingAssembly {
     /// Adds the host's network to the start of the hypervisor.
     static func addAgent(_ started: StartedAgent, _ networking: NetworkingService, to context: ServiceContext) {
         context.hypervisor.add { cleanups in
-            try context.settleHost()
             try NetworkAgent.checkRequirements()
+            try context.settleHost()
             let agent = try makeAgent(context, networking)
             cleanups.append(agent.close)
             started.value = agent

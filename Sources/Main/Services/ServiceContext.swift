@@ -54,7 +54,7 @@ final class ServiceContext: Sendable {
         self.events = events
         self.logger = logger
         nodeID = try MemberFile.openOrCreate(directory).node
-        state = Mutex(State(host: try HostSettings(directory)))
+        state = Mutex(State(host: try hostStart.settings()))
     }
 
     var host: HostSettings { state.withLock { $0.host } }
@@ -62,8 +62,6 @@ final class ServiceContext: Sendable {
     /// Throws as long as the host's options cannot be applied. The first step of a hypervisor's start.
     func settleHost() throws {
         let settings = try hostStart.settle()
-        // The services were given the name when they opened.
-        guard settings.name == host.name else { throw CommandError("restart the node to apply --host-name") }
         state.withLock { $0.host = settings }
     }
 

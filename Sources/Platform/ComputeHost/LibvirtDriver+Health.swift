@@ -46,7 +46,7 @@ extension LibvirtDriver {
     }
 
     private func exportFindings() -> [Finding] {
-        let records = state.withLock { state in state.records.values.filter { !state.busy.contains($0.id) } }
+        let records = state.withLock { Array($0.records.values) }
         let broken = records.compactMap { record in deadExports(of: record).first.map { (guest: record.id, disk: $0) } }
         guard let first = broken.min(by: { $0.guest < $1.guest }) else { return [] }
         let export = directory(first.guest).export(first.disk)
