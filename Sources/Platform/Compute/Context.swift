@@ -62,6 +62,7 @@ final class Context: Sendable {
             var job = try prepare(&server, change)
             try server.enqueue(&job, call, change)
             try then(rows)
+            try call.endIfDryRun()
             id = job.id
             return JobRunner(context: self, job: job).workflow
         }

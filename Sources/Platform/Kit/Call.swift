@@ -23,6 +23,8 @@ package struct Call: Sendable {
     package let version: Microversion?
     /// Whether a service makes the request for the caller (`X-Service-Token`).
     package internal(set) var isByService = false
+    /// Only `LocalService` sets it, for routes that call `endIfDryRun`.
+    var isDryRun = false
     /// Of the client.
     package internal(set) var address: String?
     /// Has others hear of something that is no successful change; for those there is `Service.events`.

@@ -27,11 +27,12 @@ package struct LocalService: Sendable {
     ///   - caller: whose rights apply.
     ///   - requestID: of the request that has caused this one.
     ///   - isByService: false for a request that may do no more than one from the caller's own client.
+    ///   - isDryRun: checks the request and changes nothing. Only for updates of routers and ports, and rebuilds.
     /// - Returns: the response. Its `stream` has not been read yet.
     package func send(
         _ method: String, _ path: [String], query: [(name: String, value: String)] = [],
         version: Microversion? = nil, body: JSONValue = .null, upload: (() throws -> ByteBuffer?)? = nil,
-        as caller: Caller, requestID: String, isByService: Bool = true
+        as caller: Caller, requestID: String, isByService: Bool = true, isDryRun: Bool = false
     ) throws -> Reply {
         var parser = HTTPRequestParser()
         let target = ([service.name] + path).map { "/" + RequestTarget.encoded($0) }.joined()
@@ -50,6 +51,7 @@ package struct LocalService: Sendable {
             head: head, parameters: parameters, query: query, body: body, pipe: feeder?.open(), caller: caller,
             base: "http://localhost/\(service.name)", id: requestID, version: version)
         (call.isByService, call.tell) = (isByService, publish)
+        call.isDryRun = isDryRun
         try route.rule.authorize(caller, call)
         defer { withExtendedLifetime(feeder) {} }
         do {
@@ -59,6 +61,8 @@ package struct LocalService: Sendable {
                 reply.body = reply.body.map { versions.downgraded($0, to: version) }
             }
             return reply
+        } catch is Call.DryRunEnd {
+            return Reply(204)
         } catch {
             throw feeder?.error ?? error
         }

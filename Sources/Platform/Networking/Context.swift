@@ -34,7 +34,11 @@ final class Context: Sendable {
 
     @discardableResult
     func write<Result: Sendable>(_ call: Call? = nil, _ body: (Transaction) throws -> Result) throws -> Result {
-        let result = try database.write { try body(transaction($0, call)) }
+        let result = try database.write { rows in
+            let result = try body(transaction(rows, call))
+            try call?.endIfDryRun()
+            return result
+        }
         // A full pipe is readable too.
         _ = Glibc.write(signalWriter, "!", 1)
         return result

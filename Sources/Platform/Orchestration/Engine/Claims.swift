@@ -8,6 +8,8 @@ struct Claim: Hashable, Sendable {
         /// The address of a port that a server has created for itself.
         case serverAddress
         case portAddress
+        /// A server's running guest, which has its volumes mounted.
+        case guest
         /// A name or a combination of properties that is unique among the resources of one type.
         case key
     }

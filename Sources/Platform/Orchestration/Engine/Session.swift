@@ -69,7 +69,7 @@ final class Session: Sendable {
     func send(
         _ method: String, _ collection: APICollection, _ path: [String] = [],
         query: [(name: String, value: String)] = [],
-        version: Microversion? = nil, body: JSONValue = .null
+        version: Microversion? = nil, body: JSONValue = .null, isDryRun: Bool = false
     ) throws -> JSONValue {
         guard let service = engine.configuration.service(collection.service) else {
             throw Fault(503, "The \(collection.service) service is not running.")
@@ -81,7 +81,8 @@ final class Session: Sendable {
         return try service.send(
             method, collection.path + path, query: query, version: version ?? Self.versions[collection.service],
             body: body,
-            as: caller(), requestID: isAction ? "req-\(UUIDText.make())" : requestID, isByService: isImagePatch
+            as: caller(), requestID: isAction ? "req-\(UUIDText.make())" : requestID, isByService: isImagePatch,
+            isDryRun: isDryRun
         ).body ?? .null
     }
 

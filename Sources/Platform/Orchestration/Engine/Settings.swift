@@ -77,6 +77,7 @@ extension Resource {
     /// What the service has chosen for a property that was left out.
     private func choice(for property: Property) throws -> JSONValue? {
         guard let path = property.chosenAt, row.physicalID != nil else { return .none }
+        if let value = try type.choice(self, property.name) { return value }
         let value = try show().following(path.map { .string($0) }) ?? .null
         return .some((try? property.kind.convert(value)) ?? value)
     }

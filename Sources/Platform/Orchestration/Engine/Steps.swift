@@ -71,7 +71,7 @@ final class Steps {
     /// Each phase starts when the one before it is done.
     var phases: [() throws -> [Job]] {
         guard [.suspend, .resume, .check].contains(stack.action) else {
-            let wanted = { [self] in
+            let wanted = { [self] () -> [Job] in
                 (plan?.entries ?? []).map { entry in
                     Job(name: entry.name, requires: Array(entry.requires)) { try self.converge(entry) }
                 }
@@ -79,7 +79,7 @@ final class Steps {
             switch stack.cleanup {
             case .deferred: return [wanted]
             case .started: return [firstOfCleanup, leftovers]
-            case nil: return [wanted, startCleanup, leftovers]
+            case nil: return [wanted, rehearsal, startCleanup, leftovers]
             }
         }
         let jobs = scope.resources.values.filter { $0.row.physicalID != nil }.map { resource in
@@ -101,13 +101,22 @@ final class Steps {
 
     func needsCleanup() throws -> Bool { try !leftovers().isEmpty }
 
+    var wanted: [Resource] { scope.resources.values.filter(isWanted) }
+    var unwanted: [Resource] { all.values.joined().filter { !isWanted($0) } }
+
+    private func rehearsal() throws -> [Job] { try stack.action == .update ? Rehearsal.jobs(for: self) : [] }
+
     /// The last steps that may fail. While they run, the old resources are still there.
     private func firstOfCleanup() -> [Job] {
         let due = scope.resources.values.filter {
             isWanted($0) && $0.before != nil && $0.type.lastStep?.isFirst == true
         }
         return due.sorted { $0.row.name < $1.row.name }.map { resource in
-            Job(name: resource.row.name, requires: []) { [self] in try takeLastStep(of: resource) }
+            Job(name: resource.row.name, requires: []) { [self] in
+                let hasBegun = resource.isInLastStep && resource.row.generation == stack.generation
+                guard try hasBegun || resource.type.lastStep?.obstacles(resource).isEmpty == true else { return .done }
+                return try takeLastStep(of: resource)
+            }
         }
     }
 
@@ -197,12 +206,19 @@ final class Steps {
         try new.adopt(desired)
         if desired.externalID == nil {
             if !isRollingBack { try desired.type.vet(new, nil, []) }
-            if let step = try makeRoom(for: new, claims: desired.type.claims(new)) { return step }
+            for claims in [desired.type.earlierClaims, desired.type.claims] {
+                if let step = try makeRoom(for: new, claims: claims(new)) { return step }
+            }
             if desired.type.hasNaturalKey, try desired.type.find(new) != nil {
                 throw Fault.conflict("An equal resource exists already outside this stack.")
             }
         }
-        if new !== current { add(new) }
+        if new !== current {
+            // Whoever adds the policy along with a replacement means the resource that has the data.
+            let protects = desired.deletionPolicy != .delete && current.row.kind == desired.type.name
+            if protects, current.isEstablished, !isRollingBack { current.row.deletionPolicy = desired.deletionPolicy }
+            add(new)
+        }
         new.row.requires = JSONValue(strings: entry.requires.sorted())
         new.row.physicalID = desired.externalID
         new.row.isInDoubt = desired.externalID == nil
@@ -356,6 +372,10 @@ final class Steps {
         case .create, .update: return try type.converge(resource)
         case .delete:
             if resource.row.deletionPolicy == .retain, !type.isNested { return true }
+            if try resource.isKeptAsExternal() {
+                resource.remark = "kept: the template names it by external_id"
+                return true
+            }
             return try (resource.row.physicalID == nil || type.delete(resource)) && type.cleanUp(resource)
         case .suspend, .resume: return try type.pause(resource, resource.row.action == .suspend)
         case .check: return try type.check(resource)

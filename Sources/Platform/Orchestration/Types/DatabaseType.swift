@@ -29,13 +29,18 @@ extension ResourceType {
             .string("datastore_type").chosen(at: "datastore", "type").unsent,
             .string("datastore_version").chosen(at: "datastore", "version").unsent,
             .list("databases", of: database).updatable, .list("users", of: user).secret.unsent.updatable,
-            .list("networks", of: network).sent(as: "nics"), .string("availability_zone"),
+            .list("networks", of: network).sent(as: "nics"), .string("availability_zone").chosen(),
             .string("restore_point").unsent, .string("replica_of"),
             .integer("replica_count").within(1...1).implying(1).unsent,
         ]
         return api.type("OS::Trove::Instance", "A database instance.", properties, attributes: "hostname href").with {
             $0.follows = ["OS::Neutron::Subnet", "OS::Neutron::RouterInterface"]
             $0.lastStep = LastStep(properties: ["databases", "users"], apply: dropContents)
+            $0.choice = { instance, property in
+                guard property == "availability_zone" else { return .none }
+                let zones = try instance.session.send("GET", .zones)["availabilityZoneInfo"]?.elements ?? []
+                return zones.count == 1 ? zones[0]["zoneName"] : .none
+            }
             $0.vet = { new, old, changed in
                 guard changed.contains("size"), let size = new.integer("size"),
                     let present = try old?.show()["volume"]?["size"]?.integer, size < present

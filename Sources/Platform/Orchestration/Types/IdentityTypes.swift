@@ -82,7 +82,10 @@ extension ResourceType {
         func isAbsent(_ path: [String]) throws -> Bool {
             try session.sendUnlessGone("HEAD", .identityRoot, path) == .none
         }
-        let new = try wanted.subtracting(own).filter(isAbsent)
+        let kinds = ["User", "Group", "UserRoleAssignment", "GroupRoleAssignment"].map { "OS::Keystone::\($0)" }
+        let others = try wanted == own ? [] : resource.relatives(kinds)
+        let shared = Set(others.flatMap { $0.data["grants"]?.elements ?? [] }.map(\.strings))
+        let new = try wanted.subtracting(own).filter { try shared.contains($0) || isAbsent($0) }
         own.formUnion(new)
         guard new.isEmpty else { return false }
         do {
@@ -91,7 +94,9 @@ extension ResourceType {
             own = own.filter { (try? isAbsent($0)) != true }
             throw fault
         }
-        for path in own.subtracting(wanted) { try session.sendUnlessGone("DELETE", .identityRoot, path) }
+        for path in own.subtracting(wanted).subtracting(shared) {
+            try session.sendUnlessGone("DELETE", .identityRoot, path)
+        }
         own.formIntersection(wanted)
         return true
     }

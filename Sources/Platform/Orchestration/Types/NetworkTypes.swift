@@ -74,7 +74,11 @@ extension ResourceType {
         attributes: "status external_gateway_info name admin_state_up tenant_id"
     ).with { type in
         type.follows = [subnet.name]
-        type.lastStep = LastStep(properties: [gatewayInfo.name]) { try setGateway(of: $0, mayDropAddress: true) }
+        type.lastStep = LastStep(
+            properties: [gatewayInfo.name], isFirst: true,
+            rehearse: { try setGateway(of: $0, mayDropAddress: true, isDryRun: true) },
+            obstacles: { try $0.session.list(.floatingIPs, where: [("router_id", $0.id)]) },
+            apply: { try setGateway(of: $0, mayDropAddress: true) })
     }
 
     private static let gatewayInfo = Property.map(
@@ -82,7 +86,7 @@ extension ResourceType {
         [.reference("network", .networks).required, .boolean("enable_snat"), .list("external_fixed_ips", of: fixedIP)]
     ).updatable
 
-    private static func setGateway(of router: Resource, mayDropAddress: Bool) throws -> Bool {
+    private static func setGateway(of router: Resource, mayDropAddress: Bool, isDryRun: Bool = false) throws -> Bool {
         guard router.before != nil, mayDropAddress || router.changed.contains(gatewayInfo.name) else { return true }
         let present = try router.show()[given: gatewayInfo.name]
         let given = JSONValue(pairs: [(gatewayInfo.name, try router.resolved(gatewayInfo.name) ?? .null)])
@@ -101,7 +105,9 @@ extension ResourceType {
             }
         }
         let body: JSONValue = ["router": ["external_gateway_info": wanted]]
-        if present != .none || wanted != [:] { try router.session.send("PUT", .routers, [router.id], body: body) }
+        if present != .none || wanted != [:] {
+            try router.session.send("PUT", .routers, [router.id], body: body, isDryRun: isDryRun)
+        }
         return true
     }
 
@@ -178,9 +184,10 @@ extension ResourceType {
             let (router, network) = try ends(resource)
             return try gateway(resource) == network ? "\(router):\(network)" : nil
         }
-        @Sendable func set(_ info: JSONValue, _ resource: Resource) throws {
+        @Sendable func set(_ info: JSONValue, _ resource: Resource, isDryRun: Bool = false) throws {
             try resource.session.send(
-                "PUT", .routers, [ends(resource).router], body: ["router": ["external_gateway_info": info]])
+                "PUT", .routers, [ends(resource).router], body: ["router": ["external_gateway_info": info]],
+                isDryRun: isDryRun)
         }
         (type.service, type.hasNaturalKey, type.find) = ("networking", true, find)
         type.claims = { [try $0.key("router")] }
@@ -190,12 +197,18 @@ extension ResourceType {
             }
             throw resource.cannotMakeRoom("The router would lose its external address.")
         }
-        type.lastStep = LastStep(properties: ["network"]) { resource in
+        @Sendable func move(_ resource: Resource, isDryRun: Bool) throws -> Bool {
             let network = try resource.resolvedID("network")
-            if try gateway(resource) != network { try set(["network_id": .string(network)], resource) }
-            resource.row.physicalID = "\(try ends(resource).router):\(network)"
+            if try gateway(resource) != network {
+                try set(["network_id": .string(network)], resource, isDryRun: isDryRun)
+            }
+            if !isDryRun { resource.row.physicalID = "\(try ends(resource).router):\(network)" }
             return true
         }
+        type.lastStep = LastStep(
+            properties: ["network"], isFirst: true, rehearse: { try move($0, isDryRun: true) },
+            obstacles: { try $0.session.list(.floatingIPs, where: [("router_id", ends($0).router)]) },
+            apply: { try move($0, isDryRun: false) })
         type.follows = [subnet.name]
         type.create = { resource in
             guard try gateway(resource) == nil else { throw Fault.conflict("The router has a gateway already.") }
@@ -241,11 +254,29 @@ extension ResourceType {
         "OS::Neutron::FloatingIP", "An address on an external network.",
         networkCommon.dropFirst() + [
             .reference("floating_network", .networks).required,
-            .string("floating_subnet").naming(.subnets).sent(as: "subnet_id"),
+            .string("floating_subnet").naming(.subnets).sent(as: "subnet_id").chosen(),
             .string("floating_ip_address").chosen(), .reference("port_id", .ports).updatable,
             .string("fixed_ip_address").updatable,
         ], attributes: "router_id tenant_id floating_network_id fixed_ip_address floating_ip_address port_id"
-    ).with { $0.follows = [subnet.name, router.name, routerInterface.name, routerGateway.name] }
+    ).with { type in
+        type.follows = [subnet.name, router.name, routerInterface.name, routerGateway.name]
+        type.choice = { address, property in
+            guard property == "floating_subnet" else { return .none }
+            // Only administrators see the address's port.
+            let port = try address.session.list(.ports, where: [("device_id", address.id)]).first
+            if let subnet = port?["fixed_ips"]?.elements.first?["subnet_id"] { return subnet }
+            let network = try address.session.show(address.resolvedID("floating_network"), in: .networks)
+            let subnets = network?["subnets"]?.elements ?? []
+            return subnets.count == 1 ? subnets.first : .none
+        }
+    }
+
+    /// Whether another resource of the stack points the floating IP at the port too.
+    private static func isAssociated(_ id: String, with port: String, besides resource: Resource) throws -> Bool {
+        try !resource.relatives([resource.row.kind], withID: "\(id):\(port)").isEmpty
+            || resource.relatives([floatingIP.name], withID: id).contains { try $0.resolved("port_id")?.string == port }
+            || resource.relatives(["OS::Nova::Server"]).contains { $0.data["floating_ips"]?[id]?.string == port }
+    }
 
     private static let floatingIPAssociation = ResourceType(
         "OS::Neutron::FloatingIPAssociation", "Points a floating IP address at a port.",
@@ -266,7 +297,7 @@ extension ResourceType {
         type.delete = { resource in
             let id = resource.string("floatingip_id") ?? ""
             guard let port = try resource.session.show(id, in: .floatingIPs)?["port_id"]?.string,
-                resource.id.hasSuffix(port)
+                resource.id.hasSuffix(port), try !isAssociated(id, with: port, besides: resource)
             else { return true }
             try resource.session.sendUnlessGone("PUT", .floatingIPs, [id], body: ["floatingip": ["port_id": .null]])
             return true

@@ -54,7 +54,9 @@ extension ResourceType {
                 return shown
             }
             type.attribute = portAttribute
-            type.lastStep = LastStep(properties: ["fixed_ips"], apply: dropAddresses)
+            type.lastStep = LastStep(
+                properties: ["fixed_ips"], isFirst: true, rehearse: { try dropAddresses($0, isDryRun: true) },
+                obstacles: floatingIPs, apply: { try dropAddresses($0, isDryRun: false) })
             type.claims = { port in Set(try (port["fixed_ips"]?.elements ?? []).compactMap { try claim($0, of: port) })
             }
             type.holdings = { port in Set(try addresses(of: port).compactMap { try claim($0, of: port) }) }
@@ -100,10 +102,20 @@ extension ResourceType {
         return true
     }
 
-    private static func dropAddresses(_ port: Resource) throws -> Bool {
-        if let leaving = port.data["leaving"]?.elements, !leaving.isEmpty {
-            try setAddresses(addresses(of: port).filter { !leaving.contains($0) }, of: port)
+    private static func floatingIPs(on port: Resource) throws -> [JSONValue] {
+        let leaving = port.data["leaving"]?.elements.compactMap { $0["ip_address"] } ?? []
+        return try port.session.list(.floatingIPs, where: []).filter { address in
+            let targets = address["port_id"]?.string == port.id ? [address["fixed_ip_address"]] : []
+            let forwarded = address["port_forwardings"]?.elements.map { $0["internal_ip_address"] } ?? []
+            return (targets + forwarded).contains { $0.map(leaving.contains) == true }
         }
+    }
+
+    private static func dropAddresses(_ port: Resource, isDryRun: Bool) throws -> Bool {
+        if let leaving = port.data["leaving"]?.elements, !leaving.isEmpty {
+            try setAddresses(addresses(of: port).filter { !leaving.contains($0) }, of: port, isDryRun: isDryRun)
+        }
+        guard !isDryRun else { return true }
         port.data[given: "original"] = .none
         port.data[given: "leaving"] = .none
         return true
@@ -130,7 +142,8 @@ extension ResourceType {
         try port.row.physicalID.flatMap { try port.session.show($0, in: .ports) }?["fixed_ips"]?.elements ?? []
     }
 
-    private static func setAddresses(_ addresses: [JSONValue], of port: Resource) throws {
-        try port.session.send("PUT", .ports, [port.id], body: ["port": ["fixed_ips": .array(addresses)]])
+    private static func setAddresses(_ addresses: [JSONValue], of port: Resource, isDryRun: Bool = false) throws {
+        let body: JSONValue = ["port": ["fixed_ips": .array(addresses)]]
+        try port.session.send("PUT", .ports, [port.id], body: body, isDryRun: isDryRun)
     }
 }

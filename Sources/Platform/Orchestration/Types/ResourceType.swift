@@ -12,8 +12,13 @@ struct ResourceType: Sendable {
     struct LastStep: Sendable {
         /// Those whose change calls for it.
         let properties: Set<String>
-        /// Whether it comes before the old resources are deleted, rather than in the order of a deletion.
+        /// Whether it comes before the old resources are deleted, unless there are `obstacles`. Otherwise it comes in
+        /// the order of a deletion.
         var isFirst = false
+        /// Makes its request as a dry run. Returns false while the resource is busy.
+        var rehearse: Progress = { _ in true }
+        /// The floating IPs because of which the service refuses it.
+        var obstacles: @Sendable (Resource) throws -> [JSONValue] = { _ in [] }
         let apply: Progress
     }
 
@@ -52,9 +57,13 @@ struct ResourceType: Sendable {
     /// Refuses a creation, or a change of `old` in place, before any of it is done. Values may be unknown.
     var vet: @Sendable (_ new: Resource, _ old: Resource?, _ changed: Set<String>) throws -> Void = { _, _, _ in }
     var lastStep: LastStep?
+    /// What the service has chosen for a property that was left out, where `show` does not have it.
+    var choice: @Sendable (Resource, _ property: String) throws -> JSONValue? = { _, _ in .none }
 
     /// What it needs for itself alone. An old resource that has any of that makes room before it is created.
     var claims: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
+    /// What old resources let go of before those that have its `claims` make room.
+    var earlierClaims: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
     /// What it has besides, such as an address that the service has chosen.
     var holdings: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
     /// How it makes room. Throws if that would destroy data or give up an address.

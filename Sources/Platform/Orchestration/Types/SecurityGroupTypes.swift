@@ -83,6 +83,17 @@ extension ResourceType {
             "OS::Neutron::SecurityGroupRule", "One rule of a security group.", properties + [.string("description")]
         ).with { type in
             type.hasNaturalKey = false
+            type.delete = { rule in
+                guard try api.delete(rule) else { return false }
+                // The group's own `rules` may have an equal one, which could not be added beside this.
+                let id = try rule.resolvedID("security_group")
+                for group in try rule.relatives([securityGroup.name], withID: id)
+                where try group["rules"] != .none && group.changed.isEmpty && group.show() != .null {
+                    group.changed = ["rules"]
+                    _ = try applyRules(group)
+                }
+                return true
+            }
             type.claims = { [try $0.key(properties.map(\.name))] }
         }
     }()

@@ -4,13 +4,19 @@ import PlatformKit
 /// The changes that a server takes in place. A rebuild erases its disk, so it is the last step of an update.
 extension Server {
     static let lastStep = ResourceType.LastStep(
-        properties: ["networks", "image", "user_data", "admin_pass"], isFirst: true
-    ) { server in
-        guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
-        let changed = try server.deferredChanges()
-        guard try rebuild(server, changed) else { return false }
-        return try dropUnwantedPorts(of: server)
-    }
+        properties: ["networks", "image", "user_data", "admin_pass"], isFirst: true,
+        rehearse: { server in
+            guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
+            guard let request = try rebuildRequest(server, server.deferredChanges()) else { return true }
+            try server.session.send(
+                "POST", .servers, [server.id, "action"], body: ["rebuild": request], isDryRun: true)
+            return true
+        },
+        apply: { server in
+            guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
+            guard try rebuild(server, server.deferredChanges()) else { return false }
+            return try dropUnwantedPorts(of: server)
+        })
 
     static func vet(_ new: Resource, _ old: Resource?, _ changed: Set<String>) throws {
         let given = givenPorts(in: new["networks"])
@@ -92,22 +98,34 @@ extension Server {
             else { return true }
             throw Fault.conflict("The rebuild failed: \(problem)")
         }
-        let present = try server.show()["image"]?["id"]
-        let image = try (changed.contains("image") ? imageID(of: server) : .none) ?? present
-        let hasNewUserData = changed.contains("user_data") && server["user_data_update_policy"] == "REBUILD"
-        guard let image, image != present || hasNewUserData else {
+        guard let request = try rebuildRequest(server, changed) else {
             guard changed.contains("admin_pass"), let password = server["admin_pass"] else { return true }
             _ = try act(server, ["changePassword": ["adminPass": password]])
             server.data[given: "rebuilt"] = generation
             return true
         }
+        _ = try act(server, ["rebuild": request])
+        server.data[given: "rebuilt"] = generation
+        // If the update fails from here on, the server may have either. The next one must look, whatever it asks for.
+        if changed.contains("image") {
+            server.before?.given[given: "image"] = .none
+            server.before?.resolved[given: "image"] = .none
+        }
+        if request["user_data"] != .none { server.before?.given[given: "user_data"] = .string(server.row.id) }
+        return false
+    }
+
+    /// `nil` if no rebuild is due.
+    private static func rebuildRequest(_ server: Resource, _ changed: Set<String>) throws -> JSONValue? {
+        let present = try server.show()["image"]?["id"]
+        let image = try (changed.contains("image") ? imageID(of: server) : .none) ?? present
+        let hasNewUserData = changed.contains("user_data") && server["user_data_update_policy"] == "REBUILD"
+        guard let image, image != present || hasNewUserData else { return .none }
         var request: JSONValue = ["imageRef": image]
         request[given: "adminPass"] = server["admin_pass"]
         if server["image_update_policy"] == "REBUILD_PRESERVE_EPHEMERAL" { request[given: "preserve_ephemeral"] = true }
         if hasNewUserData { request[given: "user_data"] = .some(try userData(of: server) ?? .null) }
-        _ = try act(server, ["rebuild": request])
-        server.data[given: "rebuilt"] = generation
-        return false
+        return request
     }
 
     private static func imageID(of server: Resource) throws -> JSONValue? {

@@ -21,7 +21,10 @@ extension Server {
 
     static func holdings(_ server: Resource) throws -> Set<Claim> {
         let addresses = try ownPorts(of: server).flatMap { $0["fixed_ips"]?.elements ?? [] }
-        return Set(addresses.compactMap { $0["ip_address"]?.string }.map { Claim(.serverAddress, $0) })
+        return Set(
+            addresses.compactMap { $0["ip_address"]?.string }.map { Claim(.serverAddress, $0) } + [
+                Claim(.guest, server.id)
+            ])
     }
 
     static func yielding(_ server: Resource, _ claims: Set<Claim>) throws -> Yielding {
@@ -46,9 +49,10 @@ extension Server {
         let movesPorts = claims.contains { [.port, .serverAddress].contains($0.kind) }
         let named = try givenPorts(in: server.resolved("networks")) + ownPorts(of: server).ids
         let ports = try movesPorts ? interfaces(of: server).filter(named.contains) : []
-        guard !ports.isEmpty || !volumes.isEmpty else { return true }
-        // A guest unmounts its volumes when it shuts down, and a server in error lets go of nothing.
-        let stops = shown["status"] == "ERROR" || shown["status"] == "ACTIVE" && !volumes.isEmpty
+        guard !ports.isEmpty || !volumes.isEmpty || claims.contains(Claim(.guest, server.id)) else { return true }
+        // A guest unmounts its volumes when it shuts down, and configures its ports when it boots after a rollback.
+        // A server in error lets go of nothing.
+        let stops = shown["status"] == "ERROR" || shown["status"] == "ACTIVE"
         let recorded = server.data
         for (name, items) in [("lent_ports", ports.map(JSONValue.string)), ("lent_volumes", volumes)] {
             let known = server.data[name]?.elements ?? []

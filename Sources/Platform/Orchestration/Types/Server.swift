@@ -18,7 +18,7 @@ enum Server {
 
     private static let disk: [Property] = [
         .string("device_name"), .string("volume_id").naming(.volumes), .string("snapshot_id").naming(.snapshots),
-        .reference("image", .images), .integer("volume_size"), .string("volume_type"),
+        .reference("image", .images), .integer("volume_size"), .string("volume_type").naming(.volumeTypes),
         .boolean("delete_on_termination"),
         .integer("boot_index"), .string("device_type"), .string("disk_bus"),
     ]

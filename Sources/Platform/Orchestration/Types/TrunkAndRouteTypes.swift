@@ -42,11 +42,17 @@ extension ResourceType {
             .list("routes", of: [.string("destination").required, .string("nexthop").required]).updatable,
         ]
     ).with { type in
+        @Sendable func shared(_ resource: Resource) throws -> [JSONValue] {
+            try resource.relatives([resource.row.kind], withID: resource.id).flatMap {
+                $0.data["routes"]?.elements ?? []
+            }
+        }
         // Routes are recorded before they are added, so that a crash leaves none that a deletion would miss.
         @Sendable func keepOnly(_ wanted: Set<JSONValue>, of resource: Resource) throws -> Bool {
             let recorded = Set(resource.data["routes"]?.elements ?? [])
             let isRecorded = wanted.isSubset(of: recorded)
-            for (action, routes) in [("remove_extraroutes", recorded.subtracting(wanted)), ("add_extraroutes", wanted)]
+            let unwanted = try recorded.subtracting(wanted).subtracting(shared(resource))
+            for (action, routes) in [("remove_extraroutes", unwanted), ("add_extraroutes", wanted)]
             where isRecorded && !routes.isEmpty {
                 let body: JSONValue = ["router": ["routes": .array(Array(routes))]]
                 try resource.session.sendUnlessGone("PUT", .routers, [resource.id, action], body: body)
@@ -63,6 +69,7 @@ extension ResourceType {
         type.converge = { resource in
             let present = try resource.session.show(resource.id, in: .routers)?["routes"]?.elements ?? []
             let foreign = Set(present.map(\.sortedByKey)).subtracting(resource.data["routes"]?.elements ?? [])
+                .subtracting(try shared(resource))
             return try keepOnly(Set(resource["routes"]?.elements ?? []).subtracting(foreign), of: resource)
         }
         type.delete = { try keepOnly([], of: $0) }

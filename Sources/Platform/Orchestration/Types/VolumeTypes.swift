@@ -160,6 +160,12 @@ extension ResourceType {
         }
         (type.service, type.hasNaturalKey, type.show) = ("compute", true, show)
         type.claims = { [$0.succession, Claim(.volume, try $0.resolvedID("volume_id"))] }
+        // A server that is being replaced shuts down before it loses the volume.
+        type.earlierClaims = { resource in
+            let volume = try resource.session.show(resource.resolvedID("volume_id"), in: .volumes)
+            let servers = volume?["attachments"]?.elements.compactMap { $0["server_id"]?.string } ?? []
+            return volume?["multiattach"] == true ? [] : Set(servers.map { Claim(.guest, $0) })
+        }
         type.find = { try show($0) == .none ? nil : path($0)[2] }
         type.create = { resource in
             var body: JSONValue = ["volumeId": .string(try path(resource)[2])]

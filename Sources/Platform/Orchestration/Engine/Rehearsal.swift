@@ -1,0 +1,70 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// Tries the last steps of an update, also in nested stacks, as dry runs. It comes before the cleanup, so a step that
+/// a service refuses fails the update while nothing is destroyed and a rollback is still possible.
+struct Rehearsal {
+    private var due: [(name: String, resource: Resource)] = []
+    /// The physical ids and row ids of what the cleanup will delete.
+    private var doomed: Set<String> = []
+
+    /// One job for each last step, under the name of the root stack's resource that has or contains it.
+    static func jobs(for steps: Steps) throws -> [Job] {
+        var rehearsal = Rehearsal()
+        try rehearsal.collect(steps, under: nil)
+        return rehearsal.due.map { [rehearsal] name, resource in
+            Job(name: name, requires: []) { try rehearsal.isAccepted(resource) ? .done : .wait }
+        }
+    }
+
+    private mutating func collect(_ steps: Steps, under name: String?) throws {
+        let store = steps.scope.context.store
+        for resource in steps.unwanted {
+            var rows = [resource.row]
+            if resource.type.isNested {
+                rows += try store.database.read { try Stack.find(resource.id, in: $0)?.allResources(in: $0) ?? [] }
+            }
+            doomed.formUnion(rows.filter { $0.deletionPolicy != .retain }.flatMap { [$0.id, $0.physicalID ?? $0.id] })
+        }
+        for resource in steps.wanted {
+            if resource.before != nil { due.append((name ?? resource.row.name, resource)) }
+            guard resource.type.isNested,
+                let child = try store.database.read({ try Stack.find(resource.id, in: $0) }), child.cleanup != nil
+            else { continue }
+            try collect(Steps(child, session: steps.scope.session), under: name ?? resource.row.name)
+        }
+    }
+
+    /// False while the resource is busy.
+    private func isAccepted(_ resource: Resource) throws -> Bool {
+        guard let step = resource.type.lastStep else { return true }
+        resource.forgetReads()
+        defer { resource.forgetReads() }
+        do { return try step.rehearse(resource) } catch let fault as Fault where fault.status == 409 {
+            let obstacles = try step.obstacles(resource)
+            guard !obstacles.isEmpty, try obstacles.allSatisfy({ try willBeFreed($0, resource.session) }) else {
+                throw fault
+            }
+            return true
+        }
+    }
+
+    /// Whether the cleanup deletes a floating IP, or all that it leads to.
+    private func willBeFreed(_ address: JSONValue, _ session: Session) throws -> Bool {
+        func isDoomed(port id: String) throws -> Bool {
+            guard !doomed.contains(id), let port = try session.show(id, in: .ports) else { return true }
+            // A server's own port has the id of the server's row as its description.
+            if let owner = port["description"]?.string, doomed.contains(owner) { return true }
+            guard let device = port["device_id"]?.string, device.hasPrefix("lb-") else { return false }
+            return doomed.contains(String(device.dropFirst("lb-".count)))
+        }
+        guard let id = address["id"]?.string, !doomed.contains(id) else { return true }
+        if let port = address["port_id"]?.string { return try doomed.contains("\(id):\(port)") || isDoomed(port: port) }
+        let forwardings = try session.send("GET", .floatingIPs, [id, "port_forwardings"])["port_forwardings"]
+        return try (forwardings?.elements ?? []).allSatisfy { forwarding in
+            try doomed.contains(forwarding["id"]?.plainText ?? id)
+                || isDoomed(port: forwarding["internal_port_id"]?.plainText ?? id)
+        }
+    }
+}
