@@ -115,6 +115,8 @@ class EngineTests:
         cloud.openstack("instance", "promote", replica)
         for instance in (replica, primary):
             cloud.settle(instance)
+        # A promotion that is given up, because the replica is too slow, leaves both as they were.
+        self.assertNotIn("replica_of", cloud.instance(replica))
         type(self).instance = replica
         self.assert_has(writer.stop())
         cloud.trove("GET", f"instances/{replica}/users/late")

@@ -35,7 +35,8 @@ struct SetupPlanTests {
         var answers = answers[...]
         let file = try EnvironmentFile(Array(file.utf8))
         let plan = try SetupPlan(typed: typed, file: file, machine: machine) { question in
-            try #require(answers.popFirst(), "\(question)")
+            let answer = answers.popFirst()
+            return try #require(answer, "\(question)")
         }
         #expect(answers.isEmpty)
         return plan

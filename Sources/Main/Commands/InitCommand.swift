@@ -2,6 +2,9 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import Glibc
+import HostNetwork
+import NetworkAgent
+import PlatformKit
 import Ring
 import Setup
 
@@ -78,6 +81,9 @@ struct InitCommand: ParsableCommand {
     var token: String?
 
     private static let hypervisorUnit = "/usr/lib/systemd/system/ringfort-guests.service"
+    private static let startTimeout = Duration.seconds(300)
+    /// Long enough for the node to try a failed part again.
+    private static let retryTimeout = Duration.seconds(30)
 
     func validate() throws {
         guard (join == nil) == (token == nil) else { throw ValidationError("--join and --token go together") }
@@ -100,8 +106,16 @@ struct InitCommand: ParsableCommand {
         let plan = try SetupPlan(typed: typed(in: directory), file: file, machine: machine, ask: ask)
         try checkOptions(plan, directory)
         try plan.check(for: service)
+        if ["lan", "external-network"].contains(where: { plan[$0] != plan.valueBefore($0) }) {
+            _ = try PublicNetwork.check(lan: plan["lan"], externalNetwork: plan["external-network"])
+        }
         let wasStarted = try plan.apply(to: service) { Self.say($0) }
-        try report(directory, plan, wasStarted: wasStarted, isNew: !machine.hasNode)
+        let health = try awaitHealth(directory)
+        try report(directory, plan, health, wasStarted: wasStarted, isNew: !machine.hasNode)
+        for finding in health.findings {
+            Self.say("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)")
+        }
+        if [health.cloud, health.hypervisor].contains(where: { $0?.ready == false }) { throw ExitCode.failure }
     }
 
     /// The options on the command line, by their names in `up`.
@@ -129,7 +143,7 @@ struct InitCommand: ParsableCommand {
             "listen": member?.listen, "port": member?.port, "storage-port": member?.storagePort,
             "cloud-port": member?.cloudPort, "cloud-database": member?.cloudDatabase,
             "hypervisor": host.isHypervisor ? true : nil, "external-network": host.externalNetwork,
-            "physical-network": host.physicalNetworks, "ovn-northbound": host.ovnNorthbound,
+            "lan": host.lan, "physical-network": host.physicalNetworks, "ovn-northbound": host.ovnNorthbound,
         ]
         machine.remembered = options.compactMapValues { $0?.description }
         return machine
@@ -157,11 +171,25 @@ struct InitCommand: ParsableCommand {
         try FileOwner.returnToCaller()
     }
 
-    private func report(_ directory: ClusterDirectory, _ plan: SetupPlan, wasStarted: Bool, isNew: Bool) throws {
+    /// The node's health when its services and its hypervisor have started, or keep failing to.
+    private func awaitHealth(_ directory: ClusterDirectory) throws -> HealthReport {
+        let began = ContinuousClock.now
+        while true {
+            let health = try HealthFile(directory).read(of: NodeFile.read(from: directory))
+            let states = [health.cloud, health.hypervisor].compactMap { $0?.state }
+            let timeout = states.contains(.failed) ? Self.retryTimeout : Self.startTimeout
+            if states.allSatisfy({ $0 == .ready }) || began.duration(to: .now) > timeout { return health }
+            usleep(200_000)
+        }
+    }
+
+    private func report(
+        _ directory: ClusterDirectory, _ plan: SetupPlan, _ health: HealthReport, wasStarted: Bool, isNew: Bool
+    ) throws {
         let store = try directory.exportedVariables(in: "credentials.env")
         let cloud = plan["cloud-port"] == nil ? [:] : try directory.exportedVariables(in: "openrc")
         let dashboard = cloud["OS_AUTH_URL"]?.replacing("/identity/v3", with: "/dashboard/")
-        let runsServers = plan["hypervisor"] == "true"
+        let runsServers = health.hypervisor?.ready == true
         guard !json else {
             let members = [
                 JSONMember("started", .bool(wasStarted)), JSONMember("data", .string(directory.path)),
@@ -180,7 +208,8 @@ struct InitCommand: ParsableCommand {
             print("S3 and Swift \(url) (credentials in \(directory.file("credentials.env")))")
         }
         if let authority = store["OS_CACERT"] { print("Browsers and other machines' clients must trust \(authority)") }
-        if runsServers { print("\nStart a server:\n  ringfort launch debian-13") }
+        if runsServers { print("To start a server: ringfort launch debian-13") }
+        Terminal.flush()
     }
 
     /// Writes to standard error, so that standard output has only the result.
