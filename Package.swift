@@ -133,7 +133,7 @@ let package = Package(
             "ComputeHost", "Platform/ComputeHost",
             [
                 "JSON", "Encoding", "Daemon", "DiskImages", "HTTPServer", "StorageWire", "PlatformKit", "Hypervisor",
-                "HostNetwork", "Libvirt", "CCrypto", nioCore, nioPosix, logging,
+                "HostNetwork", "Libvirt", "VirtualDisk", "CCrypto", nioCore, nioPosix, logging,
             ]),
         target(
             "Storage", "Storage",
@@ -191,7 +191,7 @@ let package = Package(
             "Images", "Platform/Images",
             [
                 "JSON", "Access", "Daemon", "DiskImages", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto",
-                nioCore, logging,
+                "CExpat", nioCore, logging,
             ]),
         target(
             "BlockStorage", "Platform/BlockStorage",

@@ -31,6 +31,14 @@ package struct ImageClient: Sendable {
             return root?["snapshot_id"]?.string
         }
 
+        /// The disks of an OVA, of which the first has a file. Empty for any other image.
+        package var ovaDisks: [OVADisk] {
+            guard let text = fields["os_glance_ova_disks"],
+                let disks = try? JSONValue(parsing: Array(text.utf8)).array
+            else { return [] }
+            return disks.compactMap { try? ValueDecoder.decode(OVADisk.self, from: $0, named: "disk") }
+        }
+
         fileprivate init(_ json: JSONValue) {
             (id, status) = (json["id"]?.string ?? "", json["status"]?.string ?? "")
             (diskFormat, containerFormat) = (json["disk_format"]?.string, json["container_format"]?.string)
@@ -43,6 +51,25 @@ package struct ImageClient: Sendable {
             fields = Dictionary(pairs) { $1 }
         }
     }
+
+    /// A disk in an OVA image.
+    package struct OVADisk: Sendable, Decodable {
+        /// Where in the archive a disk image is.
+        package struct File: StoredValue {
+            package let format: String
+            package let offset, length: Int
+        }
+
+        /// In bytes, as a guest sees it.
+        package let size: Int
+        /// `nil` for an empty disk.
+        package let file: File?
+
+        package var gibibytes: Int { max(1, size >> 30 + (size & (1 << 30 - 1)).signum()) }
+    }
+
+    /// The key in a new volume's metadata that says which disk of an OVA it is made of, from 1.
+    package static let ovaDiskKey = "ova_disk"
 
     /// Fields that the image service manages, as opposed to properties that users set.
     package static let managedFields: Set<String> = [
@@ -99,9 +126,14 @@ package struct ImageClient: Sendable {
         _ = try send("POST", [id, "members"], body: ["member": .string(project)])
     }
 
-    /// Hands the bytes of an image to `receive`, in order.
-    package func download(_ id: String, _ receive: @escaping (ByteBuffer) throws -> Void) throws {
-        guard let stream = try send("GET", [id, "file"]).stream else {
+    /// Hands the bytes of an image, or of one file in an OVA, to `receive`, in order.
+    package func download(
+        _ id: String, only file: OVADisk.File? = nil, _ receive: @escaping (ByteBuffer) throws -> Void
+    ) throws {
+        let query = file.map { [(name: "range", value: "bytes=\($0.offset)-\($0.offset + $0.length - 1)")] } ?? []
+        let reply = try service.send(
+            "GET", ["v2", "images", id, "file"], query: query, as: caller, requestID: requestID)
+        guard let stream = reply.stream else {
             throw Fault.conflict("Image \(id) has no data.")
         }
         try stream.produce(receive)

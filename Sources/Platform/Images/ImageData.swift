@@ -101,6 +101,8 @@ struct ImageData: Sendable {
         let container: String
         /// More of them are refused.
         var most = ImageData.largest
+        /// Whether the image has them already, in another store.
+        var isCopy = false
     }
 
     /// The image waits for its bytes: nobody else may send any.
@@ -145,6 +147,7 @@ struct ImageData: Sendable {
         var md5 = ""
         var sha512 = ""
         var virtualSize: Int64?
+        var appliance: Appliance?
     }
 
     /// Stores the bytes that `next` gives until it gives none.
@@ -176,9 +179,11 @@ struct ImageData: Sendable {
         guard expected == nil || expected.flatMap({ Int64($0) }) == size else {
             throw Fault.invalid("The image has \(size) bytes, not the declared \(expected ?? "").")
         }
+        let appliance = reader.appliance
+        let diskSize = appliance?.disks.first?.size ?? reader.inspection.virtualSize
         return Found(
             size: size, md5: String(decoding: ByteText.hex(md5.whole), as: UTF8.self), sha512: reader.sha512.finish(),
-            virtualSize: reader.inspection.virtualSize ?? (["raw", "gpt", "iso"].contains(format.disk) ? size : nil))
+            virtualSize: diskSize ?? (["raw", "gpt", "iso"].contains(format.disk) ? size : nil), appliance: appliance)
     }
 
     /// The bytes are there.
@@ -197,6 +202,7 @@ struct ImageData: Sendable {
                 .text(found.md5), .text(found.sha512), .integer(images.now()), .text(id), .text(way.during),
             ])
         guard changed == 1 else { throw Self.gone }
+        try found.appliance?.record(for: id, in: rows)
         try keep(upload, way.state, of: id, rows)
     }
 
@@ -233,7 +239,8 @@ struct ImageData: Sendable {
         else {
             return .done
         }
-        let range = try Self.range(call.header("range"), size: size)
+        // Calls between services have no headers.
+        let range = try Self.range(call.header("range") ?? (call.isByService ? call.query("range") : nil), size: size)
         var reply = Reply(range == nil ? 200 : 206)
         reply.headers = [("Content-Type", "application/octet-stream"), ("Accept-Ranges", "bytes")]
         if let range {
@@ -384,7 +391,7 @@ extension ImageData.Format {
         guard let disk = image.row.text("disk_format"), let container = image.row.text("container_format") else {
             throw .invalid("disk_format and container_format must be set before uploading data.")
         }
-        self.init(disk: disk, container: container)
+        self.init(disk: disk, container: container, isCopy: image.row.integer("size") != nil)
     }
 }
 

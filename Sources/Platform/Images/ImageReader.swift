@@ -11,6 +11,9 @@ final class ImageReader {
     private var isChecked = false
     private(set) var inspection = FormatInspection()
     let sha512 = ImageHasher(.sha512)
+    private let ova: OVAReader?
+    /// The machine in an OVA, after the last byte.
+    private(set) var appliance: Appliance?
     private(set) var size: Int64 = 0
     private(set) var isOver = false
     /// Bytes that the piece under way still takes.
@@ -19,12 +22,14 @@ final class ImageReader {
     init(_ source: @escaping () throws -> ByteBuffer?, _ format: ImageData.Format) {
         self.source = source
         self.format = format
+        ova = format.container == "ova" && !format.isCopy ? OVAReader() : nil
     }
 
     func next() throws -> ByteBuffer? {
         guard room > 0 else { return nil }
         guard var chunk = try rest ?? source() else {
             isOver = true
+            appliance = try ova?.finish()
             try check(isWhole: true)
             return nil
         }
@@ -36,6 +41,7 @@ final class ImageReader {
         size += Int64(length)
         guard size <= format.most else { throw Fault(413, "The image may have \(format.most) bytes, and has more.") }
         part.withUnsafeReadableBytes { sha512.update($0) }
+        try part.withUnsafeReadableBytes { try ova?.add($0) }
         inspection.add(part.readableBytesView)
         // Nobody has to send the rest of what can't be used.
         if !isChecked, inspection.isDone {

@@ -147,13 +147,35 @@ struct VolumeCreation {
         return try use(snapshot, &volume, &job)
     }
 
+    /// The disk of an OVA that the volume's metadata chooses. `nil` for any other image.
+    private func useOVADisk(of image: ImageClient.Image, _ volume: Volume, _ job: inout Job) throws -> ImageClient
+        .OVADisk?
+    {
+        guard image.containerFormat == "ova" else { return nil }
+        let disks = image.ovaDisks
+        guard !disks.isEmpty else {
+            throw Fault.invalid("Invalid input received: The OVA's disks are not known. Upload it again.")
+        }
+        guard let number = Int(volume.metadata[ImageClient.ovaDiskKey] ?? "1"), (1...disks.count).contains(number),
+            let file = disks[number - 1].file
+        else {
+            throw Fault.invalid(
+                "Invalid input received: \(ImageClient.ovaDiskKey) must be the number of one of the OVA's "
+                    + "\(disks.count) disks, and not of an empty one.")
+        }
+        job.ovaFile = file
+        job.ovaDisk = number == 1 ? nil : number
+        return disks[number - 1]
+    }
+
     private func use(_ image: ImageClient.Image, _ volume: inout Volume, _ job: inout Job) throws -> Source {
         guard image.status == "active" else {
             throw Fault.invalid("Invalid input received: Image \(image.id) is not active.")
         }
         guard !image.isEmpty else { return try useSnapshot(of: image, &volume, &job) }
-        guard let format = image.diskFormat, QemuImage.formats[format] != nil,
-            ["bare", "ami", "aki", "ari", "ovf"].contains(image.containerFormat ?? "")
+        let ovaDisk = try useOVADisk(of: image, volume, &job)
+        guard let format = job.ovaFile?.format ?? image.diskFormat, QemuImage.formats[format] != nil,
+            ["bare", "ami", "aki", "ari", "ovf", "ova"].contains(image.containerFormat ?? "")
         else { throw Fault.invalid("Invalid input received: A volume cannot be made of an image of this format.") }
         var metadata = image.fields.filter {
             !ImageClient.managedFields.contains($0.key) && !$0.key.hasPrefix("os_glance")
@@ -164,6 +186,7 @@ struct VolumeCreation {
         (metadata["image_id"], metadata["image_name"]) = (image.id, image.fields["name"])
         (volume.imageMetadata, volume.bootable) = (metadata, true)
         (job.imageID, job.imageFormat, job.imageChecksum) = (image.id, format, image.checksum)
+        if let ovaDisk, job.ovaDisk != nil { return Source(minSize: ovaDisk.gibibytes) }
         job.hasImageBase = try ImageBase.count(where: "image_id = ?", [.text(image.id)], in: change.rows) > 0
         let bytes = image.virtualSize ?? image.size ?? 0
         return Source(minSize: max(image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum()))

@@ -1,3 +1,4 @@
+import PlatformClients
 import PlatformKit
 
 /// Long work on a volume, a snapshot or a backup: the stored input of a workflow.
@@ -47,6 +48,9 @@ struct Job: StoredValue {
     var volumeID, snapshotID, backupID: String?
     var archive: ArchiveLocation?
     var imageID, imageFormat, imageChecksum: String?
+    /// The part of an OVA image that holds the disk, and which disk that is if not the first.
+    var ovaFile: ImageClient.OVADisk.File?
+    var ovaDisk: Int?
     /// Whether a restored volume takes the name of the one that was backed up.
     var restoresName = false
     var isForced = false

@@ -11,7 +11,7 @@ import SQL
 struct ImageBase: Record {
     static let table = "image_base"
 
-    /// The image, its checksum and the backend.
+    /// The image, its checksum, the number of a further disk of an OVA, and the backend.
     let id: String
     let imageID: String
     let disk: Disk
@@ -34,7 +34,9 @@ extension JobRunner {
 
     func copyImage(to target: Disk, _ progress: @escaping Progress) throws {
         let image = try required(job.imageID)
-        let key = "\(image) \(job.imageChecksum ?? "") \(target.backend.stored.text)"
+        // The first disk of an OVA sorts before the others, and is the one that rescues a server.
+        let contents = "\(job.imageChecksum ?? "")\(job.ovaDisk.map { "/\($0)" } ?? "")"
+        let key = "\(image) \(contents) \(target.backend.stored.text)"
         if let base = try context.read({ try ImageBase.find(key, in: $0) }) {
             return try clone(base, to: target, progress)
         }
@@ -91,7 +93,7 @@ extension JobRunner {
         let (declared, directory) = (try required(job.imageFormat), context.configuration.scratchDirectory)
         let download = try ScratchFile(in: directory)
         var (inspection, length) = (FormatInspection(), Int64(0))
-        try images.download(image) { buffer in
+        try images.download(image, only: job.ovaFile) { buffer in
             try progress(0)
             try buffer.withUnsafeReadableBytes { bytes in
                 inspection.add(bytes)

@@ -1,0 +1,169 @@
+import Access
+internal import CCrypto
+import DiskImages
+import PlatformKit
+
+/// Checks an OVA while it is uploaded, and finds its machine. The files may come in any order. Used by one thread.
+final class OVAReader {
+    private struct File {
+        let member: TarStream.Member
+        var inspection = FormatInspection()
+        /// By the algorithm's name in a manifest.
+        let digests: [String: Digest]
+        /// Only of the descriptor and the manifest.
+        var text: [UInt8] = []
+    }
+
+    private struct ManifestEntry {
+        let name, algorithm, digest: String
+    }
+
+    private static let maxTextBytes: Int64 = 4 << 20
+    private static let maxFiles = 64
+
+    private var tar = TarStream()
+    private var current: File?
+    private var files: [String: File] = [:]
+    private var descriptor: OVFDescriptor?
+    private var manifest: [ManifestEntry]?
+
+    func add(_ bytes: UnsafeRawBufferPointer) throws {
+        var tar = tar
+        defer { self.tar = tar }
+        try tar.add(bytes) { event in
+            switch event {
+            case .begin(let member): try begin(member)
+            case .contents(let piece): take(piece)
+            case .end: try end()
+            }
+        }
+    }
+
+    /// Call it after the last byte.
+    func finish() throws -> Appliance {
+        guard tar.hasBegun else { throw Fault.invalidOVA("it is not an uncompressed tar archive") }
+        guard tar.isAtBoundary else { throw Fault.invalidOVA("it is cut short") }
+        guard let descriptor else { throw Fault.invalidOVA("it has no .ovf descriptor") }
+        for entry in manifest ?? [] {
+            guard try file(entry.name).digests[entry.algorithm]?.hex == entry.digest else {
+                throw Fault.invalidOVA("\(entry.name.prefix(100)) does not have the checksum in the manifest")
+            }
+        }
+        let disks = try descriptor.disks().map(disk)
+        guard disks.first?.file != nil else { throw Fault.invalidOVA("its first disk has no file") }
+        return Appliance(disks: disks, memoryMiB: try descriptor.memory(), properties: descriptor.properties)
+    }
+
+    // MARK: Files
+
+    /// Without its folder, which a descriptor and a manifest leave out.
+    private static func baseName(_ path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }
+
+    private static func isText(_ name: String) -> Bool { [".ovf", ".mf"].contains { name.lowercased().hasSuffix($0) } }
+
+    private func begin(_ member: TarStream.Member) throws {
+        let name = Self.baseName(member.name)
+        // The tar of macOS adds these for extended attributes.
+        guard !name.hasPrefix("._") else { return }
+        guard files[name] == nil else { throw Fault.invalidOVA("it has \(name.prefix(100)) twice") }
+        guard files.count < Self.maxFiles else { throw Fault.invalidOVA("it has more than \(Self.maxFiles) files") }
+        guard !Self.isText(name) || member.size <= Self.maxTextBytes else {
+            throw Fault.invalidOVA("\(name.prefix(100)) is larger than 4 MiB")
+        }
+        // A manifest that comes last can name any algorithm.
+        let wanted = manifest?.filter { $0.name == name }.map(\.algorithm) ?? Digest.algorithms
+        let digests = Dictionary(uniqueKeysWithValues: Set(wanted).map { ($0, Digest($0)) })
+        current = File(member: TarStream.Member(name: name, offset: member.offset, size: member.size), digests: digests)
+    }
+
+    private func take(_ piece: UnsafeRawBufferPointer) {
+        guard let name = current?.member.name, let digests = current?.digests else { return }
+        for digest in digests.values { digest.update(piece) }
+        if Self.isText(name) { current?.text += piece } else { current?.inspection.add(piece) }
+    }
+
+    private func end() throws {
+        guard var file = current.take() else { return }
+        let name = file.member.name
+        if name.lowercased().hasSuffix(".ovf") {
+            guard descriptor == nil else { throw Fault.invalidOVA("it has more than one .ovf descriptor") }
+            descriptor = try OVFDescriptor(file.text)
+            // Nobody has to send the disks of a machine that is refused.
+            _ = try descriptor?.disks()
+        } else if Self.isText(name) {
+            guard manifest == nil else { throw Fault.invalidOVA("it has more than one manifest") }
+            manifest = try Self.entries(ofManifest: file.text)
+        }
+        file.text = []
+        files[name] = file
+    }
+
+    /// The name may be a URL's path.
+    private func file(_ name: String) throws -> File {
+        guard let file = files[Self.baseName(name)] ?? files[Self.baseName(name).replacing("%20", with: " ")] else {
+            throw Fault.invalidOVA("it does not have the file \(name.prefix(100))")
+        }
+        return file
+    }
+
+    /// Lines such as `SHA256(disk.vmdk)= 0a1b` or `SHA1 (disk.vmdk) = 0a1b`.
+    private static func entries(ofManifest bytes: [UInt8]) throws -> [ManifestEntry] {
+        let text = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}")
+        return try text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }.map { line in
+            guard let open = line.firstIndex(of: "("), let close = line.lastIndex(of: ")"), open < close else {
+                throw Fault.invalidOVA("a line of its manifest is not like SHA256(FILE)= CHECKSUM")
+            }
+            // OpenSSL 3 writes SHA2-256.
+            let algorithm = line[..<open].uppercased().filter { !$0.isWhitespace }.replacing("SHA2-", with: "SHA")
+            guard Digest.algorithms.contains(algorithm) else {
+                throw Fault.invalidOVA("its manifest must use SHA1, SHA256 or SHA512")
+            }
+            let name = baseName(String(line[open..<close].dropFirst()))
+            let digest = line[close...].lowercased().filter(\.isHexDigit)
+            return ManifestEntry(name: name, algorithm: algorithm, digest: digest)
+        }
+    }
+
+    private func disk(_ described: OVFDescriptor.Disk) throws -> Appliance.Disk {
+        switch described {
+        case .blank(let bytes): return Appliance.Disk(size: bytes, file: nil)
+        case .file(let reference, let size, let isVMDK):
+            let file = try file(reference)
+            let (member, name) = (file.member, reference.prefix(100))
+            guard member.size > 0, size == nil || size == member.size else {
+                throw Fault.invalidOVA("\(name) is empty, or does not have the size in the descriptor")
+            }
+            let format = isVMDK ? "vmdk" : file.inspection.format ?? "raw"
+            if let refusal = file.inspection.refusal(of: format, in: "bare") {
+                throw Fault(415, "The OVA's file \(name) was refused. \(refusal)")
+            }
+            let place = Appliance.Disk.File(format: format, offset: member.offset, length: member.size)
+            return Appliance.Disk(size: file.inspection.virtualSize ?? member.size, file: place)
+        }
+    }
+}
+
+/// A checksum of bytes that go by.
+private final class Digest {
+    static let algorithms = ["SHA1", "SHA256", "SHA512"]
+
+    private let context = EVP_MD_CTX_new()
+
+    /// Takes one of the `algorithms`.
+    init(_ algorithm: String) {
+        EVP_DigestInit_ex(
+            context, algorithm == "SHA1" ? EVP_sha1() : algorithm == "SHA256" ? EVP_sha256() : EVP_sha512(), nil)
+    }
+
+    deinit { EVP_MD_CTX_free(context) }
+
+    func update(_ bytes: UnsafeRawBufferPointer) { EVP_DigestUpdate(context, bytes.baseAddress, bytes.count) }
+
+    /// Its first use ends the calculation.
+    lazy var hex: String = {
+        var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
+        var length: UInt32 = 0
+        EVP_DigestFinal_ex(context, &digest, &length)
+        return String(decoding: ByteText.hex(Array(digest.prefix(Int(length)))), as: UTF8.self)
+    }()
+}
