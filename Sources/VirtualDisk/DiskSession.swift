@@ -30,6 +30,17 @@ package final class DiskSession {
     /// Makes every completed write durable.
     package func flush() throws { try waitFor { disk.flush(then: $0) } }
 
+    /// Blocks until the bytes have been read.
+    package func read(_ count: Int, at offset: Int64) throws -> [UInt8] {
+        let parts: [ByteBuffer] = try waitFor { disk.read(offset..<offset + Int64(count), then: $0) }
+        return parts.reduce(into: []) { bytes, part in part.withUnsafeReadableBytes { bytes += $0 } }
+    }
+
+    /// Blocks until reads see the bytes. They are durable after the next flush.
+    package func write(_ bytes: [UInt8], at offset: Int64) throws {
+        try waitFor { disk.write(ByteBuffer(bytes: bytes), at: offset, then: $0) }
+    }
+
     /// Does one round of background work. Call it about once a second, and again at once when it returns true.
     ///
     /// - Throws: `fenced` when the disk has another owner, even if nothing was written. Other errors are temporary.

@@ -1,6 +1,8 @@
 """Real guests for tests: a one-host cloud, images, and SSH. Call `isolation.enter()` first."""
 
 import os
+import pathlib
+import re
 import signal
 import struct
 import subprocess
@@ -18,10 +20,34 @@ BOOT_SECONDS = 420
 program.START_SECONDS = 240
 
 
+def print_code(text):
+    """Machine code that prints the text on the serial port."""
+    return b"\xba\xf8\x03" + b"".join(struct.pack("BBB", 0xB0, byte, 0xEE) for byte in text.encode())
+
+
 def boot_sector(text):
     """A boot sector that prints the text on the serial port and halts. It takes a guest about a second."""
-    code = b"\xba\xf8\x03" + b"".join(struct.pack("BBB", 0xB0, byte, 0xEE) for byte in text.encode())
-    return (code + b"\xfa\xf4").ljust(510, b"\0") + b"\x55\xaa"
+    return (print_code(text) + b"\xfa\xf4").ljust(510, b"\0") + b"\x55\xaa"
+
+
+def assert_isolated(test, pid_files, guests, servers):
+    """Each server's QEMU has a user of its own, who can open that guest's disks and nothing of another guest's.
+
+    `pid_files` is libvirt's directory of running domains, and `guests` holds the guests' directories.
+    """
+    statuses = [pathlib.Path(f"/proc/{(pid_files / f'ringfort-{one}.pid').read_text()}/status") for one in servers]
+    identities = [re.search(r"Uid:\s(\d+).*\nGid:\s(\d+)", status.read_text()).groups() for status in statuses]
+    test.assertEqual([len(set(ids) - {"0"}) for ids in zip(*identities, strict=True)], [len(servers)] * 2)
+    for server, (user, group) in zip(servers, identities, strict=True):
+        for other in servers:
+            names = [str(path.relative_to(guests / other)) for path in (guests / other).rglob("*") if not path.is_dir()]
+            # Connecting to a socket takes the right to write it.
+            script = 'for name; do if [ -w "$name" ] || [ -r "$name" -a ! -S "$name" ]; then echo "$name"; fi; done'
+            identity = ("setpriv", f"--reuid={user}", f"--regid={group}", "--clear-groups")
+            command = [*identity, "sh", "-c", script, "-", *names]
+            opened = set(subprocess.check_output(command, cwd=guests / other, text=True).split())
+            disks = {name for name in opened if name.endswith(".nbd")}
+            test.assertTrue(disks if other == server else not opened, (server, other, opened))
 
 
 def kill_recorded(pid_file):

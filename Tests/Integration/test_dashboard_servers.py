@@ -176,6 +176,14 @@ class ServerTests(unittest.TestCase):
         for name in ("first", "second", "third"):
             user.do(user.get("servers").row(name), "Delete")
 
+    def test_a_cd_is_ejected(self):
+        user = self.user
+        iso = bytes(32769) + b"CD001" + bytes(4096)
+        user.do(user.get("images"), "Upload image", name="installer", disk_format="ISO", file=iso)
+        page = self.launch(imageRef="installer")
+        user.do(self.wait_for_row(page.url, "/dev/sdz", "installer"), "Eject")
+        eventually(lambda: not user.get(page.url).row("/dev/sdz"), "the CD is gone", DEADLINE_SECONDS, pause=0.3)
+
     def test_groups_zones_metadata_and_usage(self):
         user, admin = self.user, self.admin
         aggregate = admin.do(admin.get("aggregates"), "Create aggregate", name="rack", availability_zone="west")

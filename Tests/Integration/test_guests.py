@@ -13,10 +13,11 @@ import urllib.parse
 
 import isolation
 import name_server
+import ova
 import websocket
 from cloud_client import run_client
-from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell, boot_sector, kill_recorded
-from mode import IS_FULL
+from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell, assert_isolated, boot_sector, kill_recorded, print_code
+from mode import IS_FULL, full_only
 from ringfort import BINARY, ROOT, call, ringfort
 from test_join import eventually
 
@@ -42,6 +43,11 @@ def openstack(*arguments):
 
 def host_file(pattern):
     return next((cloud.data / "hypervisor").glob(pattern))
+
+
+def virsh(*arguments):
+    uri = "qemu+unix:///system?socket=/proc/self/cwd/libvirt-sock"
+    return subprocess.check_output(["virsh", "-c", uri, *arguments], cwd=host_file("run"), text=True)
 
 
 def wait_for_size(ssh, disk, gibibytes):
@@ -155,10 +161,13 @@ class LaunchTests(unittest.TestCase):
 class BootSectorTests(GuestTestCase):
     """These guests have no operating system, so they cost little."""
 
-    def test_an_iso_image_boots_and_has_consoles(self):
+    def test_an_iso_image_boots_has_consoles_and_installs_a_system(self):
         tree = cloud.scratch / "iso"
         tree.mkdir()
-        (tree / "boot").write_bytes(boot_sector("from the CD").ljust(2048, b"\0"))
+        # The BIOS's function 3 of interrupt 13h writes the sector at 0:7E00 to the first disk.
+        install = bytes.fromhex("31c0 8ec0 bb007e b80103 b90100 ba8000 cd13")
+        installer = (install + print_code("from the CD") + b"\xfa\xf4").ljust(512, b"\0")
+        (tree / "boot").write_bytes((installer + boot_sector("from the disk")).ljust(2048, b"\0"))
         iso = subprocess.check_output(["genisoimage", "-quiet", "-no-emul-boot", "-b", "boot", tree])
         server = self.boot(api.public_image(iso, disk_format="iso"))
         api.wait_for_console(server, "from the CD")
@@ -190,6 +199,14 @@ class BootSectorTests(GuestTestCase):
                 websocket.create_connection(wrong, timeout=120)
             self.assertEqual(refusal.exception.status_code, 403)
 
+        api.do(server, "reboot", type="HARD")
+        api.wait_for_console(server, "from the disk")
+        (cdrom,) = api("GET", f"servers/{server}/cdroms")["cdroms"]
+        api("DELETE", f"servers/{server}/cdroms/{cdrom['id']}")
+        api.settle(server)
+        self.assertEqual((api.last_result(server), len(api.local_disks(server))), ("Success", 1))
+        self.assertNotIn(f"{cdrom['id']}.nbd", virsh("dumpxml", server))
+
     def test_the_tunnel_serves_nobody_without_the_cluster_key(self):
         request = b"1 vnc 00000000-0000-0000-0000-000000000000\n"
         with socket.create_connection(("127.0.0.1", 16520), timeout=120) as plain:
@@ -216,6 +233,18 @@ class BootSectorTests(GuestTestCase):
             self.assertRegex(command, pattern)
         self.assertNotIn("guest_agent", command)
         self.assertTrue(b'"swordfish"' in host_file(f"lib/ringfort/{server}/config.iso").read_bytes())
+        self.assertRegex(command, "virtio-blk-pci.*iothread1.*num-queues.{1,2}4")
+
+        # Windows gets devices that it has drivers for, and a second CD for the others.
+        drivers = {"source_type": "image", "destination_type": "volume", "device_type": "cdrom", "volume_size": 1}
+        sector = api.public_image(boot_sector("booted"), os_type="windows", hw_tpm_version="2.0")
+        fields = {"config_drive": True, "block_device_mapping_v2": [{**drivers, "uuid": sector}]}
+        windows = self.boot(sector, flavorRef=flavor, **fields)
+        command = host_file(f"log/qemu/ringfort-{windows}.log").read_text()
+        for pattern in ("sockets=1,.*cores=4,threads=1", "base=localtime", "usb-tablet", "tpm-tis"):
+            self.assertRegex(command, pattern)
+        self.assertEqual((command.count("ide-cd"), command.count("scsi-cd")), (2, 0))
+        assert_isolated(self, host_file("run/qemu"), host_file("lib/ringfort"), [server, windows])
 
     def test_a_network_that_the_host_does_not_reach_fails_a_create(self):
         provider = {"provider:network_type": "flat", "provider:physical_network": "elsewhere"}
@@ -259,6 +288,16 @@ class BootSectorTests(GuestTestCase):
         api.wait_for_console(server, "booted")
         self.assertEqual(api.server(server)["status"], "ACTIVE")
 
+    @full_only
+    def test_an_ova_boots(self):
+        file = cloud.scratch / "machine.ova"
+        file.write_bytes(ova.archive(ova.vmware(ova.vmdk(boot_sector("from the OVA")), ova.vmdk(b"data"))))
+        openstack("image", "create", "--container-format", "ova", "--disk-format", "vmdk", "--file", file, "machine")
+        options = ("--image", "machine", "--flavor", small, "--network", network, "--wait")
+        server = openstack("server", "create", *options, "imported", "-f", "json")["id"]
+        self.addCleanup(api.remove, server)
+        api.wait_for_console(server, "from the OVA")
+
     @unittest.skipUnless(IS_FULL, "one guest for each kind of hardware")
     def test_other_hardware(self):
         for properties in (
@@ -266,6 +305,7 @@ class BootSectorTests(GuestTestCase):
             {"hw_disk_bus": "ide", "hw_cdrom_bus": "ide", "hw_vif_model": "rtl8139", "os_type": "windows"},
             {"hw_disk_bus": "sata", "hw_cdrom_bus": "sata", "hw_machine_type": "q35", "hw_vif_model": "e1000e"},
             {"hw_machine_type": "q35", "hw_video_model": "virtio"},
+            {"hw_tpm_version": "1.2", "hw_virtio_packed_ring": "true"},
         ):
             with self.subTest(**properties):
                 flavor = api.flavor({"quota:disk_total_iops_sec": "500"})

@@ -7,8 +7,8 @@ import tempfile
 import unittest
 
 import isolation
-from guests import GuestAPI, boot_sector
-from mode import IS_FULL
+from guests import GuestAPI, assert_isolated, boot_sector
+from mode import IS_FULL, full_only
 from network_hosts import Hypervisor, clean_host, run
 from ringfort import ringfort
 from test_identity import Cloud
@@ -37,6 +37,18 @@ class SetupTests(unittest.TestCase):
         self.assertNotEqual(refusal.returncode, 0)
         self.assertIn("apt-get install --no-install-recommends libvirt-daemon", refusal.stderr)
 
+    @full_only
+    def test_a_host_without_ovmf_or_swtpm_refuses_the_servers_that_need_them(self):
+        self.mount("-t", "tmpfs", "tmpfs", "/usr/share/OVMF")
+        self.mount("--bind", "/dev/null", "/usr/bin/swtpm")
+        cloud = Hypervisor()
+        self.addCleanup(cloud.remove)
+        api = GuestAPI(cloud.start(), cloud.cloud_port)
+        for package, properties in (("ovmf", {"hw_firmware_type": "uefi"}), ("swtpm", {"hw_tpm_version": "2.0"})):
+            server = api.launch(api.public_image(**properties))
+            self.assertIn(f"the package {package}", api.settle(server, "ERROR")["fault"]["message"])
+            self.assertEqual(api.local_disks(server), [])
+
     def start_system_libvirt(self):
         scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-libvirt-"))
         self.addCleanup(shutil.rmtree, scratch)
@@ -46,6 +58,8 @@ class SetupTests(unittest.TestCase):
         for directory in ("/etc/libvirt", "/var/lib/libvirt", "/var/log/libvirt", "/var/cache/libvirt"):
             pathlib.Path(directory).mkdir(exist_ok=True)
             self.mount("-t", "tmpfs", "-o", "mode=755", "tmpfs", directory)
+        # As Debian's package leaves it.
+        pathlib.Path("/var/lib/libvirt/qemu").mkdir(0o750)
         if pathlib.Path("/dev/kvm").exists():
             (scratch / "kvm").touch(0o600)
             self.mount("--bind", scratch / "kvm", "/dev/kvm")
@@ -68,5 +82,11 @@ class SetupTests(unittest.TestCase):
         server = api.boot(api.public_image(boot_sector("booted")), config_drive=True)
         api.wait_for_console(server, "booted")
         self.assertEqual(run(*VIRSH, "list", "--uuid").stdout.split(), [server])
+        sector = api.public_image(boot_sector("booted"), hw_tpm_version="2.0")
+        second = api.boot(sector)
+        api.wait_for_console(second, "booted")
+        guests = pathlib.Path("/var/lib/libvirt/ringfort")
+        assert_isolated(self, pathlib.Path("/run/libvirt/qemu"), guests, [server, second])
+        api.remove(second)
         clean_host(cloud)
         self.assertEqual(run(*VIRSH, "list", "--all", "--uuid").stdout.split(), [])

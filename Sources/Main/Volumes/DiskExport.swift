@@ -1,4 +1,5 @@
 import CKernel
+import ComputeHost
 import Daemon
 import Glibc
 import Logging
@@ -20,6 +21,8 @@ struct DiskExport {
     var isReadOnly = false
     /// Leaves the disk to its owner until the first read or write, or SIGHUP.
     var isStandby = false
+    /// A guest's directory, whose firmware files the disk keeps.
+    var firmwareDirectory: String?
     /// Asked every second, for a detach that could not fence the disk.
     var isAttached: () -> Bool
 
@@ -70,6 +73,7 @@ struct DiskExport {
         let library = DiskLibrary(store: store)
         func attach() throws -> DiskSession { try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk) }
         let session: DiskSession
+        let firmware: FirmwareState?
         if isStandby {
             let standby = StandbyDisk(size: try library.size(of: disk), isReadOnly: isReadOnly) { handover.open() }
             let server = try listen(standby, on: proxy.eventLoop, logger: logger)
@@ -82,19 +86,26 @@ struct DiskExport {
                 guard isAttached() else { throw CommandError("The volume was detached meanwhile.") }
             }
             session = try attach()
+            // The files have come with the guest.
+            firmware = try firmwareDirectory.map { try FirmwareState(directory: $0, volume: session) }
             standby.activate(ExportedDisk(disk: session.disk, logger: logger))
             print("active")
             Terminal.flush()
-            try maintain(session, until: stop, logger: logger)
+            try maintain(session, firmware, until: stop, logger: logger)
         } else {
             session = try attach()
+            firmware = try firmwareDirectory.map { try FirmwareState(directory: $0, volume: session) }
+            try firmware?.restore()
             let device = ExportedDisk(disk: session.disk, logger: logger)
             let server = try listen(device, on: proxy.eventLoop, logger: logger)
             defer { server.close() }
             try onReady()
-            try maintain(session, until: stop, logger: logger)
+            try maintain(session, firmware, until: stop, logger: logger)
         }
-        do { try session.close() } catch {
+        do {
+            try firmware?.save()
+            try session.close()
+        } catch {
             throw CommandError("writes since the last flush may be lost: \(error)")
         }
     }
@@ -108,7 +119,8 @@ struct DiskExport {
         } catch { throw CommandError("cannot listen on \(socket): \(error)") }
     }
 
-    private func maintain(_ session: DiskSession, until stop: Latch, logger: Logger) throws {
+    private func maintain(_ session: DiskSession, _ firmware: FirmwareState?, until stop: Latch, logger: Logger) throws
+    {
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
         var (nextTrim, nextCheck) = (NIODeadline.now(), NIODeadline.now())
@@ -122,6 +134,7 @@ struct DiskExport {
                     guard isAttached() else { throw DiskError.fenced }
                     nextCheck = NIODeadline.now() + .seconds(1)
                 }
+                try firmware?.save()
                 hasMoreWork = try session.maintain()
             } catch DiskError.fenced {
                 throw CommandError("the export was fenced: another process took over, changed or deleted the volume")

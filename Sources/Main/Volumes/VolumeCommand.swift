@@ -65,6 +65,10 @@ struct VolumeExportCommand: ServingCommand {
             discussion: "Prints \"active\" then. A live migration starts the destination's export this way."))
     var standby = false
 
+    /// A hypervisor passes a guest's directory for the volume with its UEFI variables and TPM state.
+    @Option(help: .hidden)
+    var firmwareFiles: String?
+
     func validate() throws {
         if standby, attachment == nil { throw ValidationError("--standby needs --attachment.") }
     }
@@ -93,10 +97,14 @@ struct VolumeExportCommand: ServingCommand {
                 // The socket belongs to whoever runs the command.
                 let disk = DiskExport(
                     data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
-                    socket: socket, isReadOnly: export.isReadOnly, isStandby: standby, isAttached: isAttached)
+                    socket: socket, isReadOnly: export.isReadOnly, isStandby: standby, firmwareDirectory: firmwareFiles,
+                    isAttached: isAttached)
                 try FileOwner.asCaller { try disk.run(onReady: announce) }
             case .file:
                 guard !standby else { throw CommandError("A volume of the file driver cannot be handed over.") }
+                guard firmwareFiles == nil else {
+                    throw CommandError("UEFI and a TPM need a default volume type of the store driver.")
+                }
                 // The directory's owner controls the file, so `qemu-nbd` must not open it as root.
                 try FileOwner.dropRoot()
                 try FileExport(

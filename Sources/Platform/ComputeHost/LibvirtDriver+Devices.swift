@@ -16,8 +16,8 @@ extension LibvirtDriver {
         try DomainXML.check(disk)
         try change(guest) { record, domain in
             guard let domain = try pluggable(record, domain), try !has(disk.volumeID, record, domain) else { return }
-            guard !disk.isCDROM else {
-                throw HypervisorError.unsupported("A CD-ROM cannot be added to a running guest.")
+            guard !disk.isCDROM, !disk.isFirmware else {
+                throw HypervisorError.unsupported("A CD-ROM or a firmware volume cannot be added to a running guest.")
             }
             try disconnect(&record, only: disk.volumeID)
             guard !record.disks.contains(where: { $0.letters == disk.letters }) else {
@@ -26,7 +26,7 @@ extension LibvirtDriver {
             try update(&record) { $0.disks.append(disk) }
             try add(disk.volumeID, to: domain, &record) { record in
                 try startExports([disk], of: record)
-                return record.defaults.disk(disk)
+                return record.defaults.hotPlugged(disk)
             }
         }
     }
@@ -68,7 +68,8 @@ extension LibvirtDriver {
 
     /// A guest that is restored from saved memory remembers the sizes that its disks had then.
     func announceDiskSizes(_ record: GuestRecord, _ domain: Domain) {
-        for disk in record.disks where !disk.isReadOnly && !disk.isCDROM && !configuration.isSimulated {
+        guard !configuration.isSimulated else { return }
+        for disk in record.disks where !disk.isReadOnly && !disk.isCDROM && !disk.isFirmware {
             do { try LiveDisk(disk, of: record.id, in: domain).announceSize() } catch {
                 logger.warning(
                     "Failed to tell a resumed guest the size of a disk",
@@ -136,9 +137,10 @@ extension LibvirtDriver {
 
     /// Whether the running guest has the volume or port. The test driver cannot hot-plug, so there the record decides.
     func has(_ device: String, _ record: GuestRecord, _ domain: Domain) throws -> Bool {
-        guard
-            record.disks.contains(where: { $0.volumeID == device }) || record.interfaces.map(\.portID).contains(device)
-        else { return false }
+        if let disk = record.disks.first(where: { $0.volumeID == device }) {
+            return try configuration.isSimulated || disk.isIn(domain: domain.xml())
+        }
+        guard record.interfaces.map(\.portID).contains(device) else { return false }
         return try configuration.isSimulated || domain.xml().contains("<alias name='\(DeviceDefaults.alias(device))'")
     }
 
@@ -157,6 +159,8 @@ extension LibvirtDriver {
         try changeIfPresent(guest) { record, domain in
             if let domain = try pluggable(record, domain), !configuration.isSimulated {
                 func isGone() throws -> Bool { try !domain.state().isActive || !has(device, record, domain) }
+                let cdrom = record.disks.first { $0.volumeID == device && $0.isCDROM }
+                if let drive = try cdrom?.emptyDrive(inDomain: domain.xml()) { try domain.changeMedium(xml: drive) }
                 var attempts = 0
                 while try !isGone() {
                     guard try domain.state() != .paused else { throw HypervisorError.wrongState(.paused) }
@@ -180,7 +184,7 @@ extension LibvirtDriver {
     func startExports(_ disks: [GuestDisk], of record: GuestRecord) throws {
         guard !configuration.isSimulated else { return }
         try directory(record.id).startExports(
-            disks, command: configuration.exportCommand, standby: record.phase == .incoming, user: daemon.qemuUserID)
+            disks, command: configuration.exportCommand, standby: record.phase == .incoming, user: user(of: record))
     }
 
     /// Makes the port's tap, and returns the XML of its interface.
@@ -189,7 +193,9 @@ extension LibvirtDriver {
         guard let network = configuration.network else {
             throw HypervisorError.unsupported("This host has no network agent.")
         }
-        let tap = try network.plug(port: interface.portID, mac: interface.macAddress, mtu: interface.mtu)
+        let tap = try network.plug(
+            port: interface.portID, mac: interface.macAddress, mtu: interface.mtu,
+            isMultiqueue: record.defaults.isMultiqueue)
         return record.defaults.interface(interface, tap: tap, hasOffloads: !network.needsOffloadsOff)
     }
 
@@ -200,6 +206,8 @@ extension LibvirtDriver {
         for interface in record.interfaces where isChosen(interface.portID) {
             try configuration.network?.unplug(port: interface.portID)
         }
+        // A private libvirt that has died has taken its device along.
+        if device == nil { try? setKVMAccess(false, for: record) }
         try update(&record) { record in
             record.disks.removeAll { isChosen($0.volumeID) }
             record.interfaces.removeAll { isChosen($0.portID) }

@@ -17,6 +17,7 @@ extension LibvirtDriver {
             try connection().domain(guest.id)?.undefine()
             try directory(guest.id).removeFiles()
             try startExports(guest.disks, of: record)
+            try prepareProcess(guest.options, of: record)
             for interface in guest.interfaces { _ = try plug(interface, into: record) }
             if configuration.isSimulated { _ = try connection().define(xml: xml.text(interfaces: [])) }
         }
@@ -28,8 +29,8 @@ extension LibvirtDriver {
             guard try powerState(record, domain) != .migrated else { return }
             let domain = try active(record, domain)
             let isPaused = try domain.state() == .paused
-            try destination.call(
-                TunnelRequest(.expect, guest, [isPaused ? "paused" : "running", "\(record.startedAt)"]))
+            let arguments = [isPaused ? "paused" : "running", "\(record.startedAt)"]
+            try destination.call(TunnelRequest(.expect, guest, arguments + record.defaults.migrationArguments))
             try sendFiles(of: guest, to: destination)
             try update(&record) { ($0.phase, $0.staysPaused) = (.outgoing, isPaused) }
             do { try move(domain, guest, to: destination) } catch {
@@ -127,8 +128,9 @@ extension LibvirtDriver {
             let sockets = try SocketDirectory(directory(guest).path)
             return .path(sockets.path(of: "channel"), in: sockets)
         case .expect:
-            guard arguments.count == 2, let startedAt = Int(arguments[1]), startedAt >= 0 else { break }
+            guard arguments.count >= 2, let startedAt = Int(arguments[1]), startedAt >= 0 else { break }
             try change(guest) { record, _ in
+                try expectProcess(Array(arguments.dropFirst(2)), &record)
                 try update(&record) { ($0.staysPaused, $0.startedAt) = (arguments[0] == "paused", startedAt) }
             }
             return nil

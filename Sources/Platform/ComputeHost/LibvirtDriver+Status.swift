@@ -39,7 +39,7 @@ extension LibvirtDriver {
                 func isPresent(_ device: String) -> Bool { xml?.contains(DeviceDefaults.alias(device)) ?? true }
                 guard record == self.record(guest) else { continue }
                 return GuestStatus(
-                    state: power, disks: record.disks.filter { isPresent($0.volumeID) },
+                    state: power, disks: record.disks.filter { disk in xml.map(disk.isIn(domain:)) ?? true },
                     interfaces: record.interfaces,
                     ejectedPorts: record.interfaces.map(\.portID).filter { !isPresent($0) },
                     isMigrating: record.phase == .outgoing && (power == .running || power == .paused))
@@ -68,10 +68,10 @@ extension LibvirtDriver {
             (all.vcpus, all.cpuNanoseconds, all.memoryMiB) = (info.vcpus, info.cpuNanoseconds, info.memoryKiB >> 10)
             all.usedMemoryMiB = min(info.memoryKiB, (try? domain.residentKiB()) ?? info.memoryKiB) >> 10
             // A device that is just being attached or detached has no counters.
-            all.disks = record.disks.map { disk in
+            all.disks = record.disks.filter { !$0.isFirmware }.map { disk in
                 var one = GuestStatistics.Disk(volumeID: disk.volumeID)
                 for prefix in ["vd", "sd", "hd"] {
-                    guard let n = try? domain.diskCounters(prefix + disk.letters) else { continue }
+                    guard let n = try? domain.diskCounters(prefix + disk.targetLetters) else { continue }
                     (one.readRequests, one.readBytes, one.writeRequests) = (n[0], n[1], n[2])
                     (one.writeBytes, one.errors) = (n[3], n[4])
                     break

@@ -112,6 +112,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 if power == .incoming { try directory(guest.id).removeFiles() }
                 if saved == nil, !configuration.isSimulated { try directory(guest.id).prepareFiles(for: guest) }
                 try startExports(guest.disks, of: record)
+                try prepareProcess(guest.options, of: record)
                 let text = xml.text(interfaces: try guest.interfaces.map { try plug($0, into: record) })
                 try (saved ?? connection().define(xml: text)).perform(.create)
             } catch {
@@ -192,10 +193,13 @@ package final class LibvirtDriver: HypervisorDriver {
         phase: GuestRecord.Phase
     ) throws {
         if isHostStopping { throw HypervisorError.unavailable("The host is shutting down.") }
+        try requirePackages(for: guest.options)
+        // Saved memory is restored into a process like the one that it came from.
+        let defaults = try domain?.hasManagedSave() == true ? record.defaults : xml.deviceDefaults
         try domain.map(Self.cutPower)
         try disconnect(&record)
         try update(&record) { record in
-            (record.disks, record.interfaces, record.defaults) = (guest.disks, guest.interfaces, xml.deviceDefaults)
+            (record.disks, record.interfaces, record.defaults) = (guest.disks, guest.interfaces, defaults)
             (record.phase, record.isQuiesced, record.staysPaused) = (phase, false, false)
         }
     }

@@ -3,7 +3,7 @@ package protocol HostNetworking: Sendable {
     /// Creates the tap device of a port, attaches it to the integration bridge and returns its name.
     ///
     /// The port turns `ACTIVE` once its `binding:host_id` is this host and OVN has bound it.
-    func plug(port: String, mac: String, mtu: Int) throws -> String
+    func plug(port: String, mac: String, mtu: Int, isMultiqueue: Bool) throws -> String
 
     /// Removes the tap device of a port, if there is one.
     func unplug(port: String) throws

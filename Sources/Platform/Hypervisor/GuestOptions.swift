@@ -17,16 +17,65 @@ package struct GuestOptions: Sendable {
         case nothing = "none"
     }
 
+    /// What starts the guest. `secureBoot` is UEFI with Microsoft's and Debian's keys enrolled.
+    package enum Firmware: Sendable { case bios, uefi, secureBoot }
+
+    /// An emulated Trusted Platform Module.
+    package struct TPM: Sendable {
+        package enum Version: String, Sendable, CaseIterable {
+            case one = "1.2"
+            case two = "2.0"
+        }
+
+        package enum Model: String, Sendable, CaseIterable {
+            case tis = "tpm-tis"
+            case crb = "tpm-crb"
+        }
+
+        package let version: Version
+        package let model: Model
+
+        package init(version: Version, model: Model) {
+            self.version = version
+            self.model = model
+        }
+    }
+
     package static let maxVCPUs = 255
 
-    /// The image properties that name a model, with their values. The first value of each is the default.
+    /// The image properties that name a model, with their values.
     package static let models = [
         "hw_disk_bus": ["virtio", "scsi", "sata", "ide"], "hw_cdrom_bus": ["scsi", "sata", "ide"],
         "hw_vif_model": ["virtio", "e1000", "e1000e", "rtl8139"], "hw_video_model": ["vga", "virtio", "cirrus"],
-        "hw_machine_type": ["pc", "q35"], "hw_firmware_type": ["bios"], "hw_guest_channel": ["false", "true"],
+        "hw_machine_type": ["pc", "q35"], "hw_firmware_type": ["bios", "uefi"], "hw_guest_channel": ["false", "true"],
         "hw_architecture": ["x86_64", "i686", "amd64", "x64", "i386"],
     ]
 
+    /// What an image's properties choose for one of the `models`. The default is usually its first value.
+    package static func model(_ name: String, in properties: [String: String]) -> String {
+        if let chosen = properties[name] { return chosen }
+        switch name {
+        // Windows comes without virtio drivers.
+        case "hw_cdrom_bus" where isWindows(properties): return "sata"
+        // q35 has no IDE controller.
+        case "hw_machine_type" where properties["hw_firmware_type"] == "uefi":
+            return [properties["hw_disk_bus"], properties["hw_cdrom_bus"]].contains("ide") ? "pc" : "q35"
+        default: return models[name]?.first ?? ""
+        }
+    }
+
+    package static func isWindows(_ properties: [String: String]) -> Bool {
+        properties["os_type"]?.lowercased() == "windows"
+    }
+
+    package var firmware = Firmware.bios
+    /// Needs a firmware volume among the guest's disks.
+    package var tpm: TPM?
+    /// A rescue system gets UEFI variables of its own, because the firmware deletes the boot entries of other disks.
+    package var isRescue = false
+    /// Whether a port has a queue for each vCPU. `nil` means that it has under KVM.
+    package var hasMultiqueue: Bool?
+    package var hasPackedRing = false
     /// `nil` for one socket for each vCPU.
     package var topology: Topology?
     package var watchdog: WatchdogAction?

@@ -5,6 +5,8 @@ package struct GuestSpecification: Sendable {
     package var id: String
     /// The server's name, for operators who look at libvirt. Any text.
     package var name: String
+    /// Unique among the cluster's servers. It gives the guest the same user id on every host.
+    package var number: Int
     package var vcpus: Int
     package var memoryMiB: Int
     /// In the order in which the guest should find them.
@@ -21,8 +23,9 @@ package struct GuestSpecification: Sendable {
     package var extraSpecs: [String: String] = [:]
     package var options = GuestOptions()
 
-    package init(id: String, name: String, vcpus: Int, memoryMiB: Int) {
+    package init(id: String, name: String, number: Int, vcpus: Int, memoryMiB: Int) {
         self.id = id
+        self.number = number
         self.name = name
         self.vcpus = vcpus
         self.memoryMiB = memoryMiB
@@ -41,10 +44,17 @@ package struct GuestDisk: Sendable, Codable, Equatable {
     /// For a volume that holds an ISO image. It is read-only, and cannot be attached to a running guest.
     package var isCDROM: Bool
     package var isReadOnly: Bool
+    /// `nil` leaves it to the image's properties. Only `virtio` and `scsi` take a disk while the guest runs.
+    package var bus: String?
+
+    /// The `device` of the volume with the UEFI variables and the TPM's state. The guest does not see it as a disk.
+    package static let firmwareDevice = "firmware"
+
+    package var isFirmware: Bool { device == Self.firmwareDevice }
 
     package init(
         volumeID: String, attachmentID: String, device: String, bootIndex: Int? = nil, isCDROM: Bool = false,
-        isReadOnly: Bool = false
+        isReadOnly: Bool = false, bus: String? = nil
     ) {
         self.volumeID = volumeID
         self.attachmentID = attachmentID
@@ -52,6 +62,7 @@ package struct GuestDisk: Sendable, Codable, Equatable {
         self.bootIndex = bootIndex
         self.isCDROM = isCDROM
         self.isReadOnly = isReadOnly
+        self.bus = bus
     }
 }
 

@@ -62,6 +62,7 @@ package protocol HypervisorDriver: AnyObject, Sendable {
 
     /// These change a running or paused guest. For one that is off they do nothing, because `start` gets the whole
     /// specification; for a suspended one they throw `wrongState`. Detaching waits until the guest lets go.
+    /// A CD is ejected at once, and its drive stays until the guest next starts.
     func attach(_ disk: GuestDisk, to guest: String) throws
     func detach(volume: String, from guest: String) throws
     func attach(_ interface: GuestInterface, to guest: String) throws

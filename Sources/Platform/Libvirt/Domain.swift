@@ -32,6 +32,7 @@ package final class Domain {
     private let pointer: OpaquePointer
     private let connection: Connection
     private static let affectLive: UInt32 = 1
+    private static let force: UInt32 = 4
 
     init(_ pointer: OpaquePointer, on connection: Connection) {
         self.pointer = pointer
@@ -73,8 +74,13 @@ package final class Domain {
     package func managedSave() throws { try call("virDomainManagedSave") }
     package func hasManagedSave() throws -> Bool { try call("virDomainHasManagedSaveImage") == 1 }
     package func removeManagedSave() throws { try call("virDomainManagedSaveRemove") }
-    /// Removes its saved memory too.
-    package func undefine() throws { try call("virDomainUndefineFlags", flags: 1) }
+
+    /// Removes its saved memory too, and leaves its UEFI variables.
+    package func undefine() throws {
+        // The test driver refuses the second flag.
+        let (managedSave, keepNVRAM): (UInt32, UInt32) = (1, 8)
+        try call("virDomainUndefineFlags", flags: managedSave | (try xml().contains("<nvram") ? keepNVRAM : 0))
+    }
 
     // MARK: Devices
 
@@ -88,6 +94,11 @@ package final class Domain {
     }
 
     package func attachDevice(xml: String) throws { try change("virDomainAttachDeviceFlags", xml) }
+
+    /// Changes or ejects the medium of a drive, even if the guest has locked its tray.
+    package func changeMedium(xml: String) throws {
+        try change("virDomainUpdateDeviceFlags", xml, flags: Self.affectLive | Self.force)
+    }
 
     /// Only asks the guest. The device is gone when `xml` no longer has it.
     package func detachDevice(alias: String) throws { try change("virDomainDetachDeviceAlias", alias) }
@@ -182,8 +193,8 @@ package final class Domain {
         return try connection.check(call(pointer, flags))
     }
 
-    private func change(_ name: String, _ text: String) throws {
+    private func change(_ name: String, _ text: String, flags: UInt32 = Domain.affectLive) throws {
         let call: @convention(c) (OpaquePointer, Text, UInt32) -> Int32 = try Library.function(name)
-        try connection.check(call(pointer, text, Self.affectLive))
+        try connection.check(call(pointer, text, flags))
     }
 }

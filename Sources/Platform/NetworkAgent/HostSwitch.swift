@@ -105,9 +105,10 @@ package struct HostSwitch: Sendable {
     }
 
     /// Creates a guest's tap device, unless it exists, and attaches it.
-    func plugTap(port: String, mtu: Int) throws -> String {
+    func plugTap(port: String, mtu: Int, isMultiqueue: Bool) throws -> String {
         let name = Self.deviceName(of: port)
-        if !Command.hasDevice(name) { try Command.run(line: "ip tuntap add \(name) mode tap vnet_hdr") }
+        let flags = isMultiqueue ? "vnet_hdr multi_queue" : "vnet_hdr"
+        if !Command.hasDevice(name) { try Command.run(line: "ip tuntap add \(name) mode tap \(flags)") }
         try attach(name, to: port, mtu: mtu, role: "port")
         return name
     }

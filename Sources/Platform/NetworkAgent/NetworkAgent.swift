@@ -179,8 +179,8 @@ package final class NetworkAgent: HostNetworking {
     package func close() { metadata.close() }
 
     package var needsOffloadsOff: Bool { hostSwitch.isUserspace }
-    package func plug(port: String, mac: String, mtu: Int) throws -> String {
-        try hostSwitch.plugTap(port: port, mtu: mtu)
+    package func plug(port: String, mac: String, mtu: Int, isMultiqueue: Bool) throws -> String {
+        try hostSwitch.plugTap(port: port, mtu: mtu, isMultiqueue: isMultiqueue)
     }
     package func unplug(port: String) throws { try hostSwitch.unplug(port: port) }
     package func serveMetadata(_ handler: @escaping @Sendable (MetadataRequest) -> MetadataResponse) {

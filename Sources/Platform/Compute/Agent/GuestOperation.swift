@@ -180,14 +180,18 @@ struct GuestPlan {
 
     func specification() throws -> GuestSpecification {
         var guest = GuestSpecification(
-            id: server.id, name: server.name, vcpus: server.flavor.vcpus, memoryMiB: server.flavor.ram)
-        let disks = server.disks.filter(\.isInGuest).sorted { $0.device.last ?? " " < $1.device.last ?? " " }
+            id: server.id, name: server.name, number: server.number, vcpus: server.flavor.vcpus,
+            memoryMiB: server.flavor.ram)
+        let firmware = server.disks.filter { $0.isInGuest && $0.role == .firmware }
+        let disks = server.disks.filter { $0.isInGuest && $0.role != .firmware }
+            .sorted { $0.device.last ?? " " < $1.device.last ?? " " }
         let rescue = disks.filter { $0.role == .rescue }
         guest.disks = (rescue + disks.filter { $0.role != .rescue }).map(guestDisk)
         // The rescue disk becomes the first, and the only one to boot from.
         for (index, letter) in zip(guest.disks.indices, "abcdefghijklmnopqrstuvwxyz") where !rescue.isEmpty {
             (guest.disks[index].device, guest.disks[index].bootIndex) = ("vd\(letter)", index == 0 ? 0 : nil)
         }
+        guest.disks += firmware.map(guestDisk)
         guest.interfaces = server.interfaces.filter(\.isInGuest).map(guestInterface)
         let image = rescue.isEmpty ? server.image : server.rescueImage ?? server.image
         let images = try context.images(as: .nova, "")
@@ -195,6 +199,9 @@ struct GuestPlan {
         (guest.kernel, guest.ramdisk) = (image.kernelID.map(file), image.ramdiskID.map(file))
         (guest.imageProperties, guest.extraSpecs) = (image.properties, server.flavor.specs)
         guest.options = GuestProperties(image: image.properties, flavor: server.flavor).options
+        guest.options.isRescue = !rescue.isEmpty
+        // A rescue image can ask for a TPM that the server does not have.
+        if firmware.isEmpty { guest.options.tpm = nil }
         if server.hasConfigDrive {
             guest.configDrive = try MetadataDocuments(context: context, server: server).configDrive()
         }
@@ -204,7 +211,17 @@ struct GuestPlan {
     func guestDisk(_ disk: ServerDisk) -> GuestDisk {
         GuestDisk(
             volumeID: disk.volumeID, attachmentID: disk.attachmentID, device: disk.device, bootIndex: disk.bootIndex,
-            isCDROM: disk.role == .cdrom, isReadOnly: disk.isReadOnly)
+            isCDROM: disk.role == .cdrom, isReadOnly: disk.isReadOnly, bus: bus(of: disk))
+    }
+
+    /// `nil` for that of the image which the guest boots.
+    private func bus(of disk: ServerDisk) -> String? {
+        switch disk.role {
+        case .root, .data, .ephemeral, .swap: disk.bus ?? server.image.diskBus
+        case .cdrom: server.image.cdromBus
+        case .rescue: server.rescueImage?.properties["hw_disk_bus"] ?? server.image.diskBus
+        case .copy, .firmware: nil
+        }
     }
 
     func guestInterface(_ interface: ServerInterface) -> GuestInterface {

@@ -81,6 +81,9 @@ struct MigrationActions: Sendable {
             larger.size = role == .root ? after : disk.size + after - before
             job.stage([larger], replacing: [disk], in: &server)
         }
+        if !local.contains(where: { $0.role == .firmware }) {
+            job.stage(GuestProperties(image: server.image.properties, flavor: flavor).firmwareDisks, in: &server)
+        }
         let swap = flavor.swap == server.flavor.swap ? [] : local.filter { $0.role == .swap }
         job.stage([], replacing: swap, in: &server)
         for var disk in DiskPlan.scratchDisks(flavor) {

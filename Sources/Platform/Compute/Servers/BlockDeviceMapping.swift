@@ -50,17 +50,16 @@ struct BlockDeviceMapping: Decodable {
                 throw invalid("The disk_bus \(bus.prefix(100)) is not one of: \(buses.joined(separator: ", ")).")
             }
         }
-        if let bus = cdroms.first?.diskBus { image.properties["hw_cdrom_bus"] = bus }
         guard Set(cdroms.map(\.diskBus)).count <= 1 else {
             throw invalid("All CDs of a server have the same disk_bus.")
         }
-        if let bus = disks.first(where: \.isRoot)?.diskBus { image.properties["hw_disk_bus"] = bus }
-        let shared = image.properties["hw_disk_bus"] ?? "virtio"
+        let shared = disks.first(where: \.isRoot)?.diskBus ?? image.properties["hw_disk_bus"] ?? "virtio"
         guard disks.allSatisfy({ $0.diskBus == shared }) else {
             throw invalid(
                 "All disks of a server have the same disk_bus, here \(shared.prefix(100)). "
                     + "The root disk's mapping or the image property hw_disk_bus chooses it.")
         }
+        image.use(diskBus: disks.first?.diskBus, cdromBus: cdroms.first?.diskBus)
     }
 
     private static func decode(_ list: JSONValue, named name: String, _ members: Call.Members, _ call: Call) throws

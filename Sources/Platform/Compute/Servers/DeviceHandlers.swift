@@ -10,6 +10,7 @@ struct DeviceHandlers: Sendable {
 
     private static let volumeStates: [Server.State] = [.active, .paused, .stopped, .resized]
     private static let portStates: [Server.State] = [.active, .paused, .stopped]
+    private static let ideDrives = 4
     private static let swapRule = Rule.admin("os-volumes-attachments:swap")
     /// Seconds that a request to attach a port waits for the server's earlier jobs, and then for its own.
     private static let queueTimeout: Int64 = 20
@@ -82,11 +83,23 @@ struct DeviceHandlers: Sendable {
             try server.require(states, to: "attach_volume", call)
             try Server.requireUnused(id, column: "disks", in: server.projectID, change.rows)
             disk.device = try DiskPlan.freeDevice(among: server.disks)
+            disk.bus = Self.busOfNewVolume(in: server)
             var job = Job(.attachVolume, for: server, call)
             job.stage([disk], in: &server)
             return job
         }
         return Reply(200, ["volumeAttachment": view(disk, call)])
+    }
+
+    /// The server's own bus where that is possible: SATA and IDE take no disk while the guest runs.
+    private static func busOfNewVolume(in server: Server) -> String {
+        let isOff = [.stopped, .shelved].contains(server.vmState)
+        switch server.image.properties["hw_disk_bus"] {
+        case "scsi": return "scsi"
+        case "sata" where isOff: return "sata"
+        case "ide" where isOff && server.disks.count + (server.hasConfigDrive ? 1 : 0) < ideDrives: return "ide"
+        default: return "virtio"
+        }
     }
 
     private func refuseSwap(_ call: Call) throws -> Reply {
@@ -129,7 +142,9 @@ struct DeviceHandlers: Sendable {
     private func detachVolume(_ call: Call) throws -> Reply {
         try context.start(call) { server, _ in
             let disk = try disk(of: server, call)
-            guard disk.device != DiskPlan.rootDevice else { throw Fault.invalid("Cannot detach a root device volume") }
+            guard disk.device != DiskPlan.rootDevice, disk.role != .root else {
+                throw Fault.invalid("Cannot detach a root device volume")
+            }
             try server.require(
                 [.active, .stopped, .resized] + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
             guard disk.state == .attached else {

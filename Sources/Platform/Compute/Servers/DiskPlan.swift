@@ -62,12 +62,27 @@ struct DiskPlan {
             throw Fault.invalid("A server has one swap disk at most, and only if its flavor has swap.")
         }
         others = Self.scratchDisks(server.flavor).filter { disk in !others.contains { $0.role == disk.role } } + others
-        for var disk in others {
+        for var disk in try applianceDisks(beside: server.disks.first, named: image) + others {
             guard !server.disks.contains(where: { $0.volumeID == disk.volumeID }) else {
                 throw BlockDeviceMapping.invalid("A volume is named twice.")
             }
             disk.device = try Self.freeDevice(among: server.disks)
             server.disks.append(disk)
+        }
+        server.disks += GuestProperties(image: server.image.properties, flavor: server.flavor).firmwareDisks
+    }
+
+    /// The further disks of an OVA that the root disk is made of. No flavor pays for them, so they are volumes of the
+    /// project. An OVA does not say which disk boots, so UEFI tries them all; a BIOS tries the first.
+    private func applianceDisks(beside root: ServerDisk?, named: ImageClient.Image?) throws -> [ServerDisk] {
+        guard let root, root.source == .image, let id = root.sourceID else { return [] }
+        let image = try named.flatMap { $0.id == id ? $0 : nil } ?? find(image: id)
+        return image.ovaDisks.enumerated().dropFirst().map { index, disk in
+            let isBlank = disk.file == nil
+            return ServerDisk(
+                role: .data, source: isBlank ? .blank : .image, sourceID: isBlank ? nil : id,
+                ovaDisk: isBlank ? nil : index + 1, size: disk.gibibytes, volumeType: root.volumeType, isLocal: false,
+                deletesWithServer: root.deletesWithServer, bootIndex: isBlank ? nil : index)
         }
     }
 
@@ -115,7 +130,8 @@ struct DiskPlan {
     /// A server can always have another disk as large as its root disk.
     static func maxUnsizedDisk(of server: Server) -> Int { max(server.rootDisk?.size ?? 0, unsizedDiskLimit) }
 
-    /// A root disk with the image. An ISO image is a CD beside an empty root disk instead.
+    /// A root disk with the image. An ISO image is a CD beside an empty root disk instead, from which the firmware
+    /// falls through to the CD until a system has been installed.
     func bootDisks(_ image: ImageClient.Image, for server: Server) throws -> [ServerDisk] {
         try Self.requireData(in: image)
         let flavor = server.flavor
@@ -133,9 +149,9 @@ struct DiskPlan {
         var cdrom = root
         (root.size, root.device, root.bootIndex) = (max(root.size, flavor.disk), Self.rootDevice, 0)
         guard image.diskFormat == "iso" else { return [root] }
-        (root.source, root.sourceID, root.bootIndex) = (.blank, nil, 1)
+        (root.source, root.sourceID) = (.blank, nil)
         (cdrom.volumeID, cdrom.attachmentID) = (UUIDText.make(), UUIDText.make())
-        (cdrom.role, cdrom.device, cdrom.bootIndex) = (.cdrom, Self.cdromDevice, 0)
+        (cdrom.role, cdrom.device, cdrom.bootIndex) = (.cdrom, Self.cdromDevice, 1)
         return [root, cdrom]
     }
 

@@ -18,28 +18,83 @@ struct GuestProperties {
         }
         options.hasAgentChannel = flag(image["hw_qemu_guest_agent"]) ?? true
         options.hasBootMenu = flag(flavor.specs["hw:boot_menu"] ?? image["hw_boot_menu"]) ?? false
-        options.hasUSBTablet = image["hw_input_bus"].map { $0 == "usb" } ?? (image["hw_pointer_model"] == "usbtablet")
+        let prefersUSB = image["hw_pointer_model"] == "usbtablet" || GuestOptions.isWindows(image)
+        options.hasUSBTablet = image["hw_input_bus"].map { $0 == "usb" } ?? prefersUSB
         let hiding = [
             image["img_hide_hypervisor_id"], flavor.specs["hw:hide_hypervisor_id"], flavor.specs["hide_hypervisor_id"],
         ]
         options.hidesHypervisor = hiding.contains { flag($0) == true }
         options.hasHPET = flag(image["hw_time_hpet"])
         options.hasPMU = flag(flavor.specs["hw:pmu"] ?? image["hw_pmu"])
+        options.hasMultiqueue = flag(flavor.specs["hw:vif_multiqueue_enabled"] ?? image["hw_vif_multiqueue_enabled"])
+        options.hasPackedRing = flag(flavor.specs["hw:virtio_packed_ring"] ?? image["hw_virtio_packed_ring"]) ?? false
+        options.firmware = (try? firmware()) ?? .bios
+        options.tpm = try? tpm()
         return options
+    }
+
+    /// A new volume for the UEFI variables and the TPM's state, if the guest has either.
+    var firmwareDisks: [ServerDisk] {
+        let options = options
+        guard options.firmware != .bios || options.tpm != nil else { return [] }
+        return [ServerDisk(role: .firmware, source: .blank, size: 1, device: GuestDisk.firmwareDevice)]
     }
 
     /// Throws 400 if the image and the flavor contradict each other.
     func checkCombination() throws {
         _ = try topology()
+        _ = try firmware()
+        _ = try tpm()
+        if isQ35, image["hw_disk_bus"] == "ide" {
+            throw Fault.invalid("The machine type q35 has no IDE bus. Set hw_disk_bus=sata or hw_machine_type=pc.")
+        }
         if let wanted = flag(image["hw_pmu"]), flag(flavor.specs["hw:pmu"]) == !wanted {
             throw Fault.invalid("The image property hw_pmu contradicts the flavor's extra spec hw:pmu.")
         }
     }
 
+    private var isQ35: Bool { GuestOptions.model("hw_machine_type", in: image) == "q35" }
+
+    private func firmware() throws -> GuestOptions.Firmware {
+        let policies = [image["os_secure_boot"], flavor.specs["os:secure_boot"]]
+        let isUEFI = image["hw_firmware_type"] == "uefi"
+        guard policies.contains("required") else {
+            let isWanted = policies.contains("optional") && !policies.contains("disabled")
+            return !isUEFI ? .bios : isWanted && isQ35 ? .secureBoot : .uefi
+        }
+        guard !policies.contains("disabled") else {
+            throw Fault.invalid("The image property os_secure_boot contradicts the flavor's extra spec os:secure_boot.")
+        }
+        guard isUEFI, isQ35 else {
+            throw Fault.invalid(
+                "Secure Boot (os_secure_boot or os:secure_boot) needs an image with hw_firmware_type=uefi, "
+                    + "the machine type q35, and no IDE bus.")
+        }
+        return .secureBoot
+    }
+
+    private func tpm() throws -> GuestOptions.TPM? {
+        guard let version = try agreed("tpm_version").flatMap(GuestOptions.TPM.Version.init) else { return nil }
+        let model = try agreed("tpm_model").flatMap(GuestOptions.TPM.Model.init) ?? .tis
+        guard model == .tis || version == .two else { throw Fault.invalid("The TPM model tpm-crb needs version 2.0.") }
+        return GuestOptions.TPM(version: version, model: model)
+    }
+
+    /// The value of `hw_NAME` and `hw:NAME`, which must not differ.
+    private func agreed(_ name: String) throws -> String? {
+        let values = Set([image["hw_\(name)"], flavor.specs["hw:\(name)"]].compactMap(\.self))
+        guard values.count <= 1 else {
+            throw Fault.invalid("The image property hw_\(name) contradicts the flavor's extra spec hw:\(name).")
+        }
+        return values.first
+    }
+
     /// The arrangement within the limits that has most of the preferred numbers, and then most sockets, as in Nova.
     private func topology() throws -> GuestOptions.Topology? {
         let levels = ["sockets", "cores", "threads"]
-        let preferred = levels.map { count(flavor.specs["hw:cpu_\($0)"]) ?? count(image["hw_cpu_\($0)"]) }
+        let asked = levels.map { count(flavor.specs["hw:cpu_\($0)"]) ?? count(image["hw_cpu_\($0)"]) }
+        // The desktop editions of Windows use only one or two sockets.
+        let preferred = GuestOptions.isWindows(image) && asked == [nil, nil, nil] ? [1, nil, 1] : asked
         let limits = levels.map { level in
             [count(flavor.specs["hw:cpu_max_\(level)"]), count(image["hw_cpu_max_\(level)"])].compactMap(\.self).min()
         }

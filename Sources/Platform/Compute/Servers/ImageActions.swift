@@ -46,7 +46,10 @@ struct ImageActions: Sendable {
             let blank = old.filter { [.ephemeral, .swap].contains($0.role) }.map {
                 ServerDisk(role: $0.role, source: .blank, size: $0.size, device: $0.device, tag: $0.tag)
             }
-            job.stage(try plan.bootDisks(image, for: server) + blank, replacing: Array(old), in: &server)
+            var boot = boot
+            boot.use(diskBus: server.image.diskBus, cdromBus: server.image.cdromBus)
+            let firmware = GuestProperties(image: boot.properties, flavor: server.flavor).firmwareDisks
+            job.stage(try plan.bootDisks(image, for: server) + blank + firmware, replacing: Array(old), in: &server)
             (job.previousImageID, job.previousImage) = (server.imageID, server.image)
             (server.imageID, server.image, server.postedPassword, server.rescueImage) = (image.id, boot, nil, nil)
             return job

@@ -18,6 +18,7 @@ enum PropertyRules {
     private static let count = Rule.number(1...Validation.maxInteger)
     private static let amount = Rule.number(0...Validation.maxInteger)
     private static let traitUse = Rule.oneOf(["required", "forbidden"])
+    private static let secureBoot = Rule.oneOf(["disabled", "optional", "required"])
 
     /// Called `hw_NAME` on an image and `hw:NAME` on a flavor.
     private static let hardware: [String: Rule] = [
@@ -25,6 +26,8 @@ enum PropertyRules {
         "cpu_max_sockets": count, "cpu_max_cores": count, "cpu_max_threads": count,
         "watchdog_action": .oneOf(["disabled"] + GuestOptions.WatchdogAction.allCases.map(\.rawValue)),
         "boot_menu": .flag, "pmu": .flag, "vif_multiqueue_enabled": .flag, "virtio_packed_ring": .flag,
+        "tpm_version": .oneOf(GuestOptions.TPM.Version.allCases.map(\.rawValue)),
+        "tpm_model": .oneOf(GuestOptions.TPM.Model.allCases.map(\.rawValue)),
         "cpu_policy": .oneOf(["shared"]), "mem_page_size": .oneOf(["small", "any"]),
         "serial_port_count": .oneOf(["1"]), "redirected_usb_ports": .oneOf(["0"]),
         "cpu_realtime": .off, "locked_memory": .off, "mem_encryption": .off, "ephemeral_encryption": .off,
@@ -41,7 +44,7 @@ enum PropertyRules {
         "hw_input_bus": .oneOf(["virtio", "usb"]), "hw_pointer_model": .oneOf(["usbtablet"]),
         "hw_qemu_guest_agent": .flag, "hw_time_hpet": .flag, "hw_firmware_stateless": .off,
         "hw_video_ram": .oneOf(["0"]), "hw_vm_mode": .oneOf(["hvm"]), "hw_emulation_architecture": .unsupported(),
-        "os_secure_boot": .oneOf(["disabled", "optional"]), "os_require_quiesce": .flag, "os_shutdown_timeout": amount,
+        "os_secure_boot": secureBoot, "os_require_quiesce": .flag, "os_shutdown_timeout": amount,
         "img_config_drive": .oneOf(["optional", "mandatory"]), "img_hide_hypervisor_id": .flag,
         "img_hv_type": .oneOf(["qemu", "kvm", "QEMU", "KVM"]), "img_hv_requested_version": .unsupported(),
         "img_mappings": .oneOf(["[]"]),
@@ -54,7 +57,7 @@ enum PropertyRules {
 
     private static let flavor: [String: Rule] = [
         "hw:hide_hypervisor_id": .flag, "hide_hypervisor_id": .flag, "hw_rng:allowed": .flag,
-        "hw_rng:rate_bytes": amount, "hw_rng:rate_period": amount, "os:secure_boot": .oneOf(["disabled", "optional"]),
+        "hw_rng:rate_bytes": amount, "hw_rng:rate_period": amount, "os:secure_boot": secureBoot,
         "pci_passthrough:alias": .unsupported(), "accel:device_profile": .unsupported(),
         "quota:cpu_shares": .unsupported(), "quota:cpu_period": .unsupported(), "quota:cpu_quota": .unsupported(),
     ]

@@ -198,11 +198,25 @@ struct Server: Record {
 struct BootImage: StoredValue {
     var kernelID, ramdiskID: String?
     var properties: [String: String] = [:]
+    /// The buses that the server's block device mappings have chosen. They prevail over those of any later image.
+    var diskBus, cdromBus: String?
+
+    mutating func use(diskBus: String?, cdromBus: String?) {
+        self.diskBus = diskBus
+        self.cdromBus = cdromBus
+        if let diskBus { properties["hw_disk_bus"] = diskBus }
+        if let cdromBus { properties["hw_cdrom_bus"] = cdromBus }
+    }
 }
 
 /// A volume that a server has, or is about to get or lose.
 struct ServerDisk: StoredValue {
-    enum Role: String, StoredValue { case root, data, ephemeral, swap, cdrom, rescue, copy }
+    enum Role: String, StoredValue {
+        case root, data, ephemeral, swap, cdrom, rescue, copy
+        /// Holds the UEFI variables and the TPM's state. The guest does not see it as a disk.
+        case firmware
+    }
+
     enum Source: String, StoredValue { case existing, image, snapshot, clone, blank }
 
     enum State: String, StoredValue {
@@ -219,6 +233,8 @@ struct ServerDisk: StoredValue {
     var role: Role
     var source: Source
     var sourceID: String?
+    /// Which disk of an OVA image it is made of, from 1. `nil` for the first.
+    var ovaDisk: Int?
     /// In GiB.
     var size = 0
     var volumeType: String?
@@ -226,6 +242,8 @@ struct ServerDisk: StoredValue {
     var isLocal = true
     var deletesWithServer = true
     var device = ""
+    /// For a volume that was attached later: the bus that it got then. Others have the server's.
+    var bus: String?
     var bootIndex: Int?
     var tag: String?
     var isReadOnly = false

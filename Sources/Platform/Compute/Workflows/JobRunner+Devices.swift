@@ -137,10 +137,11 @@ extension JobRunner {
         }
     }
 
+    /// A user's volume stays. The only local disk that is ever detached is a CD, which is deleted.
     var detachDisk: Step {
         Step("detach disk") { server in
             var disks = Array(server.disks.filter { job.replaced.contains($0.volumeID) })
-            for index in disks.indices { disks[index].deletesWithServer = false }
+            for index in disks.indices { disks[index].deletesWithServer = disks[index].isLocal }
             try resources.release(disks)
             return forgetting(disks)
         } undo: { server in

@@ -31,10 +31,13 @@ struct ServerResources: Sendable {
             .image: "imageRef", .snapshot: "snapshot_id", .clone: "source_volid",
         ]
         for disk in disks where disk.source != .existing {
-            let fields: JSONValue = [
+            var fields: JSONValue = [
                 "size": disk.size.stored, "volume_type": disk.volumeType.stored,
                 "name": .string(disk.isLocal ? "\(serverID) \(disk.role.rawValue)" : ""),
             ]
+            if let number = disk.ovaDisk {
+                fields = fields + ["metadata": [ImageClient.ovaDiskKey: "\(number)"].stored]
+            }
             try client(disk).ensure(
                 .volume, disk.volumeID, sources[disk.source].map { fields + [$0: disk.sourceID.stored] } ?? fields)
         }

@@ -26,6 +26,8 @@ struct DomainXML {
                 values.contains(property(name)),
                 "The image property \(name) must be one of: \(values.joined(separator: ", ")).")
         }
+        try Self.require(
+            options.tpm == nil || guest.disks.contains(where: \.isFirmware), "A TPM needs a volume for its state.")
         for name in Self.limitNames {
             let isValid = guest.extraSpecs["quota:disk_\(name)"].map { UInt64($0) != nil } ?? true
             try Self.require(isValid, "The extra spec quota:disk_\(name) must be a whole number.")
@@ -41,6 +43,9 @@ struct DomainXML {
 
     static func check(_ disk: GuestDisk) throws {
         try [disk.volumeID, disk.attachmentID].forEach(check(id:))
+        guard !disk.isFirmware else { return }
+        let isKnownBus = disk.bus.map { GuestOptions.models["hw_disk_bus"]?.contains($0) == true } ?? true
+        try require(isKnownBus, "A disk has an unknown bus.")
         let letters = disk.letters.utf8
         try require(
             (1...2).contains(letters.count) && letters.allSatisfy { (97...122).contains($0) },
@@ -74,9 +79,13 @@ struct DomainXML {
         let limits = Self.limitNames.compactMap { name in
             guest.extraSpecs["quota:disk_\(name)"].flatMap { UInt64($0) }.map { "<\(name)>\($0)</\(name)>" }
         }
+        let queues = min(guest.vcpus, DeviceDefaults.maxQueues)
+        let isMultiqueue = queues > 1 && options.hasMultiqueue ?? (virtType == .kvm)
         return DeviceDefaults(
             guest: guest.id, interfaceModel: property("hw_vif_model"),
-            diskLimits: limits.isEmpty ? "" : "<iotune>\(limits.joined())</iotune>")
+            diskLimits: limits.isEmpty ? "" : "<iotune>\(limits.joined())</iotune>",
+            user: GuestUser.id(ofServer: guest.number), diskQueues: queues,
+            interfaceQueues: isMultiqueue ? queues : nil, hasPackedRing: options.hasPackedRing)
     }
 
     /// `interfaces` are the elements from `DeviceDefaults.interface`.
@@ -90,14 +99,12 @@ struct DomainXML {
         // cloud-init recognizes OpenStack by the product name.
         let system = ["manufacturer": "Ringfort", "product": "OpenStack Compute", "serial": guest.id, "uuid": guest.id]
         let entries = system.sorted { $0.key < $1.key }.map { "<entry name='\($0)'>\($1)</entry>" }.joined()
-        let clock = guest.imageProperties["os_type"] == "windows" ? "localtime" : "utc"
-        let timers = options.hasHPET.map { "<timer name='hpet' present='\($0 ? "yes" : "no")'/>" } ?? ""
         return """
-            \(head)
+            \(head)<iothreads>1</iothreads>
             <sysinfo type='smbios'><system>\(entries)</system></sysinfo>
-            <os><type arch='x86_64' machine='\(property("hw_machine_type"))'>hvm</type>
+            <os><type arch='x86_64' machine='\(property("hw_machine_type"))'>hvm</type>\(loader)
             <smbios mode='sysinfo'/>\(kernel)\(options.hasBootMenu ? "<bootmenu enable='yes'/>" : "")</os>
-            \(processor)<clock offset='\(clock)'>\(timers)</clock>
+            \(processor)\(clock)
             <on_poweroff>destroy</on_poweroff><on_reboot>restart</on_reboot><on_crash>destroy</on_crash>
             <pm><suspend-to-mem enabled='no'/><suspend-to-disk enabled='no'/></pm>
             <devices><emulator>\(Self.emulator)</emulator>
@@ -107,16 +114,52 @@ struct DomainXML {
             \(agentChannel)\(channel)
             <graphics type='vnc'><listen type='none'/></graphics>
             <video><model type='\(property("hw_video_model"))'/></video>
-            \(tablet)<memballoon model='none'/>\(randomDevice)\(watchdog)
-            </devices></domain>
+            \(tablet)<memballoon model='none'/>\(randomDevice)\(watchdog)\(tpm)
+            </devices>\(securityLabel)</domain>
             """
     }
 
-    private func property(_ name: String) -> String {
-        guest.imageProperties[name] ?? GuestOptions.models[name]?.first ?? ""
-    }
+    private func property(_ name: String) -> String { GuestOptions.model(name, in: guest.imageProperties) }
+    private var isWindows: Bool { GuestOptions.isWindows(guest.imageProperties) }
     private var options: GuestOptions { guest.options }
     private func path(_ name: String) -> String { "\(LibvirtDaemon.guestsInXML)/\(guest.id)/\(name)" }
+
+    private var securityLabel: String {
+        guard let user = deviceDefaults.user else { return "" }
+        return "<seclabel type='static' model='dac' relabel='yes'><label>+\(user):+\(user)</label></seclabel>"
+    }
+
+    private var loader: String {
+        guard let uefi = UEFIFiles(options) else { return "" }
+        let secure = options.firmware == .secureBoot ? "yes" : "no"
+        return "<loader readonly='yes' secure='\(secure)' type='pflash'>\(uefi.code)</loader>"
+            + "<nvram template='\(uefi.template)'>\(path(uefi.variables))</nvram>"
+    }
+
+    private var tpm: String {
+        guard let tpm = options.tpm else { return "" }
+        return "<tpm model='\(tpm.model.rawValue)'><backend type='external'>"
+            + "<source type='unix' mode='connect' path='\(path(SoftwareTPM.socket))'/></backend></tpm>"
+    }
+
+    /// Under KVM, the timers are those of Nova's libvirt driver.
+    private var clock: String {
+        let isKVM = virtType == .kvm
+        let hasHPET: Bool? = isKVM ? options.hasHPET == true : options.hasHPET
+        var timers = hasHPET.map { "<timer name='hpet' present='\($0 ? "yes" : "no")'/>" } ?? ""
+        if isKVM { timers += "<timer name='pit' tickpolicy='delay'/><timer name='rtc' tickpolicy='catchup'/>" }
+        if isKVM, isWindows { timers += "<timer name='hypervclock' present='yes'/>" }
+        return "<clock offset='\(isWindows ? "localtime" : "utc")'>\(timers)</clock>"
+    }
+
+    /// The enlightenments that Nova's libvirt driver turns on. Only KVM implements them.
+    private var hyperV: String {
+        guard isWindows else { return "" }
+        let names = ["relaxed", "vapic", "vpindex", "runtime", "synic", "reset", "frequencies", "tlbflush", "ipi"]
+        let features = names.map { "<\($0) state='on'/>" }.joined()
+        let vendor = options.hidesHypervisor ? "<vendor_id state='on' value='1234567890ab'/>" : ""
+        return "<hyperv>\(features)<spinlocks state='on' retries='8191'/>\(vendor)</hyperv>"
+    }
 
     private var kernel: String {
         guard let kernel = guest.kernel else { return "" }
@@ -154,13 +197,15 @@ struct DomainXML {
     }
 
     private var processor: String {
-        let common = "<acpi/><apic/>" + (options.hasPMU.map { "<pmu state='\($0 ? "on" : "off")'/>" } ?? "")
+        let pmu = options.hasPMU.map { "<pmu state='\($0 ? "on" : "off")'/>" } ?? ""
+        // System management mode keeps the guest's kernel from writing the Secure Boot keys.
+        let common = "<acpi/><apic/>\(pmu)\(options.firmware == .secureBoot ? "<smm state='on'/>" : "")"
         let topology =
             options.topology.map { "<topology sockets='\($0.sockets)' cores='\($0.cores)' threads='\($0.threads)'/>" }
             ?? ""
         guard virtType == .qemu else {
             let hidden = options.hidesHypervisor ? "<kvm><hidden state='on'/></kvm>" : ""
-            return "<features>\(common)\(hidden)</features><cpu mode='host-model'>\(topology)</cpu>"
+            return "<features>\(common)\(hyperV)\(hidden)</features><cpu mode='host-model'>\(topology)</cpu>"
         }
         // The x86-64-v2 level, which several distributions require. The default translation cache has 1 GiB.
         let features = ["ssse3", "sse4.1", "sse4.2", "popcnt"].map { "<feature policy='require' name='\($0)'/>" }
@@ -189,10 +234,11 @@ struct DomainXML {
         }
         let bootable = guest.disks.filter { ($0.bootIndex ?? -1) >= 0 && guest.kernel == nil }
             .sorted { ($0.bootIndex ?? 0) < ($1.bootIndex ?? 0) }
-        var elements = guest.disks.map { disk in
-            let bus = property(disk.isCDROM ? "hw_cdrom_bus" : "hw_disk_bus")
+        let defaults = deviceDefaults
+        var elements = guest.disks.filter { !$0.isFirmware }.map { disk in
+            let bus = disk.bus ?? property(disk.isCDROM ? "hw_cdrom_bus" : "hw_disk_bus")
             let order = bootable.firstIndex(of: disk).map { "<boot order='\($0 + 1)'/>" } ?? ""
-            return deviceDefaults.disk(disk, bus: bus, more: order + address(on: bus))
+            return defaults.disk(disk, bus: bus, more: order + address(on: bus))
         }
         if !guest.configDrive.isEmpty {
             let bus = property("hw_cdrom_bus")
@@ -202,53 +248,10 @@ struct DomainXML {
                 <target dev='\(DeviceDefaults.prefix(on: bus))aaa' bus='\(bus)'/><readonly/>\(address(on: bus))</disk>
                 """)
         }
-        return elements.joined() + (used["scsi"] == nil ? "" : "<controller type='scsi' model='virtio-scsi'/>")
+        if used["scsi"] != nil || property("hw_disk_bus") == "scsi" {
+            elements.append(
+                "<controller type='scsi' model='virtio-scsi'><driver\(defaults.threadAttributes)/></controller>")
+        }
+        return elements.joined()
     }
-}
-
-/// Writes the elements of one guest's disks and interfaces, which must have been validated.
-struct DeviceDefaults: StoredValue, Equatable {
-    let guest: String
-    var interfaceModel = "virtio"
-    var diskLimits = ""
-
-    static func alias(_ id: String) -> String { "ua-\(id)" }
-    static func prefix(on bus: String) -> String { bus == "virtio" ? "vd" : bus == "ide" ? "hd" : "sd" }
-
-    func disk(_ disk: GuestDisk, bus: String = "virtio", more: String = "") -> String {
-        // Without a geometry, QEMU reads the first sector when it starts. On the destination of a live migration,
-        // that would take the volume from the source.
-        let geometry = disk.isCDROM ? "" : "<geometry cyls='16383' heads='16' secs='63'/>"
-        let serial = bus == "scsi" ? disk.volumeID : String(disk.volumeID.prefix(20))
-        return """
-            <disk type='network' device='\(disk.isCDROM ? "cdrom" : "disk")'>
-            <driver name='qemu' type='raw' cache='none' discard='unmap'/>
-            <source protocol='nbd'>
-            <host transport='unix' socket='\(LibvirtDaemon.guestsInXML)/\(guest)/\(disk.socketName)'/></source>
-            <target dev='\(Self.prefix(on: bus))\(disk.letters)' bus='\(bus)'/><serial>\(serial)</serial>
-            <alias name='\(Self.alias(disk.volumeID))'/>\(disk.isReadOnly || disk.isCDROM ? "<readonly/>" : "")
-            \(geometry)\(diskLimits)\(more)</disk>
-            """
-    }
-
-    func interface(_ interface: GuestInterface, tap: String, hasOffloads: Bool) -> String {
-        let offloads = "<driver><host csum='off' gso='off' tso4='off' tso6='off' ecn='off' ufo='off'/></driver>"
-        let virtio = "<mtu size='\(interface.mtu)'/>" + (hasOffloads ? "" : offloads)
-        return """
-            <interface type='ethernet'><mac address='\(interface.macAddress)'/>
-            <target dev='\(DomainXML.escaped(tap))' managed='no'/><model type='\(interfaceModel)'/>
-            <alias name='\(Self.alias(interface.portID))'/><rom enabled='no'/>
-            \(interfaceModel == "virtio" ? virtio : "")</interface>
-            """
-    }
-}
-
-extension GuestDisk {
-    /// `b` for `/dev/vdb`; empty if the name is not like that.
-    var letters: String {
-        let name = device.hasPrefix("/dev/") ? device.dropFirst(5) : device[...]
-        return ["xvd", "vd", "sd", "hd"].first { name.hasPrefix($0) }.map { String(name.dropFirst($0.count)) } ?? ""
-    }
-
-    var socketName: String { "\(volumeID).nbd" }
 }

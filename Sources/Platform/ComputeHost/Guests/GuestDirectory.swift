@@ -10,6 +10,8 @@ import PlatformKit
 ///
 ///     VOLUME.nbd, serial, channel        sockets
 ///     boot-IMAGE, config.iso             kernel, ramdisk and config drive
+///     variables, secure-variables        the UEFI variables
+///     tpm/                               the TPM's state and socket
 ///     console.log, console.log.0         written by virtlogd
 ///     private/guest.json                 the `GuestRecord`
 ///     private/ATTACHMENT.pid, .log       the export of a volume
@@ -48,12 +50,17 @@ struct GuestDirectory {
         for disk in disks {
             let flags = disk.isReadOnly || disk.isCDROM ? ["--read-only"] : standby ? ["--standby"] : []
             let arguments = [disk.volumeID, "--attachment", disk.attachmentID, "--socket", disk.socketName]
-            try export(disk).start(command + arguments + flags, in: path)
+            let firmware = disk.isFirmware ? ["--firmware-files", "."] : []
+            try export(disk).start(command + arguments + flags + firmware, in: path)
         }
         for disk in disks {
             try wait(for: "ready nbd", from: disk)
-            try FileError.check("chown", disk.socketName) { lchown("\(path)/\(disk.socketName)", user, user) }
+            if !disk.isFirmware { try give(disk.socketName, to: user) }
         }
+    }
+
+    func give(_ name: String, to user: uid_t) throws {
+        try FileError.check("chown", name) { lchown("\(path)/\(name)", user, user) }
     }
 
     /// Makes exports that were started in standby take their volumes, if no request has done so.
@@ -65,7 +72,11 @@ struct GuestDirectory {
 
     func stopExports(_ disks: [GuestDisk]) throws {
         for disk in disks {
+            // The export of the firmware volume saves the TPM's last state when it ends.
+            let tpm = disk.isFirmware ? SoftwareTPM(guest: self) : nil
+            try tpm?.stop()
             try export(disk).stop(timeout: Self.exportStopTimeout)
+            try tpm?.removeState()
             for file in ["\(export(disk).base).pid", "\(path)/\(disk.socketName)"] { try Files.remove(file) }
         }
     }
@@ -83,11 +94,11 @@ struct GuestDirectory {
 
     /// Whether the file is one that goes along in a live migration.
     static func isPortable(_ name: String) -> Bool {
-        ["config.iso", "console.log"].contains(name)
+        (["config.iso", "console.log", UEFIFiles.rescueVariables] + UEFIFiles.storedVariables).contains(name)
             || name.hasPrefix("boot-") && UUIDText.isOne("\(name.dropFirst(5))")
     }
 
-    /// Removes the console log, the config drive, and the boot files that are not named.
+    /// Removes the console log, the config drive, the UEFI variables, and the boot files that are not named.
     func removeFiles(keeping kept: [String] = []) throws {
         for name in try DirectoryListing.names(in: path)
         where (Self.isPortable(name) || name.hasPrefix("console.log")) && !kept.contains(name) {

@@ -59,7 +59,7 @@ struct GuestRecord: Equatable, Sendable {
             [
                 "volume_id": .string(disk.volumeID), "attachment_id": .string(disk.attachmentID),
                 "device": .string(disk.device), "boot_index": disk.bootIndex.stored, "is_cdrom": .bool(disk.isCDROM),
-                "is_read_only": .bool(disk.isReadOnly),
+                "is_read_only": .bool(disk.isReadOnly), "bus": disk.bus.stored,
             ]
         }
         let interfaces = interfaces.map { port -> JSONValue in

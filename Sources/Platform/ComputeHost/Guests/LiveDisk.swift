@@ -80,7 +80,12 @@ struct LiveDisk {
             try send("blockdev-reopen", ["options": [changed]])
         } else if try send("qom-get", ["path": .string(device), "property": "drive"]).string != node {
             // QEMU aborts if a device is given the node that it has.
-            try send("qom-set", ["path": .string(device), "property": "drive", "value": .string(node)])
+            let change: JSONValue = ["path": .string(device), "property": "drive", "value": .string(node)]
+            do { try send("qom-set", change) } catch HypervisorError.failed {
+                // The node must be in the device's thread, which is the I/O thread once the guest's driver is loaded.
+                try send("x-blockdev-set-iothread", ["node-name": .string(node), "iothread": "iothread1"])
+                try send("qom-set", change)
+            }
         }
     }
 

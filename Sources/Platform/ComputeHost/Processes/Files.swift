@@ -5,6 +5,8 @@ import Glibc
 enum Files {
     static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
+    static func hasContents(_ path: String) -> Bool { (try? read(path, from: 0, count: 1))?.isEmpty == false }
+
     /// Creates a directory if it is missing, and sets its mode whatever the umask is.
     static func makeDirectory(_ path: String, mode: mode_t) throws {
         if mkdir(path, mode) != 0, errno != EEXIST { throw FileError(operation: "create", path: path, code: errno) }

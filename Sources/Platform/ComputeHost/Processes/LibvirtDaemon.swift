@@ -47,10 +47,25 @@ struct LibvirtDaemon: Sendable {
         kind == .system ? Self.guestsInXML : "\(directory)/lib/\(kind == .test ? "simulated" : "ringfort")"
     }
 
-    /// Who QEMU runs as.
+    /// Who QEMU runs as, for a guest without a user of its own.
     var qemuUserID: uid_t {
         let entry = Self.entries(of: "/etc/passwd").first { $0[0] == Self.qemuUser }
         return entry.flatMap { uid_t($0[2]) } ?? Self.reservedID
+    }
+
+    /// `/dev/kvm` as libvirt sees it.
+    var kvmDevice: String {
+        let id = Files.text("\(directory)/run/libvirtd.pid").prefix(while: \.isNumber)
+        let root = kind == .own ? "/proc/\(id)/root" : ""
+        return "\(root)/dev/kvm"
+    }
+
+    /// Each QEMU reads a key from a directory of its own below this one, which Debian opens only to libvirt's user.
+    func openDirectoryToGuests() throws {
+        let path = kind == .system ? "/var/lib/libvirt/qemu" : "\(directory)/lib/qemu"
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IXOTH == 0 else { return }
+        try FileError.check("chmod", path) { chmod(path, (status.st_mode & 0o7777) | S_IXOTH) }
     }
 
     var socket: String { kind == .system ? "/run/libvirt/libvirt-sock" : sockets.path(of: "libvirt-sock") }

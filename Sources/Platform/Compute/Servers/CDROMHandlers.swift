@@ -1,0 +1,59 @@
+import JSON
+import PlatformKit
+
+/// Lists and ejects a server's CDs. Nova has no such routes.
+struct CDROMHandlers: Sendable {
+    let context: Context
+
+    var routes: [Route] {
+        [
+            Route("GET", "/servers/{id}/cdroms", .reader("os-volumes-attachments:index"), list),
+            Route("DELETE", "/servers/{id}/cdroms/{cdrom}", .writer("os-volumes-attachments:delete"), eject),
+        ]
+    }
+
+    private func cdroms(of server: Server) -> [ServerDisk] {
+        Array(server.disks.filter { $0.role == .cdrom && $0.isInGuest })
+    }
+
+    private func list(_ call: Call) throws -> Reply {
+        let views = cdroms(of: try context.server(call)).map { disk -> JSONValue in
+            [
+                "id": disk.volumeID.stored, "device": disk.device.stored,
+                "image_id": disk.source == .image ? disk.sourceID.stored : .null,
+                "volume_id": disk.isLocal ? .null : disk.volumeID.stored,
+                "status": disk.state == .detaching ? "ejecting" : "attached",
+            ]
+        }
+        return Reply(200, ["cdroms": .array(views)])
+    }
+
+    private func eject(_ call: Call) throws -> Reply {
+        try context.start(call) { server, _ in
+            guard let cdrom = cdroms(of: server).first(where: { $0.volumeID == call["cdrom"] }) else {
+                throw Fault.notFound("CD", call["cdrom"])
+            }
+            try server.require([.active, .stopped, .shelved], to: "eject", call)
+            guard cdrom.state == .attached else { throw Fault.conflict("The CD is being ejected.") }
+            if cdrom.bootIndex == 0 { try Self.bootFromDisk(insteadOf: cdrom, &server) }
+            server.disks.update(where: { $0.volumeID == cdrom.volumeID }) { $0.state = .detaching }
+            var job = Job(.detachVolume, for: server, call)
+            job.replaced.append(cdrom.volumeID)
+            return job
+        }
+        return .accepted
+    }
+
+    /// The next disk in the boot order becomes the root disk. The CD takes its place there, in case the job fails.
+    private static func bootFromDisk(insteadOf cdrom: ServerDisk, _ server: inout Server) throws {
+        let disks = server.disks.filter { [.root, .data].contains($0.role) && $0.state == .attached }
+        guard let next = disks.min(by: { $0.bootIndex ?? .max < $1.bootIndex ?? .max }) else {
+            throw Fault.invalid("The server has no other disk to boot from.")
+        }
+        server.disks.update(where: { $0.volumeID == cdrom.volumeID }) { $0.bootIndex = next.bootIndex ?? 1 }
+        server.disks.update(where: { $0.volumeID == next.volumeID }) { disk in
+            disk.role = .root
+            disk.bootIndex = 0
+        }
+    }
+}
