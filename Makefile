@@ -171,20 +171,23 @@ conformance-compute: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/compute.py $(ARGS)
 
-# The compute API on simulated hosts; then, as root, the boot of real guests. `make bench-compute ARGS="--mebibytes 100 --samples 3"`.
+# The compute API on simulated hosts; then, as root, the boot of real guests, the idle footprint and `launch`.
+# `make bench-compute ARGS="--mebibytes 100 --samples 3"`.
 .PHONY: bench-compute
 bench-compute: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Compute/api.py
 	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
+	.venv/bin/python benchmarks/Compute/idle.py
+	.venv/bin/python benchmarks/Compute/launch.py
 
 # Builds the images of the database engines and registers them in the cloud of the OS_* variables. `make database-images ENGINES=redis`.
 ENGINES ?=
 .PHONY: database-images bench-databases
-database-images:
-	scripts/install-dependencies demo
+database-images: release
+	scripts/install-dependencies hypervisor
 	scripts/database-images/build .build/databases $(ENGINES)
-	.venv/bin/python scripts/database-images/register .build/databases $(ENGINES)
+	.build/release/ringfort image register-databases .build/databases $(ENGINES)
 
 # The first query, the pause for a backup and new replicas, as root. `make bench-databases ARGS="--engine mariadb --mebibytes 10 100"`.
 bench-databases: release

@@ -106,9 +106,7 @@ struct InitCommand: ParsableCommand {
         let plan = try SetupPlan(typed: typed(in: directory), file: file, machine: machine, ask: ask)
         try checkOptions(plan, directory)
         try plan.check(for: service)
-        if ["lan", "external-network"].contains(where: { plan[$0] != plan.valueBefore($0) }) {
-            _ = try PublicNetwork.check(lan: plan["lan"], externalNetwork: plan["external-network"])
-        }
+        try checkPublicNetwork(plan, directory)
         let wasStarted = try plan.apply(to: service) { Self.say($0) }
         let health = try awaitHealth(directory)
         try report(directory, plan, health, wasStarted: wasStarted, isNew: !machine.hasNode)
@@ -169,6 +167,17 @@ struct InitCommand: ParsableCommand {
         let arguments = try CommandEnvironment(arguments: [command, "--data", directory.path]).arguments
         do { _ = try Ringfort.parseAsRoot(arguments) } catch { throw CommandError(Ringfort.message(for: error)) }
         try FileOwner.returnToCaller()
+    }
+
+    /// A range that the node refuses would keep its hypervisor from starting.
+    private func checkPublicNetwork(_ plan: SetupPlan, _ directory: ClusterDirectory) throws {
+        guard ["lan", "external-network"].contains(where: { plan[$0] != plan.valueBefore($0) }) else { return }
+        let (lan, range, host) = (plan["lan"], plan["external-network"], try HostSettings(directory))
+        // Only a hypervisor's database belongs to root, and has floating IPs that can be in the way.
+        _ =
+            try host.isHypervisor
+            ? NetworkingAssembly.check(lan: lan, externalNetwork: range, host: host.name, in: directory)
+            : PublicNetwork.check(lan: lan, externalNetwork: range)
     }
 
     /// The node's health when its services and its hypervisor have started, or keep failing to.
