@@ -24,8 +24,14 @@ def customer(key=None, prefix=""):
 class EncryptionTests(S3TestCase):
     def on_disk(self, text):
         """Whether any file of the devices has these bytes."""
-        files = [path for path in pathlib.Path(self.store.data).rglob("*") if path.is_file()]
-        return any(text in path.read_bytes() for path in files)
+        for _ in range(100):
+            files = [path for path in pathlib.Path(self.store.data).rglob("*") if path.is_file()]
+            try:
+                return any(text in path.read_bytes() for path in files)
+            except FileNotFoundError:
+                # The store has removed or compacted a file meanwhile, so the bytes may be in a new one.
+                continue
+        self.fail("the devices' files keep changing")
 
     def check(self, key, body, **options):
         """Whole, in parts and from the middle."""
