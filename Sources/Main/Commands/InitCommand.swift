@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
@@ -95,6 +96,10 @@ struct InitCommand: ParsableCommand {
 
     func run() throws {
         guard geteuid() == 0 else { throw CommandError("this command needs root: run it with sudo") }
+        // A node that has tried to join can no longer create a cluster, so a typo must not get that far.
+        guard token.map({ JoinToken(text: $0.utf8) != nil }) != false else {
+            throw CommandError("the token is damaged: copy all of what `ringfort token create` printed")
+        }
         let service = try SystemService()
         let file = try EnvironmentFile.read()
         let current = ClusterDirectory(file.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory)
