@@ -172,6 +172,11 @@ struct InitCommand: ParsableCommand {
         let arguments = try CommandEnvironment(arguments: [command, "--data", directory.path]).arguments
         do { _ = try Ringfort.parseAsRoot(arguments) } catch { throw CommandError(Ringfort.message(for: error)) }
         try FileOwner.returnToCaller()
+        guard access(directory.file("cluster.json"), F_OK) != 0 else { return }
+        let names = try plan.devices.map { try NewDevice(folder: $0, weight: 1).name }
+        guard Set(names).count == names.count else {
+            throw CommandError("the last part of each --device path must differ, because it names the device")
+        }
     }
 
     /// A range that the node refuses would keep its hypervisor from starting.

@@ -46,7 +46,7 @@ package struct SetupPlan {
     /// The option's value without this plan.
     package func valueBefore(_ option: String) -> String? { Self.value(of: option, in: fileBefore, machine) }
 
-    var devices: [String] { (self["device"] ?? "").split(separator: ",").map(String.init) }
+    package var devices: [String] { (self["device"] ?? "").split(separator: ",").map(String.init) }
 
     /// The file without what only joining needs.
     var fileAfterJoining: EnvironmentFile {
