@@ -17,7 +17,7 @@ from mode import IS_FULL
 
 HERE = pathlib.Path(__file__).parent
 # Only in `make test-all`, or when named.
-FULL_ONLY = ("test_torture",)
+FULL_ONLY = ("test_torture", "test_systemd")
 # They keep every core busy or measure response times.
 ALONE = ("test_guest_databases", "test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
@@ -35,6 +35,7 @@ LONG = (
 # The parts of `make test-all`. A file belongs to the first one with a name that its own begins with.
 PARTS = {
     "torture": ("test_torture",),
+    "packages": ("test_systemd",),
     "guests": (
         "test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets",
         "test_network_machine",

@@ -120,6 +120,7 @@ class PackageTests(unittest.TestCase):
         self.machine.run("tar", "-xzf", self.tarball, "-C", "/usr/local", "--strip-components", "1")
         self.serves_objects_from("/usr/local")
 
+    @full_only
     def test_make_install(self):
         prefix = self.scratch / "a prefix"
         run("make", "-C", ROOT, "--assume-old=release", "install", f"PROGRAM={BINARY}", f"PREFIX={prefix}")

@@ -1,0 +1,114 @@
+"""A fresh Debian machine under real systemd: a container without a network, on a root of scripts/build-debian-host."""
+
+import contextlib
+import ctypes
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+
+from ringfort import ROOT
+from test_join import eventually
+
+ROOTS = ROOT / ".build/hosts"
+PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+# Where systemd keeps track of its processes: a unified hierarchy, or both of a hybrid one.
+HIERARCHIES = [
+    path
+    for path in map(pathlib.Path, ("/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"))
+    if (path / "cgroup.procs").exists()
+]
+
+
+class DebianHost:
+    def __init__(self, suite):
+        self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-host-", dir="/var/tmp"))
+        self.root = self.scratch / "root"
+        self.process = self.systemd = None
+        self.groups = [hierarchy / self.scratch.name for hierarchy in HIERARCHIES]
+        subprocess.run(["cp", "--archive", "--reflink=auto", (ROOTS / suite).resolve(), self.root], check=True)
+
+    def boot(self):
+        for group in self.groups:
+            group.mkdir()
+        join = "".join(f"echo $$ >{group}/cgroup.procs; " for group in self.groups)
+        # --private-network gives it a network namespace with nothing but a loopback device.
+        command = ["systemd-nspawn", "--boot", "--private-network", "--register=no", "--keep-unit", "--capability=all"]
+        command += ["--directory", self.root, "--machine", self.scratch.name.replace("_", "x"), "--console=pipe"]
+        command += ["--timezone=off", "--resolv-conf=off"]
+        with (self.scratch / "console.log").open("a") as log:
+            self.process = subprocess.Popen(
+                ["sh", "-ec", join + 'exec "$@"', "-", *command],
+                env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1", "SYSTEMD_SECCOMP": "0"},
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
+        eventually(self._find_systemd, "systemd to start", seconds=60)
+        eventually(lambda: self.state() in ("running", "degraded"), "the machine to boot", seconds=600, pause=0.5)
+        return self
+
+    def _find_systemd(self):
+        assert self.process.poll() is None, (self.scratch / "console.log").read_text()
+        found = subprocess.run(["pgrep", "-x", "-P", str(self.process.pid), "systemd"], capture_output=True).stdout
+        self.systemd = int(found) if found else None
+        return self.systemd
+
+    def state(self):
+        return self.run("systemctl is-system-running", check=False).stdout.strip()
+
+    def command(self, script):
+        enter = ["nsenter", "--target", str(self.systemd), "--mount", "--uts", "--ipc", "--net", "--pid", "--root"]
+        return [*enter, "--wd", "env", "-i", PATH, "HOME=/root", "DEBIAN_FRONTEND=noninteractive", "sh", "-ec", script]
+
+    def run(self, script, check=True, timeout=900):
+        done = subprocess.run(
+            self.command(script), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout
+        )
+        if check and done.returncode != 0:
+            log = self.run("journalctl --lines=40 --unit='ringfort*'", check=False).stdout
+            raise AssertionError(f"{script}: {done.returncode}\n{done.stdout[-3000:]}{done.stderr[-3000:]}\n{log}")
+        return done
+
+    def output(self, script):
+        return self.run(script).stdout.strip()
+
+    @contextlib.contextmanager
+    def network(self, name=None):
+        """Sockets that this thread opens meanwhile belong to the machine's network, or to a namespace that it has."""
+        path = f"/proc/{self.systemd}/root/run/netns/{name}" if name else f"/proc/{self.systemd}/ns/net"
+        setns = ctypes.CDLL(None).setns
+        with open("/proc/thread-self/ns/net") as own, open(path) as theirs:
+            assert setns(theirs.fileno(), 0) == 0
+            try:
+                yield
+            finally:
+                assert setns(own.fileno(), 0) == 0
+
+    def put(self, path, directory="/srv"):
+        shutil.copy(path, self.root / directory.lstrip("/"))
+        return f"{directory}/{pathlib.Path(path).name}"
+
+    def power_off(self):
+        self.run("systemctl poweroff", check=False)
+        self.process.wait(timeout=600)
+        self._remove_groups()
+
+    def reboot(self):
+        self.power_off()
+        self.boot()
+
+    def _remove_groups(self):
+        for group in self.groups:
+            for directory, _, _ in os.walk(group, topdown=False):
+                os.rmdir(directory)
+
+    def remove(self):
+        if self.process and self.process.poll() is None:
+            # All of the container's processes end with its first one.
+            os.kill(self.systemd or self.process.pid, signal.SIGKILL)
+            self.process.wait(timeout=60)
+        self._remove_groups()
+        shutil.rmtree(self.scratch)
