@@ -78,7 +78,8 @@ class DebianHost:
     @contextlib.contextmanager
     def network(self, name=None):
         """Sockets that this thread opens meanwhile belong to the machine's network, or to a namespace that it has."""
-        path = f"/proc/{self.systemd}/root/run/netns/{name}" if name else f"/proc/{self.systemd}/ns/net"
+        process = pathlib.Path(f"/proc/{self.systemd}")
+        path = process / "root" / "run/netns" / name if name else process / "ns/net"
         setns = ctypes.CDLL(None).setns
         with open("/proc/thread-self/ns/net") as own, open(path) as theirs:
             assert setns(theirs.fileno(), 0) == 0
