@@ -62,7 +62,7 @@ struct ResourceType: Sendable {
 
     /// What it needs for itself alone. An old resource that has any of that makes room before it is created.
     var claims: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
-    /// What old resources let go of before those that have its `claims` make room.
+    /// Claims that old resources release before its `claims` are handled.
     var earlierClaims: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
     /// What it has besides, such as an address that the service has chosen.
     var holdings: @Sendable (Resource) throws -> Set<Claim> = { _ in [] }
