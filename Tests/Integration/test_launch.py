@@ -300,6 +300,35 @@ class LaunchTests(UserTestCase):
         self.assertEqual(self.succeed("launch", "disk", "--name", "a.b (c)", "--json"), second)
         self.assertEqual([self.inventory()[kind] for kind in ("images", "keys", "networks", "servers")], [1, 1, 1, 2])
 
+    def test_a_second_launch_takes_neither_a_snapshot_nor_liberties(self):
+        first = self.succeed("launch", "disk.img", "--json")["id"]
+        self.assertEqual(self.succeed("launch", "disk", "--json")["id"], first)
+        self.user("POST", f"servers/{first}/action", {"createImage": {"name": "disk"}})
+        self.user.settle(first, None)
+        for rule in self.neutron("security-group-rules"):
+            if rule["port_range_min"] == 22:
+                self.user("DELETE", f"/networking/v2.0/security-group-rules/{rule['id']}")
+        network = self.user.neutron("network", name="closed")["id"]
+        self.user.neutron("subnet", network_id=network, ip_version=4, cidr="10.9.0.0/24")
+        second = self.succeed("launch", "disk.img", "--name", "two", "--network", "closed", "--json")
+        self.assertRegex(second["address"], r"^10\.9\.")
+        self.assertEqual(len({server["image"]["id"] for server in self.servers()}), 1)
+        self.assertNotIn(22, [rule["port_range_min"] for rule in self.neutron("security-group-rules")])
+        refusal = self.refuse("launch", "disk.img", "--network", "closed", "--data", cloud.data)
+        self.assertIn("there is no network closed", refusal)
+
+    @full_only
+    def test_two_first_launches_share_one_key(self):
+        rest = self.hold(mirror.publish("debian-12", qcow2(200_000)))
+        commands = [self.start("launch", "debian-12", "--name", name) for name in "ab"]
+        for command in commands:
+            command.stderr.readline()
+        rest.set()
+        for command in commands:
+            errors = command.communicate(timeout=DEADLINE_SECONDS)[1]
+            self.assertEqual(command.returncode, 0, errors)
+        self.assertEqual(len({server["key_name"] for server in self.servers()}), 1)
+
     def test_bad_input_changes_nothing(self):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.home / "key"], check=True)
         (self.home / "disk.raw.xz").write_bytes(b"\xfd7zXZ\0")
@@ -338,7 +367,9 @@ class LaunchTests(UserTestCase):
         self.assertEqual({group["name"] for group in server["security_groups"]}, {"default", "ssh-access"})
         self.assertTrue(server["key_name"] and self.neutron("routers")[0]["external_gateway_info"])
         self.assertIn(22, [rule["port_range_min"] for rule in self.neutron("security-group-rules")])
-        self.assertIn("servers?id=", visitor.do(visitor.get("servers"), "Launch server").url)
+        page = visitor.do(visitor.get("servers"), "Launch server", name="second")
+        self.assertEqual(("servers?id=" in page.url, page.message), (True, "Launching second."))
+        self.assertIn("No floating IP", visitor.do(visitor.get("servers"), "Launch server", max_count="2").message)
         self.assertEqual([self.inventory()[kind] for kind in ("keys", "networks", "floatingips")], [1, 1, 2])
 
 

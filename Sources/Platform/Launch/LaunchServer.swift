@@ -23,7 +23,7 @@ package struct LaunchRequest {
     }
 }
 
-/// A server whose SSH port answers.
+/// A running server. Its SSH port answers, unless its network has no router.
 package struct LaunchedServer {
     package let id: String
     package let name: String
@@ -86,8 +86,13 @@ package struct LaunchServer {
         try Self.check(user: user)
         let deadline = ContinuousClock.now + request.timeout
         try compute.activate(server.id, deadline: deadline)
-        let address = try networking.address(of: server.id)
-        try waitForSSH(of: server, at: address, deadline: deadline)
+        let (address, isPrivate) = try networking.address(of: server.id)
+        if isPrivate {
+            // From here, another machine may answer at that address.
+            log.step("The network has no router, so SSH was not checked. Run the command on a server of that network")
+        } else {
+            try waitForSSH(of: server, at: address, deadline: deadline)
+        }
         return LaunchedServer(id: server.id, name: name, address: address, user: user, identityFile: key.identityFile)
     }
 
@@ -105,7 +110,8 @@ package struct LaunchServer {
         func conflict(_ difference: String) -> LaunchError {
             LaunchError("a server named \(server.name) exists, \(difference); choose another --name")
         }
-        guard server.metadata[Self.imageKey] == choice.identity else {
+        let hasImage = choice.existingID.map { server.image["id"]?.string == $0 } == true
+        guard let identity = server.metadata[Self.imageKey], identity == choice.identity || hasImage else {
             throw conflict("but was not launched from \(choice.name) by this command")
         }
         if let flavor, server.flavor["original_name"]?.string != flavor.name { throw conflict("with another flavor") }
@@ -161,7 +167,7 @@ package struct LaunchServer {
         guard isUp != nil else {
             throw LaunchError(
                 "the server \(server.name) is running, but SSH at \(address) does not answer. Repeat the command to "
-                    + "wait longer. \(hint)")
+                    + "wait longer, and check that its security groups admit port 22. \(hint)")
         }
     }
 

@@ -67,6 +67,9 @@ struct ImageChoice {
         identity = Self.digest(of: "\(data.sha512) \(format)")
     }
 
+    /// The id of the image, if the user has named one that exists.
+    var existingID: String? { if case .existing(let image) = kind { image.id } else { nil } }
+
     /// Returns the active image, after pulling, uploading or importing it if necessary.
     func image(_ session: CloudSession, log: ProgressLog) throws -> CloudImage {
         func importer(_ formats: [JSONMember]) -> ImageImporter {

@@ -31,7 +31,6 @@ struct ImageImporter {
     ///
     /// - Parameter fill: starts to give a queued image its data.
     private func ensure(_ fill: (_ image: String) throws -> Void) throws -> CloudImage {
-        // A snapshot of a server inherits the property, but has another name.
         let earlier: [CloudImage] = try session.list(
             .image, "/v2/images", "images",
             where: ["name": name, "owner": session.project, Self.sourceProperty: source])

@@ -23,12 +23,13 @@ struct LaunchCompute {
         let keyName: String?
         let metadata: [String: String]
         let flavor: JSONValue
+        let image: JSONValue
         let fault: JSONValue?
         let launchedAt: String?
         let taskState: String?
 
         private enum CodingKeys: String, CodingKey {
-            case id, name, status, keyName, metadata, flavor, fault
+            case id, name, status, keyName, metadata, flavor, image, fault
             case launchedAt = "OS-SRV-USG:launched_at"
             case taskState = "OS-EXT-STS:task_state"
         }

@@ -12,6 +12,13 @@ struct LaunchNetwork {
         let name: String
         let createdAt: String
         let portSecurityEnabled: Bool?
+        let projectID: String
+        let shared: Bool
+    }
+
+    private struct SecurityGroup: Decodable {
+        let id: String
+        let description: String
     }
 
     private struct Router: Decodable {
@@ -42,6 +49,8 @@ struct LaunchNetwork {
     }
 
     private static let groupName = "ssh-access"
+    /// The group's description until it has its rules.
+    private static let incompleteGroup = "Being created by ringfort launch"
     /// Marks the floating IPs that a later launch may take once their server is gone.
     private static let description = "Created by ringfort launch"
 
@@ -52,7 +61,7 @@ struct LaunchNetwork {
     /// - Returns: `nil` if one has to be created.
     func find(_ wanted: String?) throws -> Network? {
         if let wanted {
-            let found = try networks(where: [UUIDText.isOne(wanted) ? "id" : "name": wanted])
+            let found = try UUIDText.isOne(wanted) ? networks(where: ["id": wanted]) : networks(named: wanted)
             guard found.count == 1 else {
                 throw LaunchError(
                     found.isEmpty ? "there is no network \(wanted)" : "several networks are named \(wanted); use an id")
@@ -85,6 +94,15 @@ struct LaunchNetwork {
         return network
     }
 
+    /// Administrators see every project's networks, and a name must not put a server on one of those.
+    private func networks(named name: String) throws -> [Network] {
+        let listed = try networks(where: ["name": name])
+        let own = listed.filter { $0.projectID == session.project }
+        guard own.isEmpty else { return own }
+        let external = try networks(where: ["name": name, "router:external": "true"])
+        return external + listed.filter { network in network.shared && !external.contains { $0.id == network.id } }
+    }
+
     private func networks(where query: KeyValuePairs<String, String>) throws -> [Network] {
         try session.list(.network, "/v2.0/networks", "networks", where: query)
     }
@@ -109,51 +127,66 @@ struct LaunchNetwork {
 
     // MARK: The security group
 
-    /// The id of the project's group that admits SSH and ping. Rules that an interrupted run left out are added.
+    /// The id of the project's group that admits SSH and ping. Other servers may be in it, so once it is complete, or
+    /// if the user has made it, its rules stay as they are.
     func securityGroup() throws -> String {
-        let known: [Identified] = try session.list(
+        let known: [SecurityGroup] = try session.list(
             .network, "/v2.0/security-groups", "security_groups",
             where: ["project_id": session.project, "name": Self.groupName])
-        let id = try known.first?.id ?? createSecurityGroup()
-        let rules: [JSONValue] = try session.list(
-            .network, "/v2.0/security-group-rules", "security_group_rules",
-            where: ["security_group_id": id, "direction": "ingress"])
-        // A user who has narrowed a rule keeps it that way.
-        for name in ["tcp", "icmp"] where !rules.contains(where: { $0["protocol"]?.string == name }) {
+        let group = try known.first ?? createSecurityGroup()
+        guard group.description == Self.incompleteGroup else { return group.id }
+        for name in ["tcp", "icmp"] {
             let ports = name == "tcp" ? [JSONMember("port_range_min", 22), JSONMember("port_range_max", 22)] : []
-            let rule: JSONValue = ["security_group_id": .string(id), "direction": "ingress", "protocol": .string(name)]
+            let rule: JSONValue = [
+                "security_group_id": .string(group.id), "direction": "ingress", "protocol": .string(name),
+            ]
             do {
                 try session.send(
                     .network, "POST", "/v2.0/security-group-rules", ["security_group_rule": rule.with(ports)])
             } catch let refusal as CloudSession.Refusal where refusal.type == "SecurityGroupRuleExists" {}
         }
-        return id
+        try session.send(
+            .network, "PUT", "/v2.0/security-groups/\(group.id)",
+            ["security_group": ["description": "Admits SSH and ping"]])
+        return group.id
     }
 
-    private func createSecurityGroup() throws -> String {
+    private func createSecurityGroup() throws -> SecurityGroup {
         log.step("Creating the security group \(Self.groupName)")
         let body: JSONValue = [
-            "security_group": ["name": .string(Self.groupName), "description": "Admits SSH and ping"]
+            "security_group": ["name": .string(Self.groupName), "description": .string(Self.incompleteGroup)]
         ]
-        let group: Identified = try session.send(.network, "POST", "/v2.0/security-groups", body).decoded(
-            "security_group")
-        return group.id
+        return try session.send(.network, "POST", "/v2.0/security-groups", body).decoded("security_group")
     }
 
     // MARK: The address
 
     /// The server's floating IP, which it gets if it has none. On a network without a router, its own address.
-    func address(of server: String) throws -> String {
+    ///
+    /// - Returns: `isPrivate` if the address has a meaning only inside its network.
+    func address(of server: String) throws -> (text: String, isPrivate: Bool) {
         let ports = try ports(of: server).filter { $0.ipv4Address != nil }
         for port in ports {
-            if let known = try floatingIPs(where: ["port_id": port.id]).first { return known.floatingIpAddress }
+            if let known = try floatingIPs(where: ["port_id": port.id]).first {
+                return (known.floatingIpAddress, false)
+            }
         }
         let routed = try externalNetworks()
         for port in ports {
-            if let external = routed[port.networkID] { return try attachFloatingIP(from: external, to: port.id) }
+            if let external = routed[port.networkID] {
+                return (try attachFloatingIP(from: external, to: port.id), false)
+            }
         }
-        guard let address = ports.first?.ipv4Address else { throw LaunchError("the server has no IPv4 address") }
-        return address
+        guard let port = ports.first, let address = port.ipv4Address else {
+            throw LaunchError("the server has no IPv4 address")
+        }
+        let network: JSONValue = try session.send(.network, "GET", "/v2.0/networks/\(port.networkID)")
+            .decoded("network")
+        // Only administrators see the physical network, and they share such a network with its users.
+        let isOpen =
+            network["router:external"] == .bool(true) || network["shared"] == .bool(true)
+            || network["provider:physical_network"]?.string != nil
+        return (address, !isOpen)
     }
 
     private func attachFloatingIP(from external: String, to port: String) throws -> String {

@@ -62,7 +62,14 @@ struct SSHKey {
             guard mkdir(directory, 0o700) == 0 || errno == EEXIST else {
                 throw FileError(operation: "create", path: directory, code: errno)
             }
+            // Another launch may be creating the key.
+            let lock = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+            guard lock >= 0 else { throw FileError(operation: "open", path: directory, code: errno) }
+            defer { close(lock) }
+            // NFS cannot lock a directory.
+            _ = flock(lock, LOCK_EX)
             guard access(path, F_OK) != 0 else {
+                if access(path + ".pub", F_OK) == 0 { return try read(path + ".pub") }
                 throw LaunchError("\(path).pub is missing; restore it with: ssh-keygen -y -f \(path) > \(path).pub")
             }
             let files = try newKeyFiles()
