@@ -1,10 +1,12 @@
 """What `doctor`, `status`, `/healthcheck` and the metrics say about the cloud, and hypervisors that cannot start."""
 
+import contextlib
 import json
 import os
 import pathlib
 import re
 import signal
+import sqlite3
 import unittest
 
 import isolation
@@ -199,6 +201,13 @@ class ServiceTests(HealthTestCase):
         self.assertEqual(metrics(self.cloud)['ringfort_cloud_findings{check="broker-unavailable"}'], 1)
         self.assertEqual(call(self.cloud.cloud_port, "GET", "/healthcheck").status, 200)
         ringfort("settings", "unset", *setting)
+        self.recovers(self.cloud)
+
+    def test_a_database_that_can_only_be_read_is_named(self):
+        with contextlib.closing(sqlite3.connect(self.cloud.data / "cloud/compute.db", 60)) as database:
+            database.execute("BEGIN IMMEDIATE")
+            self.assertIn("compute service", self.appears(self.cloud, "database-unwritable"))
+            self.assertEqual(call(self.cloud.cloud_port, "GET", "/healthcheck").status, 503)
         self.recovers(self.cloud)
 
     def test_a_host_that_is_down_counts_until_it_is_disabled(self):

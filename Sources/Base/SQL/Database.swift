@@ -95,6 +95,7 @@ package final class Database: Sendable {
     private let readers: [Place]
     private let urgent: Place
     private let turn = Atomic<UInt64>(0)
+    private let failedWrites = Atomic(0)
 
     private static let readerCount = 4
     /// A server's connections are scarce: they are opened when needed, and further readers are closed again.
@@ -138,6 +139,12 @@ package final class Database: Sendable {
     /// `SQLFailure.Kind.unreachable` can also mean that it has happened, and nobody could say so.
     @discardableResult
     package func write<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
-        try writer.use(.write, changed: engine.noteChange, body)
+        do { return try writer.use(.write, changed: engine.noteChange, body) } catch let failure as SQLFailure {
+            if failure.kind == .unreachable || failure.kind == .busy { failedWrites.add(1, ordering: .relaxed) }
+            throw failure
+        }
     }
+
+    /// How many writes have failed because the database was unreachable, full or locked.
+    package var failedWriteCount: Int { failedWrites.load(ordering: .relaxed) }
 }

@@ -62,7 +62,9 @@ package final class BlockStorageService: Sendable {
     }
 
     /// Operations that are stuck.
-    package var healthChecks: [HealthCheck] { [context.workflows.healthCheck(of: "volume")] }
+    package var healthChecks: [HealthCheck] {
+        [context.workflows.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
+    }
 
     /// Stops renewing this node's leases.
     package func close() { context.leases.close() }

@@ -76,7 +76,10 @@ package final class ComputeService: Sendable {
 
     /// Hosts that are down, and operations that are stuck.
     package var healthChecks: [HealthCheck] {
-        [Host.healthCheck(context), context.workflows.healthCheck(of: "compute")]
+        [
+            Host.healthCheck(context), context.workflows.healthCheck(of: "compute"),
+            .writes(of: "compute", to: context.database),
+        ]
     }
 
     /// Responds to a guest of this host.

@@ -85,7 +85,9 @@ package final class DatabaseService: Sendable {
     }
 
     /// Operations that are stuck.
-    package var healthChecks: [HealthCheck] { [context.workflows.healthCheck(of: "database")] }
+    package var healthChecks: [HealthCheck] {
+        [context.workflows.healthCheck(of: "database"), .writes(of: "database", to: context.database)]
+    }
 
     /// Guests keep running. Jobs stop after their current step, and go on after the next start or on another node.
     package func close() { context.close() }

@@ -106,7 +106,9 @@ package struct ImagesService: Sendable {
     }
 
     /// Imports that are stuck, and the database that all services share.
-    package var healthChecks: [HealthCheck] { [.database(database), imports.workflows.healthCheck(of: "image")] }
+    package var healthChecks: [HealthCheck] {
+        [.database(database), .writes(of: "image", to: database), imports.workflows.healthCheck(of: "image")]
+    }
 
     private var database: Database { images.database }
     private static let newestMinor = 18

@@ -32,6 +32,11 @@ final class Context: Sendable {
         try database.read { try body(transaction($0, call)) }
     }
 
+    /// For short reads that must not wait behind a listing.
+    func lookUp<Result: Sendable>(_ body: (Transaction) throws -> Result) throws -> Result {
+        try database.lookUp { try body(transaction($0, nil)) }
+    }
+
     @discardableResult
     func write<Result: Sendable>(_ call: Call? = nil, _ body: (Transaction) throws -> Result) throws -> Result {
         let result = try database.write { rows in

@@ -80,7 +80,9 @@ package final class NetworkingService: Sendable {
     }
 
     /// Whether changes reach OVN.
-    package var healthChecks: [HealthCheck] { [progress.healthCheck(context)] }
+    package var healthChecks: [HealthCheck] {
+        [progress.healthCheck(context), .writes(of: "network", to: context.database)]
+    }
 
     /// Records the report of a host's agent, and returns what that host should have.
     package func receive(_ report: HostReport) throws -> HostPlan { try Agents.receive(report, context) }
@@ -92,7 +94,7 @@ package final class NetworkingService: Sendable {
 
     /// What to do with a DNS query from a guest on a network.
     package func resolve(_ name: String, on network: String, from guest: IPAddress) throws -> NameLookup {
-        try context.read { try PortNames.lookUp(name, on: network, from: guest, $0) }
+        try context.lookUp { try PortNames.lookUp(name, on: network, from: guest, $0) }
     }
 
     /// Creates the network `public` that `host` routes, or moves it to other addresses.

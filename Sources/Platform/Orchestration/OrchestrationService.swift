@@ -88,7 +88,7 @@ package final class OrchestrationService: Sendable {
     }
 
     /// Operations that are stuck.
-    package var healthChecks: [HealthCheck] { [engine.healthCheck] }
+    package var healthChecks: [HealthCheck] { [engine.healthCheck, .writes(of: "stack", to: engine.store.database)] }
 
     /// Operations that are in progress go on after the next start, or on another node.
     package func close() { engine.close() }

@@ -1,0 +1,31 @@
+package import SQL
+import Synchronization
+
+extension HealthCheck {
+    /// Whether a service with the table of `Leases` can write, although its database can be read.
+    ///
+    /// It writes only after a write of the service has failed, so an idle database stays idle.
+    package static func writes(of service: String, to database: Database) -> HealthCheck {
+        let examinedFailures = Mutex(0)
+        return HealthCheck("\(service)-writes", impact: .apis, every: .seconds(2)) { outcome in
+            let failures = database.failedWriteCount
+            // The check `database` reports one that cannot be read.
+            guard examinedFailures.withLock({ $0 != failures }), isReadable(database) else { return }
+            do {
+                try database.write { try $0.run("UPDATE lease SET expires_at = 1 - expires_at WHERE name = ''") }
+                examinedFailures.withLock { $0 = failures }
+            } catch {
+                guard isReadable(database) else { return }
+                let finding = Finding.problem(
+                    "database-unwritable", "The \(service) service cannot write to its database",
+                    fix: "Free space on the database's disk, or end the process that holds its lock. "
+                        + "The service recovers by itself.")
+                outcome.findings.append(finding.because(Finding.reason(error)))
+            }
+        }
+    }
+
+    private static func isReadable(_ database: Database) -> Bool {
+        (try? database.read { try $0.row("SELECT 1") != nil }) == true
+    }
+}
