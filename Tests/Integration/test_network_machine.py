@@ -106,7 +106,15 @@ class LANTests(MachineTestCase):
             iptables-nft -A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
             iptables-nft -A INPUT -j ufw-user-input; iptables-nft -P INPUT DROP
             iptables-nft -A ufw-user-input -p tcp --dport {node.cloud_port} -j ACCEPT
+            iptables-nft -N DOCKER; iptables-nft -A FORWARD -o docker0 -j DOCKER
+            iptables-nft -A FORWARD -i docker0 -j ACCEPT; iptables-nft -A DOCKER -p tcp --dport 81 -j ACCEPT
+            ip netns add container; ip link add docker0 up type veth peer name eth0 netns container
+            ip address add 172.17.0.1/16 dev docker0; ip -n container address add 172.17.0.2/16 dev eth0
+            ip -n container link set eth0 up; ip -n container route add default via 172.17.0.1
         """)
+        self.addCleanup(shell, "ip link delete docker0; ip netns delete container")
+        for port in (80, 81):
+            self.addCleanup(Namespace("container").serve(port))
         before = self.machine_state()
         for message, *options in [
             ("has 192.168.77.0/24 on card", "--lan", "192.168.78.200-192.168.78.210"),
@@ -126,6 +134,8 @@ class LANTests(MachineTestCase):
         self.assertEqual(HOST.reach(address, 80), (guest.name, GATEWAY))
         for server in (NEIGHBOR, FAR):
             self.assertEqual(guest.reach(server, 80), ("lan", address))
+        guest.reach("172.17.0.2", 81)
+        guest.lose("172.17.0.2", 80)
         direct = self.guest(node, self.api("GET", f"subnets?network_id={self.public}")["subnets"][0])
         self.assertEqual(LAN.reach(direct.address, 80)[0], direct.name)
         self.assertEqual(direct.reach(NEIGHBOR, 80), ("lan", direct.address))

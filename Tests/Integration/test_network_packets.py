@@ -11,6 +11,7 @@ import unittest
 
 import isolation
 import name_server
+from mode import full_only
 from network_api import NetworkAPI, address_of, path_of
 from network_hosts import EXTERNAL_NETWORK, Guest, Hypervisor, Namespace, clean_host, run
 from ringfort import ringfort
@@ -157,6 +158,20 @@ class SwitchingTests(HostTestCase):
         self.assertEqual(self.resolve(guest, "database", 28), (0, b""))
         self.assertEqual(self.resolve(guest, "database.example.org"), (5, b""))
         self.assertEqual(self.resolve(elsewhere, "database"), (5, b""))
+
+    @full_only
+    def test_guests_with_idle_dns_connections_do_not_lock_others_out(self):
+        subnet = self.api.subnet("10.2.0.0/24")
+        guest, others = self.guest(subnet, dns_name="me"), [self.guest(subnet) for _ in range(4)]
+        for other in others:
+            self.resolve(other, "me")
+        connections = [self.enterContext(other.socket("")) for other in others for _ in range(64)]
+        for connection in connections:
+            connection.connect(("169.254.169.254", 53))
+        self.assertEqual(self.resolve(guest, "me"), (0, socket.inet_aton(guest.address)))
+        # The response did not wait for the connections to expire.
+        connections[-1].setblocking(False)
+        self.assertRaises(BlockingIOError, connections[-1].recv, 1)
 
     def test_the_metadata_service_knows_a_port_that_is_no_server(self):
         guest = self.guest(self.api.subnet("10.3.0.0/24"))

@@ -31,11 +31,13 @@ extension HostSwitch {
         _ name: String, of program: String, impact: HealthCheck.Impact, notes: [Finding] = [],
         _ examine: @escaping @Sendable () throws -> Void
     ) -> HealthCheck {
+        let unit = ["ovs-vswitchd": SystemUnit.openVSwitch, "ovn-controller": .controller][program]
+        let remedy =
+            unit.flatMap { $0.isEnabled ? "Run `\($0.restartCommand)`. The logs are in \($0.logDirectory)." : nil }
+            ?? "Read the logs in \(daemons.directory). If \(program) hangs, kill it so that it is started again."
         let failure = Finding.problem(
             "\(name)-unavailable", "\(program) does not work on this host",
-            fix: "Read the logs in \(daemons.directory), or those of the system's service. If \(program) hangs, kill "
-                + "it so that it is started again. Other hosts must reach the central one at TCP port "
-                + "\(NetworkAgent.southboundPort).")
+            fix: "\(remedy) Other hosts must reach the central one at TCP port \(NetworkAgent.southboundPort).")
         return HealthCheck(
             name, impact: impact, every: .seconds(10), grace: .seconds(10), notes: notes, failure: failure
         ) {

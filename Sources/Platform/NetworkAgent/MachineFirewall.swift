@@ -19,7 +19,7 @@ struct MachineFirewall {
     private let programs: [String]
 
     private static let bridge = ExternalNetwork.bridge
-    private static let ownSuffix = "-m comment --comment ringfort -j ACCEPT"
+    private static let ownComment = "-m comment --comment ringfort -j"
 
     /// Looks at which firewalls there are.
     init() throws {
@@ -68,21 +68,32 @@ struct MachineFirewall {
         var wanted: [String] = []
         if let network, rules.contains("-P FORWARD DROP") {
             let responses = network.lanInterface == nil ? "-m conntrack --ctstate RELATED,ESTABLISHED " : ""
-            wanted = ["-i \(Self.bridge) ", "-o \(Self.bridge) \(responses)"].map {
-                "-A FORWARD \($0)\(Self.ownSuffix)"
+            // Before version 28, only the policy keeps others from the ports that Docker has not published.
+            wanted = Self.dockerBridges(in: rules).map {
+                "-A FORWARD -i \(Self.bridge) -o \($0) \(Self.ownComment) RETURN"
+            }
+            wanted += ["-i \(Self.bridge) ", "-o \(Self.bridge) \(responses)"].map {
+                "-A FORWARD \($0)\(Self.ownComment) ACCEPT"
             }
         }
         let chain = rules.filter { $0.hasPrefix("-A FORWARD ") }
-        let own = chain.filter { $0.hasSuffix(Self.ownSuffix) }
+        let own = chain.filter { $0.contains(Self.ownComment) }
         guard own != wanted || Array(chain.suffix(wanted.count)) != wanted else { return }
         // Deleting takes the first match, so the new rules stay and no packet is lost in between.
         for rule in wanted + own.map({ "-D" + $0.dropFirst(2) }) { try Command.run(line: "\(program) -w 10 \(rule)") }
     }
 
+    /// The interfaces of the rules `-A FORWARD -o INTERFACE -j DOCKER`.
+    private static func dockerBridges(in rules: [String]) -> [String] {
+        rules.map(Command.words).compactMap { words in
+            words.count == 6 && words.starts(with: ["-A", "FORWARD", "-o"]) && words.last == "DOCKER" ? words[3] : nil
+        }
+    }
+
     private static func forwardingWarnings(rules: [String], program: String) -> [HostWarning] {
         let endings = ["FORWARD -j REJECT", "FORWARD -j DROP", "ufw-reject-forward -j REJECT"]
         guard let rule = rules.first(where: { rule in endings.contains { rule.hasPrefix("-A \($0)") } }),
-            !rules.contains(where: { $0.contains(" \(bridge) ") && !$0.hasSuffix(ownSuffix) })
+            !rules.contains(where: { $0.contains(" \(bridge) ") && !$0.contains(ownComment) })
         else { return [] }
         let commands =
             rule.hasPrefix("-A ufw")

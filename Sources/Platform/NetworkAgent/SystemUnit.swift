@@ -8,16 +8,19 @@ struct SystemUnit: Sendable {
     /// The unit that starts the daemon.
     private let startedUnit: String
     private let pidFile: String
+    let logDirectory: String
 
     static let switchDirectory = "/run/openvswitch"
     static let openVSwitch = SystemUnit(
         installedUnit: "openvswitch-switch", startedUnit: "openvswitch-switch",
-        pidFile: "\(switchDirectory)/ovs-vswitchd.pid")
+        pidFile: "\(switchDirectory)/ovs-vswitchd.pid", logDirectory: "/var/log/openvswitch")
     static let controller = SystemUnit(
-        installedUnit: "ovn-host", startedUnit: "ovn-controller", pidFile: "/run/ovn/ovn-controller.pid")
+        installedUnit: "ovn-host", startedUnit: "ovn-controller", pidFile: "/run/ovn/ovn-controller.pid",
+        logDirectory: "/var/log/ovn")
 
     var process: pid_t? { Daemons.process(in: pidFile) }
     var startCommand: String { "systemctl start \(startedUnit)" }
+    var restartCommand: String { "systemctl restart \(startedUnit)" }
 
     /// Whether systemd starts the daemon for this network namespace at boot.
     var isEnabled: Bool {

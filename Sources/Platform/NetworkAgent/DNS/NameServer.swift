@@ -108,11 +108,17 @@ private struct NameServerLoop {
         if makeRoom(for: address, on: network) { clients.append(client) }
     }
 
-    /// Returns whether a guest may start another query. On a full host the oldest goes, as the least likely to succeed.
+    /// Returns whether a guest may start another query. On a full network, the guest with the most loses its oldest.
+    /// On a full host the oldest goes, as the least likely to succeed.
     private mutating func makeRoom(for address: UInt32, on network: String) -> Bool {
         let neighbors = clients.filter { $0.network == network }
-        guard neighbors.count < Self.maxPerNetwork, neighbors.count(where: { $0.address == address }) < Self.maxPerGuest
-        else { return false }
+        let counts = Dictionary(neighbors.map { ($0.address, 1) }, uniquingKeysWith: +)
+        guard counts[address, default: 0] < Self.maxPerGuest else { return false }
+        if neighbors.count >= Self.maxPerNetwork, let busiest = counts.max(by: { $0.value < $1.value })?.key,
+            let oldest = clients.firstIndex(where: { $0.network == network && $0.address == busiest })
+        {
+            clients.remove(at: oldest)
+        }
         if clients.count >= Self.maxClients { clients.removeFirst() }
         return true
     }
