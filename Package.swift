@@ -191,7 +191,7 @@ let package = Package(
             "Images", "Platform/Images",
             [
                 "JSON", "Access", "Daemon", "DiskImages", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto",
-                "CExpat", nioCore, logging,
+                "CExpat", "Encoding", nioCore, logging,
             ]),
         target(
             "BlockStorage", "Platform/BlockStorage",

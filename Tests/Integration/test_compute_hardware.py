@@ -62,6 +62,18 @@ class HardwareTests(test_compute.ComputeTestCase):
         self.user.do(server, "rescue", "RESCUE", rescue_image_ref=self.admin.public_image(hw_disk_bus="ide"))
         self.assertEqual([one["bus"] for one in self.guest_disks(server)], ["ide", "sata", "virtio", "sata"])
 
+    def test_an_ide_volume_keeps_a_server_from_q35(self):
+        uefi = self.admin.public_image(hw_firmware_type="uefi")
+        server = self.user.boot(self.admin.public_image(hw_disk_bus="ide"))
+        self.user.do(server, "os-stop", "SHUTOFF")
+        self.attach(server)
+        for action in ({"rebuild": {"imageRef": uefi}}, {"rescue": {"rescue_image_ref": uefi}}):
+            self.assertEqual(self.user.status("POST", f"servers/{server}/action", action), 400)
+        (attached,) = self.user.settle(server, "SHUTOFF")["os-extended-volumes:volumes_attached"]
+        self.user("DELETE", f"servers/{server}/os-volume_attachments/{attached['id']}")
+        self.user.settle(server, None)
+        self.user.do(server, "rebuild", "SHUTOFF", imageRef=uefi)
+
     def test_a_server_that_boots_from_a_cd_volume_boots_from_its_disk_after_an_eject(self):
         cdrom = mapping("image", self.image, boot_index=0, volume_size=1, device_type="cdrom")
         server = self.user.boot("", block_device_mapping_v2=[cdrom])
@@ -120,6 +132,7 @@ class HardwareTests(test_compute.ComputeTestCase):
             ova.archive(long, tarfile.PAX_FORMAT), ova.archive({f"./{name}": data for name, data in files.items()}),
             ova.archive({"._My machine.ovf": b"\0\5", **files}),
             ova.archive(plain | {"My machine.ovf": descriptor.encode("utf-16")}),
+            ova.archive(files | {"My machine.mf": files["My machine.mf"].decode().encode("utf-16")}),
         ]  # fmt: skip
         for unit, quantity in (("byte * 2^20", 128), ("byte*2^10", 128 << 10), ("KiloBytes", 128 << 10)):
             text = descriptor.replace("MegaBytes", unit).replace(">128<", f">{quantity}<")

@@ -53,7 +53,7 @@ struct GuestProperties {
         }
     }
 
-    private var isQ35: Bool { GuestOptions.model("hw_machine_type", in: image) == "q35" }
+    var isQ35: Bool { GuestOptions.model("hw_machine_type", in: image) == "q35" }
 
     private func firmware() throws -> GuestOptions.Firmware {
         let policies = [image["os_secure_boot"], flavor.specs["os:secure_boot"]]
@@ -135,7 +135,13 @@ extension Server {
     /// Checks an image that the server is about to boot for the first time, and gives it the config drive that it needs.
     mutating func accept(_ new: BootImage) throws {
         try PropertyRules.check(image: new.properties)
-        try GuestProperties(image: new.properties, flavor: flavor).checkCombination()
+        let properties = GuestProperties(image: new.properties, flavor: flavor)
+        try properties.checkCombination()
+        if properties.isQ35, let disk = disks.first(where: { $0.bus == "ide" }) {
+            throw Fault.invalid(
+                "The image needs the machine type q35, which has no IDE bus for \(disk.device). "
+                    + "Detach that volume, or set hw_machine_type=pc on the image.")
+        }
         if new.properties["img_config_drive"] == "mandatory" { hasConfigDrive = true }
     }
 }

@@ -1,6 +1,7 @@
 import Access
 internal import CCrypto
 import DiskImages
+import Encoding
 import PlatformKit
 
 /// Checks an OVA while it is uploaded, and finds its machine. The files may come in any order. Used by one thread.
@@ -108,7 +109,7 @@ final class OVAReader {
 
     /// Lines such as `SHA256(disk.vmdk)= 0a1b` or `SHA1 (disk.vmdk) = 0a1b`.
     private static func entries(ofManifest bytes: [UInt8]) throws -> [ManifestEntry] {
-        let text = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}")
+        let text = String(decoding: SavedText.utf8(bytes), as: UTF8.self)
         return try text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }.map { line in
             guard let open = line.firstIndex(of: "("), let close = line.lastIndex(of: ")"), open < close else {
                 throw Fault.invalidOVA("a line of its manifest is not like SHA256(FILE)= CHECKSUM")
