@@ -18,14 +18,21 @@ struct HostStopGuestsCommand: ParsableCommand {
     @Option(help: ArgumentHelp("How long guests get before their power is cut.", valueName: "seconds"))
     var timeout = 120
 
+    @Flag(help: "Stop nothing and fail if a server is suspended here. `host clean` would discard its memory.")
+    var unlessSuspended = false
+
     func validate() throws {
         guard (0...3600).contains(timeout) else { throw ValidationError("--timeout is from 0 to 3600 seconds") }
     }
 
     func run() throws {
         guard getuid() == 0 else { throw CommandError("this command needs root") }
-        let result = try HypervisorAssembly.shutdown(of: ClusterDirectory(location.path))
-            .stopGuests(timeout: .seconds(timeout))
+        let shutdown = try HypervisorAssembly.shutdown(of: ClusterDirectory(location.path))
+        let suspended = unlessSuspended ? try shutdown.suspendedGuests() : []
+        guard suspended.isEmpty else {
+            throw CommandError("resume or delete the suspended servers first: \(suspended.joined(separator: ", "))")
+        }
+        let result = try shutdown.stopGuests(timeout: .seconds(timeout))
         for server in result.forced { print("Server \(server) did not shut down in time. Its power was cut.") }
         print("Stopped \(result.count) guest\(result.count == 1 ? "" : "s").")
     }

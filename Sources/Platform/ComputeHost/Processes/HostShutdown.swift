@@ -49,6 +49,16 @@ package struct HostShutdown: Sendable {
         return (seen.count, running.map(\.record.id))
     }
 
+    /// The servers whose memory is saved on this host.
+    package func suspendedGuests() throws -> [String] {
+        guard Files.exists("\(directory)/libvirt") else { return [] }
+        let daemon = try LibvirtDaemon(directory: directory, virtType: .qemu)
+        let guests = try DirectoryListing.names(in: daemon.guests).filter(UUIDText.isOne)
+        guard !guests.isEmpty else { return [] }
+        let connection = try daemon.connect { _, _ in }
+        return try guests.filter { try connection.domain($0)?.hasManagedSave() == true }
+    }
+
     private func activeGuests(
         _ daemon: LibvirtDaemon, _ connection: Connection
     ) throws -> [(record: GuestRecord, domain: Domain)] {
