@@ -185,6 +185,38 @@ class Machine:
         host.run("apt-get remove -qy ringfort-hypervisor; ringfort init --no-hypervisor; ringfort status --check")
         self.assertEqual(host.output("find /disks/a /disks/b /disks/*/c ! -user ringfort"), "")
 
+    def test_a_store_outlives_a_disk_and_bad_edits(self):
+        host = self.host
+        host.run(f"{INSTALL} {self.store}; mkdir -p /data /disks/a /disks/b /disks/c-1 /real/a /real/b /real/c-1")
+        host.run("for d in a b c-1; do echo /real/$d /disks/$d none bind,nofail; done >/etc/fstab; mount -a")
+        host.run("ip link add eth0 up type veth; ip address add 192.0.2.1/24 dev eth0; ip route add default dev eth0")
+        devices = "--device /disks/a --device /disks/b --device /disks/c-1"
+        self.assertIn("https://192.0.2.1:5000/dashboard/", host.output(f"ringfort init --yes --data /data {devices}"))
+        self.assertIn("--advertise", host.run("ringfort token create --data /data").stderr)
+        host.run("ringfort init --advertise 127.0.0.1")
+        self.assertEqual(host.run("ringfort token create --data /data").stderr, "")
+        self.assertIn("x2d1.mount", host.output("systemctl show -p After ringfort"))
+
+        before = host.output(f"cat {SETTINGS}")
+        host.run(f"echo RINGFORT_ACCESS_LOG=/none/access.log >>{SETTINGS}")
+        self.assertIn("ringfort.rejected", host.run("ringfort init", check=False).stderr)
+        self.assertEqual(host.output(f"cat {SETTINGS}"), before)
+        host.run(f"grep -q /none/ {SETTINGS}.rejected; ringfort status --check --data /data")
+        for edit in (f"echo RINGFORT_LOG_LEVEL=debug >>{SETTINGS}", f"sed -i /^RINGFORT_LOG_LEVEL/d {SETTINGS}"):
+            self.assertTrue(json.loads(host.output(f"{edit}; ringfort init --json"))["started"])
+
+        # The service is root from here on, and could write to the empty mount point.
+        host.run(f"{INSTALL} {self.hypervisor}; ringfort init --yes")
+        self.assertEqual(self.user_of_the_node(), "root")
+        host.run("systemctl stop ovn-controller")
+        doctor = functools.partial(host.run, "ringfort doctor --data /data", check=False)
+        eventually(lambda: "systemctl restart ovn-controller" in doctor().stdout, "doctor has the fix", 240, pause=3)
+        host.run("sed -i 's|^/real/a /disks/a none bind|/real/a /disks/a nonesuch defaults|' /etc/fstab")
+        host.reboot()
+        host.run("systemctl start ringfort; ringfort user list --data /data")
+        self.assertEqual(host.output("ls -A /disks/a"), "")
+        self.assertIn("none is mounted", host.output("journalctl --unit=ringfort"))
+
 
 class Debian12Tests(Machine, unittest.TestCase):
     suite = "bookworm"

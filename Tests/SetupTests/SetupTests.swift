@@ -23,6 +23,35 @@ struct EnvironmentFileTests {
     }
 }
 
+struct ServiceEnvironmentTests {
+    private let running = ServiceEnvironment(
+        Array("USER=root\0RINGFORT_DATA=/var/x\0RINGFORT_PORT=1\0RINGFORT_TLS=true\0RINGFORT_TOKEN=used\0".utf8),
+        unitVariables: "RINGFORT_DATA=/var/x \"A=b c\"")
+
+    private func file(_ lines: String...) throws -> EnvironmentFile {
+        try EnvironmentFile(Array(lines.joined(separator: "\n").utf8))
+    }
+
+    @Test func aChangedOrDeletedOptionNeedsARestart() throws {
+        #expect(running.matches(try file("RINGFORT_PORT=1", "RINGFORT_TLS=true")))
+        #expect(!running.matches(try file("RINGFORT_PORT=2", "RINGFORT_TLS=true")))
+        #expect(!running.matches(try file("RINGFORT_PORT=1", "#RINGFORT_TLS=true")))
+    }
+
+    @Test func editsAreTakenBack() throws {
+        let edited = try file("# mine", "RINGFORT_PORT=2", "RINGFORT_TLS_CERT=/none")
+        #expect(try running.reverting(edited) == file("# mine", "RINGFORT_PORT=1", "RINGFORT_TLS=true"))
+    }
+}
+
+struct MountTableTests {
+    @Test func aPathBelongsToTheDeepestMountPoint() {
+        let table = MountTable("a / ext4\n#b /srv/off x\nc\t/srv/ xfs\r\nd /srv/two\\040words xfs\ne none swap\n")
+        let paths = ["/var", "/srvx", "/srv/off", "/srv/two words/a"]
+        #expect(paths.map(table.mountPoint) == [nil, nil, "/srv", "/srv/two words"])
+    }
+}
+
 struct SetupPlanTests {
     private func plan(
         _ typed: [String: String] = [:], file: String = "", answers: [String] = [], hasNode: Bool = false,

@@ -8,6 +8,7 @@ import NIOCore
 import ObjectServer
 import Proxy
 import Ring
+import Setup
 import Storage
 import StorageWire
 import Synchronization
@@ -194,6 +195,7 @@ final class StorageAssembly: Sendable {
     /// A device that has had a disk and lacks its file was emptied, or its disk is not mounted.
     private static func warnOfEmpty(_ devices: [Device], _ disks: DiskRegister, _ logger: Logger) {
         for device in devices where device.isEmpty && disks.knows(device.id) {
+            guard MountTable.missingMount(of: device.directory) == nil else { continue }
             logger.warning(
                 "A device is empty and is being initialized; is its disk mounted?",
                 metadata: ["device": "\(device.name)", "directory": "\(device.directory)"])
@@ -267,6 +269,9 @@ final class StorageAssembly: Sendable {
             threads.append(
                 try ServiceThread(named: "open \(device.name)") {
                     do {
+                        if device.isEmpty, let mount = MountTable.missingMount(of: device.directory) {
+                            throw CommandError("/etc/fstab has a disk for \(mount), but none is mounted there")
+                        }
                         try ClusterDirectory.makeDirectory(device.directory)
                         let log = try DeviceLog.open(
                             directory: device.directory,

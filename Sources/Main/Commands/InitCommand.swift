@@ -46,6 +46,9 @@ struct InitCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The address to listen on (default: all addresses).", valueName: "address"))
     var listen: String?
 
+    @Option(help: ArgumentHelp("The address at which other nodes reach this one.", valueName: "address"))
+    var advertise: String?
+
     @Flag(inversion: .prefixedNo, help: "Serve HTTPS with the cluster's own certificate authority, or serve HTTP.")
     var tls: Bool?
 
@@ -128,6 +131,7 @@ struct InitCommand: ParsableCommand {
             "device": device.isEmpty ? nil : device.joined(separator: ","), "replicas": replicas, "listen": listen,
             "tls": tls, "port": port, "storage-port": storagePort, "cloud-port": cloudPort, "hypervisor": hypervisor,
             "virt-type": virtType, "lan": lan, "external-network": externalNetwork, "join-url": join, "token": token,
+            "advertise": advertise,
         ]
         return options.compactMapValues { $0?.description }
     }
@@ -207,12 +211,16 @@ struct InitCommand: ParsableCommand {
     ) throws {
         let store = try directory.exportedVariables(in: "credentials.env")
         let cloud = plan["cloud-port"] == nil ? [:] : try directory.exportedVariables(in: "openrc")
-        let dashboard = cloud["OS_AUTH_URL"]?.replacing("/identity/v3", with: "/dashboard/")
+        // The files name the loopback address, which stays right when the machine gets another one.
+        let address = ["0.0.0.0", "::"].contains(plan["listen"]) ? Setup.MachineNetwork.mainAddress : nil
+        func shown(_ url: String) -> String { address.map { url.replacing("//127.0.0.1:", with: "//\($0):") } ?? url }
+        let dashboard = cloud["OS_AUTH_URL"].map(shown)?.replacing("/identity/v3", with: "/dashboard/")
+        let storeURL = store["AWS_ENDPOINT_URL"].map(shown)
         let runsServers = health.hypervisor?.ready == true
         guard !json else {
             let members = [
                 JSONMember("started", .bool(wasStarted)), JSONMember("data", .string(directory.path)),
-                JSONMember("url", store["AWS_ENDPOINT_URL"].map(JSONValue.string) ?? .null),
+                JSONMember("url", storeURL.map(JSONValue.string) ?? .null),
                 JSONMember("dashboard", dashboard.map(JSONValue.string) ?? .null),
                 JSONMember("hypervisor", .bool(runsServers)),
             ]
@@ -223,7 +231,7 @@ struct InitCommand: ParsableCommand {
             let password = isNew ? cloud["OS_PASSWORD"].map { Array($0.utf8) } : nil
             print(DashboardLine(url: dashboard, data: directory.path, password: password).text)
         }
-        if let url = store["AWS_ENDPOINT_URL"] {
+        if let url = storeURL {
             print("S3 and Swift \(url) (credentials in \(directory.file("credentials.env")))")
         }
         if let authority = store["OS_CACERT"] { print("Browsers and other machines' clients must trust \(authority)") }

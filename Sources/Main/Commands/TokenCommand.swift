@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Glibc
 import Membership
 import Ring
 
@@ -46,6 +47,14 @@ struct TokenCommand: ParsableCommand {
 
         func run() throws {
             let identity = try ClusterDirectory(data).open()
+            if let member = try MemberFile.open(ClusterDirectory(data)), member.advertise == nil,
+                ["0.0.0.0", "::"].contains(member.listen)
+            {
+                let note =
+                    "Other machines cannot join until this node has an address for them. Run `ringfort init "
+                    + "--advertise ADDRESS`, or restart `ringfort up` with that option.\n"
+                _ = write(STDERR_FILENO, note, note.utf8.count)
+            }
             let claim = JoinToken.Claim(
                 id: try RandomBytes.make(16), role: role.tokenCode,
                 expiry: UInt64(WallClock.system.seconds) + UInt64(ttl))

@@ -3,6 +3,8 @@ import Daemon
 /// The service's variables, in the syntax of systemd's `EnvironmentFile=`. A change keeps all other lines as they are.
 package struct EnvironmentFile: Equatable {
     package static let path = "/etc/default/ringfort"
+    /// Keeps edits with which the service did not start.
+    static let rejectedPath = path + ".rejected"
     private static let maxBytes = 1 << 20
 
     private var lines: [String]
@@ -44,7 +46,7 @@ package struct EnvironmentFile: Equatable {
     package var bytes: [UInt8] { Array(lines.map { $0 + "\n" }.joined().utf8) }
 
     /// Only root may read it, because it can hold secrets.
-    func write() throws { try AtomicFile.write(bytes, to: Self.path, mode: 0o600) }
+    func write(to path: String = EnvironmentFile.path) throws { try AtomicFile.write(bytes, to: path, mode: 0o600) }
 
     private static let escapedInQuotes = "\"\\$`"
 

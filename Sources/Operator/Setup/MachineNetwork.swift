@@ -31,6 +31,9 @@ package enum MachineNetwork {
         } ?? "the address is unknown"
     }
 
+    /// This machine's IPv4 address on its default route. No network has a route of its own to a reserved address.
+    package static var mainAddress: String? { ownAddress(towards: "http://240.0.0.1") }
+
     /// This machine's address on the route to the host of a URL.
     static func ownAddress(towards url: String) -> String? {
         let authority = url.split(separator: "/", omittingEmptySubsequences: false).dropFirst(2).first ?? ""

@@ -35,29 +35,46 @@ extension SetupPlan {
         let (wasRunning, wasEnabled) = (try service.mainProcess() != nil, try service.isEnabled())
         let paths = Self.rememberedFiles.map { "\(machine.dataDirectory)/\($0)" }
         let remembered = try paths.map { try AtomicFile.read($0, limit: 1 << 20) }
-        let isCurrent = try service.isRunning(with: file.variables)
+        let running = try service.environment()
+        let needsOwner = dataBelongsToAnotherUser(than: service.user)
+        let isCurrent = running?.user == service.user && running?.matches(file) == true && !needsOwner
         let hasNewDevices = !machine.hasNode && !devices.isEmpty
         if !machine.hasNode {
             for directory in directoriesToClaim { try Ownership.claim(directory, for: service.user) }
         }
-        if hasNewDevices { try service.requireMounts(for: directoriesToClaim) }
+        if hasNewDevices { try service.waitForMounts(ofDevices: devices, data: self["data"]) }
         if file != before { try file.write() }
         if !wasEnabled { try service.setEnabled(true) }
         if !isCurrent { progress(wasRunning ? "Restarting the service; guests keep running" : "Starting the service") }
+        if needsOwner {
+            try service.stop()
+            try Ownership.give([MountTable.resolved(machine.dataDirectory)], to: service.user)
+        }
         do { try service.start(restarting: !isCurrent) } catch {
             // A node that the failed start has created needs the new options.
             guard machine.hasNode || access("\(machine.dataDirectory)/cluster.json", F_OK) != 0 else {
                 throw SetupError("\(error)\nCorrect \(EnvironmentFile.path), and run `ringfort init` again.")
             }
-            try before.write()
+            let former = running?.reverting(before) ?? before
+            if former != before { try before.write(to: EnvironmentFile.rejectedPath) }
+            try former.write()
             for (path, bytes) in zip(paths, remembered) { try restore(bytes, to: path, of: service.user) }
-            if hasNewDevices { try service.requireMounts(for: []) }
+            if hasNewDevices { try service.waitForMounts(ofDevices: [], data: nil) }
             if !wasEnabled { try service.setEnabled(false) }
             if wasRunning { try service.start(restarting: false) }
-            throw SetupError("\(error)\nThe service's options are as they were.")
+            let edits = former == before ? "" : " Your edits are in \(EnvironmentFile.rejectedPath)."
+            throw SetupError("\(error)\nThe service's options are as they were.\(edits)")
         }
         if fileAfterJoining != file { try fileAfterJoining.write() }
         return !isCurrent
+    }
+
+    /// A node runs as the owner of its data directory, so a hypervisor's must belong to root.
+    private func dataBelongsToAnotherUser(than user: String) -> Bool {
+        var facts = stat()
+        guard machine.hasNode, self["data"] != nil, self["hypervisor"] == "true", user == "root" else { return false }
+        let paths: [String] = [machine.dataDirectory, "\(machine.dataDirectory)/cluster.json"]
+        return paths.contains(where: { stat($0, &facts) == 0 && facts.st_uid != 0 })
     }
 
     /// systemd looks after the package's own data directory.

@@ -25,13 +25,12 @@ package struct SystemService {
     /// The node's process, if it is running or starting.
     func mainProcess() throws -> Int? { Int(try Self.property("MainPID")).flatMap { $0 > 0 ? $0 : nil } }
 
-    /// Whether the node is running with these variables, and as the unit's user.
-    func isRunning(with variables: [String: String]) throws -> Bool {
+    /// The environment of the node's process; `nil` if it is not running.
+    func environment() throws -> ServiceEnvironment? {
         guard let process = try mainProcess(),
             let bytes = try? AtomicFile.read("/proc/\(process)/environ", limit: 1 << 20)
-        else { return false }
-        let entries = Set(bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) })
-        return entries.contains("USER=\(user)") && variables.allSatisfy { entries.contains("\($0.key)=\($0.value)") }
+        else { return nil }
+        return ServiceEnvironment(bytes, unitVariables: try Self.property("Environment"))
     }
 
     func isEnabled() throws -> Bool { try Self.property("UnitFileState") == "enabled" }
@@ -54,14 +53,27 @@ package struct SystemService {
 
     func stop() throws { try Self.control("stop", Self.unit) }
 
-    /// Makes the service wait for the disks of these directories. An empty mount point would pass for a new disk.
-    func requireMounts(for paths: [String]) throws {
-        if paths.isEmpty {
+    /// Makes the service wait for the disks of its devices and of its data directory.
+    ///
+    /// It starts without a device's disk from `/etc/fstab`, because the node knows that such a disk is missing. Any
+    /// other is required: its empty mount point would pass for a new disk.
+    func waitForMounts(ofDevices devices: [String], data: String?) throws {
+        var required = [data].compactMap(\.self)
+        var lines: [String] = []
+        for device in devices {
+            guard let mount = MountTable.configured.mountPoint(of: MountTable.resolved(device)) else {
+                required.append(device)
+                continue
+            }
+            lines.append("After=" + (try Tool.run(["systemd-escape", "--path", "--suffix=mount", mount])))
+        }
+        lines += required.map { "RequiresMountsFor=\"\($0.replacing("%", with: "%%"))\"" }
+        if lines.isEmpty {
             unlink(Self.mountsFile)
         } else {
-            let words = paths.map { "\"\($0.replacing("%", with: "%%"))\"" }.joined(separator: " ")
             mkdir("/etc/systemd/system/\(Self.unit).d", 0o755)
-            try AtomicFile.write("[Unit]\nRequiresMountsFor=\(words)\n".utf8, to: Self.mountsFile, mode: 0o644)
+            let text = (["[Unit]"] + lines).map { $0 + "\n" }.joined()
+            try AtomicFile.write(text.utf8, to: Self.mountsFile, mode: 0o644)
         }
         try Self.control("daemon-reload")
     }
