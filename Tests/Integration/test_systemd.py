@@ -182,6 +182,7 @@ class Machine:
         create = f"image create --disk-format qcow2 --file {GUEST}/guest-uefi.qcow2 uefi"
         self.openstack(f"{create} --property hw_firmware_type=uefi --property hw_tpm_version=2.0")
         self.launch("uefi")("test -d /sys/firmware/efi && test -e /sys/class/tpm/tpm0")
+        self.openstack(f"compute service set --disable {self.suite} nova-compute")
         host.run("apt-get remove -qy ringfort-hypervisor; ringfort init --no-hypervisor; ringfort status --check")
         self.assertEqual(host.output("find /disks/a /disks/b /disks/*/c ! -user ringfort"), "")
 
@@ -202,7 +203,8 @@ class Machine:
         self.assertIn("ringfort.rejected", host.run("ringfort init", check=False).stderr)
         self.assertEqual(host.output(f"cat {SETTINGS}"), before)
         host.run(f"grep -q /none/ {SETTINGS}.rejected; ringfort status --check --data /data")
-        for edit in (f"echo RINGFORT_LOG_LEVEL=debug >>{SETTINGS}", f"sed -i /^RINGFORT_LOG_LEVEL/d {SETTINGS}"):
+        # These are more starts in a row than systemd allows.
+        for edit in (f"echo RINGFORT_LOG_LEVEL=info >>{SETTINGS}", f"sed -i /^RINGFORT_LOG_LEVEL/d {SETTINGS}") * 3:
             self.assertTrue(json.loads(host.output(f"{edit}; ringfort init --json"))["started"])
 
         # The service is root from here on, and could write to the empty mount point.

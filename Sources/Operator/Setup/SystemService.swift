@@ -40,6 +40,8 @@ package struct SystemService {
     /// Returns when the node accepts requests. If it ends before that, the error has the end of its log.
     func start(restarting: Bool) throws {
         let began = WallClock.system.seconds
+        // systemd refuses a sixth start within ten seconds. This fails only for a unit that it has not loaded.
+        _ = try? Self.control("reset-failed", Self.unit)
         do { try Self.control(restarting ? "restart" : "start", Self.unit) } catch {
             // Or systemd would keep trying.
             try? stop()
