@@ -312,13 +312,14 @@ class ServerTests(unittest.TestCase):
                 self.assertIn(text, user.do(user.get(page.url), "Edit", admin_state_up=state).text)
         self.assertIn("Shared Yes", admin.do(admin.get(network.url), "Edit", shared="on").text)
         self.assertIn("Shared No", admin.do(admin.get(network.url), "Edit", shared=[]).text)
+        # First, because a port may get its address from any subnet, and the next one has no router.
+        server = self.launch(networks=[network.url[-36:]])
         pools = {"allocation_pools": "10.3.0.50 10.3.0.60", "host_routes": "10.9.0.0/16 10.3.0.2"}
         subnet = user.do(user.get(network.url), "Create subnet", cidr="10.3.0.0/24", **pools).row("10.3.0.0/24")
         self.assertEqual([area.text for area in user.click(subnet, "Edit").all("textarea")], list(pools.values()))
         admin.do(admin.get("networks"), "Create network", name="granted", cidr="10.4.0.0/24", project_id=name)
         self.assertIn("10.4.0.0/24", user.get("networks").row("granted").text)
         admin.do(admin.get("floating-ips"), "Allocate floating IP", project_id=name, floating_ip_address="203.0.113.99")
-        server = self.launch(networks=[network.url[-36:]])
         self.assertIn("now has 203.0.113.99", user.do(server, "Add floating IP").message)
         eventually(lambda: user.get(server.url).control("Remove floating IP"), "it is shown", DEADLINE_SECONDS)
         user.do(user.get(server.url), "Remove floating IP")
