@@ -68,7 +68,13 @@ class TwoHostTests(unittest.TestCase):
     def assert_counting_on(self, node):
         self.assertEqual(self.api.server(self.server)[HOST], node.name)
         before = self.flushed(node)
-        eventually(lambda: self.flushed(node) > before + 3, "the counter goes on", BOOT_SECONDS)
+        try:
+            eventually(lambda: self.flushed(node) > before + 3, "the counter goes on", BOOT_SECONDS)
+        except AssertionError as error:
+            files = self.guest_files(node)
+            for log in (files / "console.log", *files.glob("private/*.log"), *node.data.glob("hypervisor/log/qemu/*")):
+                error.add_note(f"{log}:\n{log.read_text(errors='replace')[-3000:]}")
+            raise
         ping = ["ip", "netns", "exec", "probe", "ping", "-c", "1", "-W", "2", self.address]
         eventually(lambda: subprocess.run(ping, capture_output=True).returncode == 0, "a ping gets a reply", 120)
 
