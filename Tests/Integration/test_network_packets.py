@@ -173,11 +173,24 @@ class SwitchingTests(HostTestCase):
         connections[-1].setblocking(False)
         self.assertRaises(BlockingIOError, connections[-1].recv, 1)
 
+    def metadata_status(self, guest, seconds=2):
+        """Empty without a response in time."""
+        command = f"curl -s -m {seconds} --noproxy * -o /dev/null -w %{{http_code}} http://169.254.169.254/latest/"
+        return guest.run(*command.split(), check=False).stdout.strip("0")
+
     def test_the_metadata_service_knows_a_port_that_is_no_server(self):
         guest = self.guest(self.api.subnet("10.3.0.0/24"))
-        command = "curl -s -m 2 --noproxy * -o /dev/null -w %{http_code} http://169.254.169.254/latest/meta-data/"
-        status = eventually(lambda: guest.run(*command.split(), check=False).stdout.strip("0"), "a response")
-        self.assertEqual(status, "404")
+        self.assertEqual(eventually(lambda: self.metadata_status(guest), "a response"), "404")
+
+    def test_the_metadata_service_answers_the_next_owner_of_an_address(self):
+        subnet = self.api.subnet("10.3.0.0/24")
+        # The first guest keeps the network on this host.
+        _, former = self.guest(subnet), self.guest(subnet)
+        eventually(lambda: self.metadata_status(former), "a response")
+        self.api.remove("port", former.port)
+        successor = self.guest(subnet, fixed_ips=[{"ip_address": former.address}])
+        # With its defaults, Linux would send to the former MAC address for 23 to 53 seconds.
+        self.assertEqual(self.metadata_status(successor, seconds=15), "404")
 
     def test_slaac_and_ipv6_routing(self):
         modes = {"ipv6_ra_mode": "slaac", "ipv6_address_mode": "slaac"}

@@ -46,6 +46,11 @@ final class MetadataProxy: Sendable {
     private static let device = "eth0"
     private static let (maxRequestBytes, maxConnections, maxPerNetwork, maxPerGuest) = (32 << 10, 512, 64, 4)
     private static let timeoutNanoseconds: UInt64 = 10_000_000_000
+    /// OVN answers guests' ARP requests itself, so the namespace never sees that an address has passed to another port.
+    /// It therefore asks again, by broadcast, whenever it uses an entry that is a second old.
+    private static let neighborSettings = [
+        "base_reachable_time_ms=1000", "delay_first_probe_time=0", "ucast_solicit=0", "mcast_resolicit=3",
+    ]
 
     init(_ hostSwitch: HostSwitch, resolver: @escaping NameServer.Resolver, handler: @escaping Handler) throws {
         nameServer = try NameServer(resolver: resolver)
@@ -82,6 +87,9 @@ final class MetadataProxy: Sendable {
             try Command.run(
                 line: "nsenter --net=\(path) ip address add \(HostPlan.metadataAddress)/32 dev \(Self.device)")
             try Command.run(line: "nsenter --net=\(path) ip route add default dev \(Self.device)")
+            try Command.run(
+                ["nsenter", "--net=\(path)", "sysctl", "-q"]
+                    + Self.neighborSettings.map { "net.ipv4.neigh.\(Self.device).\($0)" })
             endpoints.withLock { $0[network] = endpoint }
         }
     }
