@@ -2,6 +2,7 @@
 
 The host runs in a network namespace with no route out, and the image has been used before. For `virsh`, the domain has
 the same machine, CPU and memory, a local qcow2 file, QEMU's own network, and its metadata on a CD.
+The two take turns.
 """
 
 import argparse
@@ -104,14 +105,13 @@ def measure(cloud: Any, samples: int) -> None:
     server, first = launch(cloud, GUEST / "guest.qcow2", key)
     domain = plain_domain(subprocess.check_output([*virsh, "dumpxml", "--inactive", server], text=True))
     api.remove(server)
-    times = []
+    launches, boots = [], []
     for _ in range(samples):
         server, seconds = launch(cloud, "guest", key)
-        times.append(seconds)
+        launches.append(seconds)
         api.remove(server)
-    cloud.stop()
-    ours = statistics.median(times)
-    plain = statistics.median(virsh_seconds(cloud, virsh, domain, key) for _ in range(samples))
+        boots.append(virsh_seconds(cloud, virsh, domain, key))
+    ours, plain = statistics.median(launches), statistics.median(boots)
     print(f"ringfort launch to SSH: {ours:.2f} s; the first time, with the upload and the network, {first:.2f} s")
     print(f"virsh create to SSH: {plain:.2f} s; launch takes {ours - plain:+.2f} s, against a target of 3")
 
