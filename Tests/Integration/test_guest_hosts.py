@@ -12,7 +12,7 @@ from guests import BOOT_SECONDS, GuestAPI, Shell
 from mode import IS_FULL
 from ringfort import ringfort
 from test_join import eventually
-from two_hosts import TwoHosts
+from two_hosts import SECOND, TwoHosts
 
 # Sector N gets the number N, which is printed once it has been flushed.
 COUNTER = """
@@ -113,6 +113,9 @@ class TwoHostTests(unittest.TestCase):
 
         ssh(f"dd if=/dev/zero of=/dev/vdb bs=512 seek={count} count=64 conv=fsync")
         os.kill(qemu, 0)
+        # The server has dropped the host's connections. Beside its new ones, they would use up all that it allows.
+        stale = f"{connections} AND client_addr = '{SECOND}'"
+        eventually(lambda: int(self.database.sql(stale, "postgres")) == 0, "stale connections close", 120)
         shell("nft delete table ip cut")
         eventually(lambda: not self.guest_files(self.two).exists(), "the stale guest is removed", BOOT_SECONDS)
         # A new export replays the volume's log, and would find a write of the stale guest there.

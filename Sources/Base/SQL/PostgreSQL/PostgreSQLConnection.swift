@@ -71,10 +71,12 @@ final class PostgreSQLConnection: SQLEngineConnection {
         guard PQstatus(handle) == CONNECTION_OK else { throw lost() }
         address.hosts.noteConnected(host: String(cString: PQhost(handle)), port: String(cString: PQport(handle)))
         // Somebody who went away in the middle of a change doesn't keep others from theirs.
+        // With its defaults, the server would keep the connections of a lost node for over two hours.
         try runScript(
             """
             SET search_path TO "\(schema)"; SET standard_conforming_strings TO on; SET lock_timeout TO '10s';
-            SET idle_in_transaction_session_timeout TO '60s'
+            SET idle_in_transaction_session_timeout TO '60s'; SET tcp_keepalives_idle TO 10;
+            SET tcp_keepalives_interval TO 5; SET tcp_keepalives_count TO 3; SET tcp_user_timeout TO 25000
             """)
     }
 
