@@ -59,6 +59,8 @@ horizon = false
 http_image = {web}/disk.raw
 http_qcow2_image = {web}/disk.qcow2
 disk_formats = {formats}
+# Without ova: the tests upload random bytes in each of them, and an OVA is read when it is uploaded.
+container_formats = ami,ari,aki,bare,ovf
 image_caching_enabled = true
 [image-feature-enabled]
 image_format_enforcement = false
