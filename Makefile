@@ -191,7 +191,7 @@ database-images: release
 
 # The first query, the pause for a backup and new replicas, as root. `make bench-databases ARGS="--engine mariadb --mebibytes 10 100"`.
 bench-databases: release
-	scripts/install-dependencies test
+	RINGFORT_TEST_ALL=1 scripts/install-dependencies test
 	.venv/bin/python benchmarks/Databases/bench.py $(ARGS)
 
 # Measures taken, read and stored. `make bench-metering ARGS="--metrics 20"`.
@@ -237,7 +237,7 @@ conformance-access: release
 # Trove's scenario tests, on real guests, as root. `make conformance-databases ARGS="--engine mariadb Backup"`.
 .PHONY: conformance-databases
 conformance-databases: release
-	scripts/install-dependencies test
+	RINGFORT_TEST_ALL=1 scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/databases.py $(ARGS)
 
 # Heat's API and functional tests. `make conformance-orchestration ARGS=test_hooks`.

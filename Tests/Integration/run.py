@@ -16,8 +16,13 @@ import time
 from mode import IS_FULL
 
 HERE = pathlib.Path(__file__).parent
-# Only in `make test-all`, or when named.
-FULL_ONLY = ("test_torture", "test_systemd")
+# Only in `make test-all`, or when named. `make test` must stay under 30 minutes.
+FULL_ONLY = (
+    "test_torture", "test_systemd", "test_guest_databases", "test_network_hosts", "test_cloud_broker", "test_cloud_events",
+    "test_cloud_cluster", "test_cloud_nodes", "test_cloud_commands", "test_federation", "test_s3_commands",
+    "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
+    "test_bench",
+)  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_guest_databases", "test_stopped", "test_torture") if IS_FULL else ("test_torture",)
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.

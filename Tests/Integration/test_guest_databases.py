@@ -8,7 +8,7 @@ import urllib.parse
 import isolation
 from database_guests import DATABASE, PASSWORD, DatabaseCloud, MariaDB, PostgreSQL, Redis, Writer
 from guests import BOOT_SECONDS, kill_recorded
-from mode import assert_faster, full_only
+from mode import IS_FULL, assert_faster
 from test_join import eventually
 
 # Each writer has its own range of numbers.
@@ -16,6 +16,8 @@ FIRST_NUMBERS = itertools.count(1_000_000, 1_000_000)
 
 
 def setUpModule():
+    if not IS_FULL:
+        raise unittest.SkipTest("only the long form builds the images")
     global cloud
     isolation.enter()
     cloud = DatabaseCloud()
@@ -212,17 +214,14 @@ class EngineTests:
         cloud.settle(self.instance)
 
 
-@full_only
 class PostgreSQLTests(EngineTests, unittest.TestCase):
     engine, settings = PostgreSQL, [("log_line_prefix", "'; \\ \"# %m"), ("max_connections", 77)]
 
 
-@full_only
 class MariaDBTests(EngineTests, unittest.TestCase):
     engine, settings = MariaDB, [("max_connections", 77), ("innodb_log_file_size", 16 << 20)]
 
 
-@full_only
 class RedisTests(EngineTests, unittest.TestCase):
     engine, settings = Redis, [("maxclients", 77), ("databases", 32)]
 
