@@ -41,6 +41,7 @@ LONG = (
 PARTS = {
     "torture": ("test_torture",),
     "packages": ("test_systemd",),
+    "engines": ("test_guest_databases",),
     "guests": (
         "test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets",
         "test_network_machine",
