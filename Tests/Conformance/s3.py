@@ -112,7 +112,9 @@ def settings(store, differences):
 
 
 def report(paths):
-    """A line per area, and one for all."""
+    """A line per area, and one for all. Returns whether tests ran, and none failed that is not expected to."""
+    expected = (ROOT / "Tests/Conformance/s3-expected-failures.txt").read_text().splitlines()
+    unexpected = set()
     areas, seen = collections.defaultdict(collections.Counter), set()
     for case in (case for path in paths for case in ElementTree.parse(path).iter("testcase")):
         kinds = {child.tag for child in case}
@@ -122,12 +124,16 @@ def report(paths):
         # One that fails and then can't tidy up is there twice.
         areas[area][outcome] += name not in seen
         seen.add(name)
+        if outcome == "failed" and name.removeprefix("s3tests.functional.") not in expected:
+            unexpected.add(name)
     sums = collections.Counter()
     for area, counts in sorted(areas.items()):
         print(f"{area:32} {counts['passed']:4} passed {counts['failed']:4} failed {counts['skipped']:4} skipped")
         sums += counts
     print(f"Ceph s3-tests {COMMIT}: {sums['passed']} passed, {sums['failed']} failed, {sums['skipped']} skipped")
-    return sums
+    for name in sorted(unexpected):
+        print(f"Unexpected failure: {name}")
+    return bool(seen) and not unexpected
 
 
 def run(source, suite):
@@ -158,8 +164,7 @@ def run(source, suite):
 def main():
     source = install()
     with concurrent.futures.ThreadPoolExecutor(len(SUITES)) as pool:
-        sums = report(list(pool.map(lambda suite: run(source, suite), SUITES)))
-    return bool(sums["failed"])
+        return not report(list(pool.map(lambda suite: run(source, suite), SUITES)))
 
 
 if __name__ == "__main__":
