@@ -276,11 +276,16 @@ let package = Package(
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
+        .target(
+            name: "TestWorld", dependencies: ["PlatformKit", "Daemon"], path: "Tests/TestWorld", swiftSettings: settings),
         tests("SQLTests", ["SQL", "TestDatabases"]),
         tests("MessagingTests", ["Messaging", "AMQP", "Ring", "Daemon", logging]),
         tests(
             "PlatformKitTests",
-            ["PlatformKit", "HTTPServer", "JSON", "Ring", "Daemon", "SQL", "TestDatabases", nioCore, logging]),
+            [
+                "PlatformKit", "HTTPServer", "JSON", "Ring", "Daemon", "SQL", "TestDatabases", "TestWorld", nioCore,
+                logging,
+            ]),
         tests(
             "ImagesTests",
             [
@@ -291,7 +296,7 @@ let package = Package(
             "BlockStorageTests",
             [
                 "BlockStorage", "VolumeBackups", "VirtualDisk", "DiskImages", "PlatformKit", "JSON", "Cryptography",
-                "SQL", "TestDatabases", nioCore, logging,
+                "SQL", "TestDatabases", "TestWorld", nioCore, logging,
             ]),
         tests(
             "IdentityTests",

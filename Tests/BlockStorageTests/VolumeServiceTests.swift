@@ -8,6 +8,7 @@ import PlatformKit
 import SQL
 import Synchronization
 import TestDatabases
+import TestWorld
 import Testing
 import VirtualDisk
 
@@ -16,6 +17,7 @@ import VirtualDisk
 /// The service over a store in memory, with jobs that run on the calling thread.
 final class VolumeServiceTests: Sendable {
     private let place = TestDatabase()
+    private let time = SimulatedTime()
     private let (disks, backups) = (MemoryDiskStore(), MemoryDiskStore())
     /// How often a job may still ask whether to go on before its process "dies".
     private let fuse = Mutex(Int.max)
@@ -37,6 +39,7 @@ final class VolumeServiceTests: Sendable {
 
     deinit {
         current.withLock { $0?.close() }
+        time.clear()
         rmdir("\(directory)/scratch")
         rmdir(directory)
     }
@@ -71,7 +74,8 @@ final class VolumeServiceTests: Sendable {
             policies: { [BulkPlace(number: 0, name: "gold", isDefault: true)] }, disks: { [disks] _ in disks },
             backups: { [backups] _ in backups }, images: LocalService(images) { _ in },
             compute: { LocalService(compute) { _ in } }, caller: { _ in nil },
-            publish: { _ in true }, work: { [unowned self] _, work in work { self.burnFuse() } })
+            publish: { _ in true }, work: { [unowned self] _, work in work { self.burnFuse() } },
+            world: SimulatedProcess(time).makeWorld())
         let next = try BlockStorageService(
             configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         current.withLock { service in
@@ -109,7 +113,7 @@ final class VolumeServiceTests: Sendable {
         let response = try send(method, "v3/\(path)", body)
         fuse.withLock { $0 = .max }
         try restart()
-        try Housekeeping(context: service.context).resumeJobs()
+        try Housekeeping(context: service.context).resumeOperations()
         try Housekeeping(context: service.context).deleteGarbage { true }
         return response.members?.first?.value["id"]?.string ?? ""
     }
@@ -193,7 +197,8 @@ final class VolumeServiceTests: Sendable {
         computeFaults.withLock { $0 = [Fault(503, "Not yet.")] }
         try interrupted(after: steps, "POST", "volumes/\(id)/action", ["os-extend": ["new_size": 2]])
         try restart()
-        try Housekeeping(context: service.context).resumeJobs()
+        time.run(upTo: .seconds(2))
+        try Housekeeping(context: service.context).resumeOperations()
         #expect(try volume(id).size == 2 && volume(id).status == .inUse)
         let expected: JSONValue = ["name": "volume-extended", "server_uuid": .string(id), "tag": .string(id)]
         #expect(events.withLock { $0 } == [expected])

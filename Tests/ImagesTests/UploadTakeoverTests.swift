@@ -29,7 +29,7 @@ final class UploadTakeoverTests {
     private func node(_ name: String, seconds: Int64 = 0) throws -> ImageData {
         var data = ImageData(images: ImageStore(database: database, backends: ImageBackends(stores)) { 0 })
         let clock = WallClock { UInt64(seconds) * WallClock.ticksPerSecond }
-        data.uploads = OpenUploads(try Leases(database: database, node: name, clock: clock))
+        data.uploads = OpenUploads(try Leases(database: database, node: name, world: .system(clock: clock)))
         try data.discardAbandonedUploads(always: true)
         return data
     }

@@ -118,8 +118,8 @@ class NetworkTests(ComputeTestCase):
         self.store.sql("UPDATE compute_host SET virt_type = 'qemu'")
         self.addCleanup(self.store.sql, "UPDATE compute_host SET virt_type = 'test'")
         self.store.sql(
-            """CREATE TRIGGER late AFTER UPDATE OF step ON workflow WHEN NEW.step IN ('await ports', 'finish')
-            BEGIN UPDATE server_action SET updated_at = 0 WHERE id = NEW.id; END"""
+            """CREATE TRIGGER late AFTER UPDATE OF signal ON workflow WHEN NEW.signal LIKE 'port %' BEGIN
+            UPDATE workflow SET timers = '{"wait": 0}', wake_at = unixepoch() * 1000000 WHERE id = NEW.id; END"""
         )
         self.addCleanup(self.store.sql, "DROP TRIGGER late")
 

@@ -398,7 +398,7 @@ class DatabaseTests(DatabaseTestCase):
             return agent.has_reached(**arguments)
 
         def interruptions():
-            return self.store.log.read_text().count("A workflow was interrupted")
+            return self.store.log.read_text().count("An operation was interrupted")
 
         before = interruptions()
         agents[2].overrides = {

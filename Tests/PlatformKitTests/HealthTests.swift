@@ -48,13 +48,13 @@ struct HealthTests {
         #expect(report.hypervisor?.state == .starting && report.hypervisor?.check == "database-unavailable")
     }
 
-    private func findings(_ watch: WorkflowWatch, step: String, after seconds: Int) -> [Finding] {
-        let position = WorkflowWatch.Position(id: "job", step: step, isUndoing: false)
+    private func findings(_ watch: OperationWatch, step: String, after seconds: Int) -> [Finding] {
+        let position = OperationWatch.Position(id: "job", step: step, isUndoing: false)
         return watch.findings(for: [position], of: "compute", now: start + .seconds(seconds)) { _ in "server web" }
     }
 
     @Test func anOperationAtOneStepIsSlowAndThenStuck() {
-        let watch = WorkflowWatch()
+        let watch = OperationWatch()
         #expect(findings(watch, step: "copy", after: 0).isEmpty)
         watch.note(.waiting("its volume"), of: "job", now: start)
         #expect(
@@ -67,7 +67,7 @@ struct HealthTests {
     }
 
     @Test func anOperationWhoseStepKeepsFailingIsStuck() {
-        let watch = WorkflowWatch()
+        let watch = OperationWatch()
         watch.note(.failing("no space"), of: "job", now: start)
         watch.note(.failing("no space"), of: "job", now: start + .seconds(50))
         #expect(findings(watch, step: "copy", after: 50).isEmpty)

@@ -1,6 +1,5 @@
 import Daemon
 import JSON
-import Logging
 import SQL
 import Synchronization
 import TestDatabases
@@ -13,11 +12,10 @@ final class LeasesTests: Sendable {
     private let database: Database
     private let seconds = Atomic<UInt64>(1000)
     private let opened = Mutex<[Leases]>([])
-    private let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
     init() throws {
         database = try Database(
-            path: place.path, migrations: [Leases.migration, Workflows.migration, Outbox.migration, Quotas.migration])
+            path: place.path, migrations: [Leases.migration, Outbox.migration, Quotas.migration])
     }
 
     deinit { for leases in opened.withLock({ $0 }) { leases.close() } }
@@ -25,7 +23,7 @@ final class LeasesTests: Sendable {
     private func start(_ node: String) throws -> Leases {
         let clock = WallClock { [weak self] in (self?.seconds.load(ordering: .relaxed) ?? 0) * WallClock.ticksPerSecond
         }
-        let leases = try Leases(database: database, node: node, clock: clock)
+        let leases = try Leases(database: database, node: node, world: .system(clock: clock))
         opened.withLock { $0.append(leases) }
         return leases
     }
@@ -55,27 +53,6 @@ final class LeasesTests: Sendable {
         #expect(try start("a").acquire("work") != nil)
         try before.renew()
         #expect(!old.isHeld)
-    }
-
-    @Test func aWaitingWorkflowIsFinishedByAnotherNode() throws {
-        let done = Mutex<[String]>([])
-        @Sendable func workflow(on node: String) -> Workflow {
-            let step = Workflow.Step("copy") { _ in
-                guard node == "b" else { throw Workflow.Wait(for: "node b") }
-                done.withLock { $0.append(node) }
-            }
-            return Workflow(id: "w", project: "p", input: .null, steps: [step]) { problem, _ in
-                done.withLock { $0.append(problem) }
-            }
-        }
-        func node(_ name: String) throws -> Workflows {
-            Workflows(database: database, work: { $1 { true } }, leases: try start(name), logger: logger)
-        }
-        try node("a").begin { _ in workflow(on: "a") }
-        for _ in 0..<20 { try node("a").resume { _ in workflow(on: "a") } }
-        #expect(done.withLock { $0.isEmpty })
-        try node("b").resume { _ in workflow(on: "b") }
-        #expect(done.withLock { $0 } == ["b"])
     }
 
     @Test func theOutboxKeepsEventsUntilTheyArePublished() throws {

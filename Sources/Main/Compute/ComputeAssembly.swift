@@ -30,7 +30,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
                 address: context.address, clusterKey: try context.directory.open().accessKey,
                 channel: { try channel.exchange($0, with: $1, at: $2, seconds: $3) },
                 service: { context.service($0) }, caller: context.caller, bus: { events.bus },
-                publish: events.publish, work: { jobs.submit(for: $0, $1) })
+                publish: events.publish, work: { jobs.submit(for: $0, $1) }, world: context.world)
             let compute = try ComputeService(configuration, logger: context.logger)
             opened = compute
             // Before the jobs go on, which would find their host down.
@@ -81,7 +81,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
 
     func consoleTarget(token: String) throws -> ConsoleTarget? { try compute.consoleTarget(token: token) }
 
-    /// Guests keep running. Jobs stop after their current step, and go on after the next start or on another node.
+    /// Guests keep running. Operations stop after their current step, and go on after the next start or on another node.
     func close() {
         for task in tasks { task.stop() }
         requests.close()

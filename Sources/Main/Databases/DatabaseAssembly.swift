@@ -18,7 +18,7 @@ final class DatabaseAssembly: ServiceAssembly {
         let configuration = DatabaseServiceConfiguration(
             database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
             clusterKey: try context.directory.open().accessKey, service: { context.service($0) },
-            caller: context.caller, publish: context.events.publish
+            caller: context.caller, publish: context.events.publish, world: context.world
         ) {
             let response = try OrchestrationAssembly.callStore($0, $1, $2, context, body: $3)
             return (response.status, response.body)

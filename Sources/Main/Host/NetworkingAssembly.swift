@@ -35,7 +35,7 @@ final class NetworkingAssembly: ServiceAssembly {
         do {
             let networking = try NetworkingService(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
-                logger: context.logger)
+                world: context.world, logger: context.logger)
             let requests = WorkerPool(named: "network", threads: 4)
             cleanups += [networking.close, requests.close]
             try requests.start()

@@ -19,6 +19,7 @@ final class ServiceContext: Sendable {
     /// Events and calls between nodes.
     let events: EventPost
     let logger: Logger
+    let world = World.system()
     /// The event loops of the node's listeners.
     let group: any EventLoopGroup
     /// Issues a token with the rights of a trust; `nil` if the trust is gone.

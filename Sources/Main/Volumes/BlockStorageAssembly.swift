@@ -34,7 +34,8 @@ final class BlockStorageAssembly: ServiceAssembly {
                 backups: { proxy.diskStore(container: "volume-backups", policy: UInt8(clamping: $0)) },
                 images: try context.requireService("image"), compute: { context.service("compute") },
                 caller: context.caller, publish: context.events.publish,
-                work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) })
+                work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
+                world: context.world)
             blockStorage = try BlockStorageService(configuration, logger: context.logger)
             try requests.start()
             tasks = try blockStorage.startTasks()

@@ -1,5 +1,4 @@
 package import Cryptography
-package import Daemon
 package import JSON
 package import PlatformKit
 package import VirtualDisk
@@ -24,9 +23,9 @@ package struct BlockStorageConfiguration: Sendable {
     let caller: @Sendable (_ token: String) throws -> Caller?
     /// Returns true once the broker has taken the notification.
     let publish: @Sendable (JSONValue) -> Bool
-    /// Threads for jobs that take a moment, and for those that copy data.
+    /// Threads for operations that take a moment, and for those that copy data.
     let work, copying: LongWork
-    let clock: WallClock
+    let world: World
 
     package init(
         database: String, directory: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
@@ -34,13 +33,13 @@ package struct BlockStorageConfiguration: Sendable {
         backups: @escaping @Sendable (Int) -> any DiskStore, images: LocalService,
         compute: @escaping @Sendable () -> LocalService? = { nil },
         caller: @escaping @Sendable (String) throws -> Caller?, publish: @escaping @Sendable (JSONValue) -> Bool,
-        work: @escaping LongWork, copying: LongWork? = nil, clock: WallClock = .system
+        work: @escaping LongWork, copying: LongWork? = nil, world: World
     ) {
         (self.database, self.directory, self.nodeID, self.hostName) = (database, directory, nodeID, hostName)
         self.compute = compute
         self.copying = copying ?? work
         (self.clusterKey, self.policies, self.disks, self.backups) = (clusterKey, policies, disks, backups)
-        (self.images, self.caller, self.publish, self.work, self.clock) = (images, caller, publish, work, clock)
+        (self.images, self.caller, self.publish, self.work, self.world) = (images, caller, publish, work, world)
     }
 
     static func fileDirectory(in directory: String) -> String { "\(directory)/volumes" }

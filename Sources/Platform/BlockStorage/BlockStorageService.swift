@@ -14,7 +14,7 @@ package final class BlockStorageService: Sendable {
         context = try Context(configuration, logger: logger)
         self.logger = logger
         do { try Housekeeping(context: context).heartbeat() } catch {
-            context.leases.close()
+            context.close()
             throw error
         }
     }
@@ -42,32 +42,16 @@ package final class BlockStorageService: Sendable {
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
-        let work = Housekeeping(context: context)
-        let tasks: [(name: String, seconds: UInt64, run: @Sendable (() -> Bool) throws -> Void)] = [
-            ("volume-jobs", 1, { _ in try work.resumeJobs() }), ("volume-events", 1, { _ in try work.deliverEvents() }),
-            ("volume-heartbeat", 15, { _ in try work.heartbeat() }),
-            ("volume-garbage", 1, { try work.deleteGarbage(goesOn: $0) }),
-            ("volume-sweeper", 60, { try work.sweep(goesOn: $0) }),
-        ]
-        var started: [PeriodicTask] = []
-        do {
-            for task in tasks {
-                started.append(try PeriodicTask(task.name, everySeconds: task.seconds, logger: logger, task.run))
-            }
-        } catch {
-            for task in started { task.stop() }
-            throw error
-        }
-        return started
+        try Housekeeping(context: context).chores.start(logger: logger)
     }
 
     /// Operations that are stuck.
     package var healthChecks: [HealthCheck] {
-        [context.workflows.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
+        [context.operations.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
     }
 
-    /// Stops renewing this node's leases.
-    package func close() { context.leases.close() }
+    /// Starts no more operations, and stops renewing this node's leases.
+    package func close() { context.close() }
 
     private static let faultNames: [UInt16: String] = [
         400: "badRequest", 401: "unauthorized", 403: "forbidden", 404: "itemNotFound", 405: "badMethod",

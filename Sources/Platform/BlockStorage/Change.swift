@@ -1,4 +1,3 @@
-import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -9,12 +8,18 @@ struct Change {
     /// Microseconds since 1970.
     let now: Int64
     private let publisher: String
+    private let world: World
 
-    init(_ rows: SQLConnection, host: String, clock: WallClock) {
+    init(_ rows: SQLConnection, host: String, world: World) {
         self.rows = rows
-        now = Int64(clock.ticks * (1_000_000 / WallClock.ticksPerSecond))
+        self.world = world
+        now = world.now
         publisher = "volume.\(host)"
     }
+
+    func newID() -> String { world.newID() }
+
+    func newDisk(in backend: Backend) -> Disk { Disk(id: newID(), backend: backend) }
 
     /// Stores a changed resource. `event` is the end of a notification's type, such as `create.end`.
     func save<Item: Resource>(_ item: Item, event: String? = nil) throws {
@@ -54,7 +59,7 @@ protocol Resource: Owned {
     var name: String? { get set }
     var description: String? { get set }
     var metadata: [String: String] { get set }
-    /// The job that is working on it. A job whose id is no longer here has been superseded, and leaves it alone.
+    /// The operation that is working on it. One whose id is no longer here has been superseded, and leaves it alone.
     var jobID: String? { get set }
     var createdAt: Int64 { get }
     var updatedAt: Int64? { get set }

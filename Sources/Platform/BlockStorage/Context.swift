@@ -1,27 +1,35 @@
-import Daemon
 import Logging
 import PlatformClients
 import PlatformKit
 import SQL
 
-/// What handlers and jobs share: the tables, the backends, and the workflows.
+/// What handlers and operations share: the tables, the backends, and the engine.
 final class Context: Sendable {
     let configuration: BlockStorageConfiguration
     let database: Database
     let leases: Leases
-    let workflows: Workflows
+    let operations: Operations
     let backends: Backends
-    let outages = Outages()
 
     init(_ configuration: BlockStorageConfiguration, logger: Logger) throws {
         self.configuration = configuration
         database = try Database(path: configuration.database, migrations: Schema.migrations)
-        leases = try Leases(database: database, node: configuration.nodeID, clock: configuration.clock)
+        leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
         let work: LongWork = { queue, job in
-            (queue.hasPrefix(Job.copyingPrefix) ? configuration.copying : configuration.work)(queue, job)
+            let copies = queue.hasPrefix(VolumeOperations.copyingPrefix)
+            (copies ? configuration.copying : configuration.work)(queue, job)
         }
-        workflows = Workflows(database: database, work: work, leases: leases, logger: logger)
+        operations = Operations(
+            database: database, leases: leases, world: configuration.world, work: work, logger: logger)
         backends = Backends(configuration: configuration)
+        operations.listen(to: [.operation, .lease]) { [self] in try VolumeOperations.read($0).plan(in: self) }
+    }
+
+    var world: World { configuration.world }
+
+    func close() {
+        operations.close()
+        leases.close()
     }
 
     func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.read(body) }
@@ -31,24 +39,42 @@ final class Context: Sendable {
         try database.write { try body(change(in: $0)) }
     }
 
-    func change(in rows: SQLConnection) -> Change {
-        Change(rows, host: configuration.hostName, clock: configuration.clock)
-    }
+    func change(in rows: SQLConnection) -> Change { Change(rows, host: configuration.hostName, world: world) }
 
-    /// Records a job in the transaction that prepares it, and starts it.
-    func start(_ prepare: (Change) throws -> (job: Job?, reply: Reply)) throws -> Reply {
+    /// Records an operation in the transaction that prepares it, and starts it.
+    func start(_ prepare: (Change) throws -> (operation: (any VolumeOperation)?, reply: Reply)) throws -> Reply {
         var reply = Reply.accepted
-        try workflows.begin { rows in
+        try operations.begin { rows in
             let prepared = try prepare(change(in: rows))
             reply = prepared.reply
-            return prepared.job.map { JobRunner(context: self, job: $0).workflow }
+            return prepared.operation?.plan(in: self)
         }
         return reply
+    }
+
+    func hasHappened(_ signal: Signal) throws -> Bool {
+        switch signal.kind {
+        case .operation: try read { try !Operations.isRunning(signal.id, in: $0) }
+        case .lease: try read { try !leases.isTaken(signal.id, in: $0) }
+        case .node: try signal.id == configuration.nodeID || isGone(node: signal.id)
+        case .volume, .port, .command: true
+        }
+    }
+
+    /// Whether a node with files has been down for as long as operations wait for it.
+    func isGone(node: String) throws -> Bool {
+        let heartbeat = try read { try HostService.find("file \(node)", in: $0)?.updatedAt ?? 0 }
+        return world.now - heartbeat >= Step.usualOutageLimit.microseconds
     }
 
     /// The image service with the rights of the caller.
     func images(for call: Call) throws -> ImageClient {
         guard let caller = call.caller else { throw Fault.unauthorized }
         return ImageClient(configuration.images, as: caller, requestID: call.id)
+    }
+
+    /// The image service, for work that the request's token has been checked for.
+    func images(for header: OperationHeader) -> ImageClient {
+        ImageClient(configuration.images, as: .service("cinder", in: header.projectID), requestID: header.requestID)
     }
 }

@@ -4,7 +4,7 @@ import PlatformKit
 enum Schema {
     /// Times are microseconds since 1970. Columns named `disk`, `specs` or `metadata` hold JSON.
     static let migrations = [
-        Workflows.migration, Leases.migration, Quotas.migration, Outbox.migration,
+        Operations.migration, Leases.migration, Quotas.migration, Outbox.migration,
         """
         CREATE TABLE qos_spec (
             id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, consumer TEXT NOT NULL, specs TEXT NOT NULL,
@@ -73,5 +73,6 @@ enum Schema {
             is_disabled INTEGER NOT NULL, disabled_reason TEXT, updated_at INTEGER NOT NULL);
         """,
         "ALTER TABLE attachment ADD COLUMN is_managed INTEGER NOT NULL DEFAULT 0;",
+        Operations.waitsMigration,
     ]
 }

@@ -24,12 +24,13 @@ package struct ComputeConfiguration: Sendable {
     /// Returns whether the notification was delivered.
     let publish: @Sendable (JSONValue) -> Bool
     let work: LongWork
+    let world: World
 
     package init(
         database: String, nodeID: String, hostName: String, address: String, clusterKey: ClusterKey,
         channel: @escaping Channel, service: @escaping @Sendable (_ name: String) -> LocalService?,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?, bus: @escaping @Sendable () -> any MessageBus,
-        publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork
+        publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork, world: World
     ) {
         self.database = database
         self.nodeID = nodeID
@@ -42,5 +43,6 @@ package struct ComputeConfiguration: Sendable {
         self.bus = bus
         self.publish = publish
         self.work = work
+        self.world = world
     }
 }

@@ -11,7 +11,7 @@ package final class ComputeService: Sendable {
     /// Where agents take commands. Each serves it under the name of its host.
     package static let topic = Topic("ringfort", "compute-agent")
 
-    private let context: Context
+    let context: Context
 
     /// Opens the tables.
     package init(_ configuration: ComputeConfiguration, logger: Logger) throws {
@@ -43,15 +43,10 @@ package final class ComputeService: Sendable {
     /// The caller stops the tasks and then calls `closeAgent`. If this throws, it has closed the driver.
     package func startAgent(on driver: any HypervisorDriver) throws -> (endpoint: Endpoint, tasks: [PeriodicTask]) {
         let agent = Agent(context: context, driver: driver)
-        let reconciler = Reconciler(agent: agent)
         do {
             try agent.open()
             context.agent = agent
-            let tasks = try start([
-                ("compute-heartbeat", 5, { _ in try agent.heartbeat() }),
-                ("compute-reconciler", 1, { _ in try reconciler.runIfDue() }),
-            ])
-            return (Endpoint(version: "1.0") { agent.handle($0) }, tasks)
+            return (Endpoint(version: "1.0") { agent.handle($0) }, try agent.chores.start(logger: context.logger))
         } catch {
             context.agent = nil
             agent.close()
@@ -77,7 +72,7 @@ package final class ComputeService: Sendable {
     /// Hosts that are down, and operations that are stuck.
     package var healthChecks: [HealthCheck] {
         [
-            Host.healthCheck(context), context.workflows.healthCheck(of: "compute"),
+            Host.healthCheck(context), context.operations.healthCheck(of: "compute"),
             .writes(of: "compute", to: context.database),
         ]
     }
@@ -89,37 +84,21 @@ package final class ComputeService: Sendable {
 
     /// The console that a token opens; `nil` if it is unknown or has expired.
     package func consoleTarget(token: String) throws -> ConsoleTarget? {
-        try context.read { try ConsoleToken.target(of: token, in: $0) }
+        try context.read { try ConsoleToken.target(of: token, at: context.world.now, in: $0) }
     }
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
         let work = Housekeeping(context: context)
-        return try start([
-            ("compute-jobs", 1, { _ in try work.resumeJobs() }),
-            ("compute-events", 1, { _ in try work.deliverEvents() }),
-            ("compute-sweeper", 60, { try work.sweep(goesOn: $0) }),
-        ])
+        work.listen()
+        return try work.chores.start(logger: context.logger)
     }
 
-    private typealias Task = (name: String, seconds: UInt64, run: @Sendable (() -> Bool) throws -> Void)
-
-    private func start(_ tasks: [Task]) throws -> [PeriodicTask] {
-        var started: [PeriodicTask] = []
-        do {
-            for task in tasks {
-                let logger = context.logger
-                started.append(try PeriodicTask(task.name, everySeconds: task.seconds, logger: logger, task.run))
-            }
-        } catch {
-            for task in started { task.stop() }
-            throw error
-        }
-        return started
+    /// Starts no more operations, and stops renewing this node's leases.
+    package func close() {
+        context.operations.close()
+        context.leases.close()
     }
-
-    /// Stops renewing this node's leases.
-    package func close() { context.leases.close() }
 
     private static let faultNames: [UInt16: String] = [
         400: "badRequest", 401: "unauthorized", 403: "forbidden", 404: "itemNotFound", 405: "badMethod",

@@ -1,5 +1,4 @@
 import Cryptography
-import Daemon
 import JSON
 import Logging
 import PlatformClients
@@ -7,27 +6,28 @@ import PlatformKit
 import SQL
 import Synchronization
 
-/// What handlers, jobs and the agent share: the tables, the workflows and the other services.
+/// What handlers, operations and the agent share: the tables, the engine and the other services.
 final class Context: Sendable {
     let configuration: ComputeConfiguration
     let database: Database
     let leases: Leases
-    let workflows: Workflows
+    let operations: Operations
     let logger: Logger
     /// Encrypts the passwords that are kept for config drives.
     let passwords: SealedBox
     private let ownAgent = Mutex<Agent?>(nil)
-    /// When each job first and last found something unavailable.
-    private let outages = Mutex<[String: (first: Int64, last: Int64)]>([:])
 
     init(_ configuration: ComputeConfiguration, logger: Logger) throws {
         self.configuration = configuration
         self.logger = logger
         passwords = SealedBox(key: configuration.clusterKey.derive("server passwords"))
         database = try Database(path: configuration.database, migrations: Schema.migrations)
-        leases = try Leases(database: database, node: configuration.nodeID)
-        workflows = Workflows(database: database, work: configuration.work, leases: leases, logger: logger)
+        leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
+        operations = Operations(
+            database: database, leases: leases, world: configuration.world, work: configuration.work, logger: logger)
     }
+
+    var world: World { configuration.world }
 
     /// The agent of this host, once its hypervisor has started.
     var agent: Agent? {
@@ -43,41 +43,49 @@ final class Context: Sendable {
     }
 
     func change(in rows: SQLConnection) -> Change {
-        Change(rows: rows, publisher: "compute.\(configuration.hostName)", passwords: passwords)
+        Change(rows: rows, publisher: "compute.\(configuration.hostName)", passwords: passwords, world: world)
     }
 
     /// The server in the path of a request.
     func server(_ call: Call) throws -> Server { try read { try call.server(in: $0) } }
 
-    /// Changes the server in the path of a request, and starts the job that `prepare` returns.
+    /// Changes the server in the path of a request, starts the operation that `prepare` returns, and returns its id.
     /// `then` runs at the end of the same transaction.
     @discardableResult
     func start(
-        _ call: Call, _ prepare: (inout Server, Change) throws -> Job, then: (SQLConnection) throws -> Void = { _ in }
+        _ call: Call, _ prepare: (inout Server, OperationHeader, Change) throws -> any ServerOperation,
+        then: (SQLConnection) throws -> Void = { _ in }
     ) throws -> String {
         var id = ""
-        try workflows.begin { rows in
+        try operations.begin { rows in
             var server = try call.server(in: rows)
             let change = change(in: rows)
-            var job = try prepare(&server, change)
-            try server.enqueue(&job, call, change)
+            let header = OperationHeader(for: server, call, change)
+            let plan = try enqueue(prepare(&server, header, change), on: &server, call, change)
             try then(rows)
             try call.endIfDryRun()
-            id = job.id
-            return JobRunner(context: self, job: job).workflow
+            id = header.id
+            return plan
         }
         return id
     }
 
-    /// Notes that a job has found something unavailable, and returns for how long it has done so without a break.
-    func noteOutage(of job: String) -> Int64 {
-        let now = Timestamp.now
-        return outages.withLock { outages in
-            outages = outages.filter { now - $0.value.last < 60 * Timestamp.second }
-            let first = outages[job]?.first ?? now
-            outages[job] = (first, now)
-            return now - first
+    /// Puts an operation behind the server's others, and saves the server.
+    func enqueue(_ operation: any ServerOperation, on server: inout Server, _ call: Call, _ change: Change) throws
+        -> OperationPlan
+    {
+        var operation = operation
+        let id = operation.header.id
+        let names = type(of: operation).names
+        operation.header.predecessor = server.lastJobID
+        server.lastJobID = id
+        if let task = names.task {
+            server.taskState = task
+            server.jobID = id
         }
+        try change.save(&server, event: "\(names.event).start")
+        try ServerAction(id, names.action, event: names.step, of: server, call, at: change.now).insert(in: change.rows)
+        return operation.plan(in: self)
     }
 
     // MARK: Other services
@@ -115,7 +123,18 @@ struct Change {
     let rows: SQLConnection
     let publisher: String
     let passwords: SealedBox
-    let now = Timestamp.now
+    let world: World
+    let now: Int64
+
+    init(rows: SQLConnection, publisher: String, passwords: SealedBox, world: World) {
+        self.rows = rows
+        self.publisher = publisher
+        self.passwords = passwords
+        self.world = world
+        now = world.now
+    }
+
+    func newID() -> String { world.newID() }
 
     /// Stores a changed server. `event` is the end of a notification's type, such as `create.end`.
     func save(_ server: inout Server, event: String? = nil) throws {
@@ -142,8 +161,6 @@ struct Change {
 enum Timestamp {
     static let second: Int64 = 1_000_000
 
-    static var now: Int64 { Int64(WallClock.system.ticks) * (second / Int64(WallClock.ticksPerSecond)) }
-
     /// With microseconds and without a zone, as most of Nova's resources have it.
     static func view(_ time: Int64?) -> JSONValue {
         guard let time else { return .null }
@@ -153,22 +170,9 @@ enum Timestamp {
 
     /// In whole seconds and with a zone, as servers have it.
     static func brief(_ time: Int64?) -> JSONValue { .string(Moment.text((time ?? 0) / second)) }
-
-    /// Checks `condition` until it holds, for a few seconds at most. Returns whether it does.
-    static func poll(seconds: Int64, until condition: () throws -> Bool) rethrows -> Bool {
-        let (timer, clock) = (Wakeup(), MonotonicClock.system)
-        let deadline = clock.nanoseconds + UInt64(seconds) * 1_000_000_000
-        var pause: UInt64 = 5_000_000
-        while try !condition() {
-            guard clock.nanoseconds < deadline else { return false }
-            timer.wait(after: timer.changes, nanoseconds: pause)
-            pause = min(pause * 3 / 2, 200_000_000)
-        }
-        return true
-    }
 }
 
-/// An array that can be a column or a part of a job.
+/// An array that can be a column or a part of one.
 struct StoredList<Element: StoredValue>: StoredValue, RandomAccessCollection, MutableCollection,
     RangeReplaceableCollection
 {

@@ -4,7 +4,7 @@ import PlatformKit
 enum Schema {
     /// Times are microseconds since 1970. Columns whose property is a struct, a list or a dictionary hold JSON.
     static let migrations = [
-        Workflows.migration, Leases.migration, Quotas.migration, Outbox.migration,
+        Operations.migration, Leases.migration, Quotas.migration, Outbox.migration,
         """
         CREATE TABLE counter (name TEXT PRIMARY KEY, n INTEGER NOT NULL);
         CREATE TABLE flavor (
@@ -84,5 +84,6 @@ enum Schema {
             WHERE problem LIKE '%libvirt%' OR problem LIKE 'The host at %' OR problem LIKE '%/hypervisor/%'
             OR problem LIKE '% could not be opened: %' OR problem LIKE 'No valid host was found: host %';
         """,
+        Operations.waitsMigration,
     ]
 }

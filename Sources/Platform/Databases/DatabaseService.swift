@@ -21,16 +21,18 @@ package struct DatabaseServiceConfiguration: Sendable {
     let caller: @Sendable (_ token: String) throws -> Caller?
     /// Returns whether the notification was delivered.
     let publish: @Sendable (JSONValue) -> Bool
+    let world: World
     let objectStore: ObjectStore
 
     package init(
         database: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
         service: @escaping @Sendable (_ name: String) -> LocalService?,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?,
-        publish: @escaping @Sendable (JSONValue) -> Bool, objectStore: @escaping ObjectStore
+        publish: @escaping @Sendable (JSONValue) -> Bool, world: World, objectStore: @escaping ObjectStore
     ) {
         (self.database, self.nodeID, self.hostName, self.clusterKey) = (database, nodeID, hostName, clusterKey)
         (self.service, self.caller, self.publish, self.objectStore) = (service, caller, publish, objectStore)
+        self.world = world
     }
 }
 
@@ -63,33 +65,23 @@ package final class DatabaseService: Sendable {
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
-        let work: [(name: String, run: @Sendable (Context) throws -> Void)] = [
-            ("database-jobs", { try JobRunner.resumeAll($0) }),
-            ("database-monitor", { try Monitor(context: $0).probeAllDue() }),
-            (
-                "database-events",
-                { try Outbox.deliver(from: $0.database, leases: $0.leases, publish: $0.configuration.publish) }
-            ),
-        ]
-        var started: [PeriodicTask] = []
-        do {
-            for (name, run) in work {
-                started.append(
-                    try PeriodicTask(name, everySeconds: 1, logger: context.logger) { [context] _ in try run(context) })
-            }
-        } catch {
-            for task in started { task.stop() }
-            throw error
-        }
-        return started
+        context.operations.listen(to: [.operation], context.plan)
+        return try [
+            Chore("database-jobs", everySeconds: 1) { [context] _ in try context.operations.resume(context.plan) },
+            Chore("database-monitor", everySeconds: 1) { [context] _ in try Monitor(context: context).probeAllDue() },
+            Chore("database-events", everySeconds: 1) { [context] _ in
+                try Outbox.deliver(
+                    from: context.database, leases: context.leases, publish: context.configuration.publish)
+            },
+        ].start(logger: context.logger)
     }
 
     /// Operations that are stuck.
     package var healthChecks: [HealthCheck] {
-        [context.workflows.healthCheck(of: "database"), .writes(of: "database", to: context.database)]
+        [context.operations.healthCheck(of: "database"), .writes(of: "database", to: context.database)]
     }
 
-    /// Guests keep running. Jobs stop after their current step, and go on after the next start or on another node.
+    /// Guests keep running. Operations stop after their current step, and go on after the next start or on another node.
     package func close() { context.close() }
 
     private static let faultNames: [UInt16: String] = [

@@ -9,17 +9,8 @@ struct Fence: Sendable {
     /// For work that holds no lease yet.
     init(_ context: Context) { self.init(context) { _ in } }
 
-    /// For the steps of a job, which run under the lease of its workflow.
-    ///
-    /// The node identifies the holder: it has one process, which runs a workflow on one thread at a time.
-    init(_ context: Context, job: Job) {
-        let values: [SQLValue] = [.text("workflow \(job.id)"), .text(context.configuration.nodeID)]
-        self.init(context) { rows in
-            guard try rows.row("SELECT 1 FROM lease WHERE name = ? AND node = ?", values) != nil else {
-                throw Lease.Lost()
-            }
-        }
-    }
+    /// For the steps of an operation.
+    init(_ context: Context, holding lease: Lease) { self.init(context) { try lease.check(in: $0) } }
 
     private init(_ context: Context, check: @escaping @Sendable (SQLConnection) throws -> Void) {
         self.context = context
@@ -48,7 +39,7 @@ struct Fence: Sendable {
     /// Runs `body` while no other thread or node runs one under the same name. Its fence also checks that.
     func exclusively<Result>(_ name: String, _ body: (Fence) throws -> Result) throws -> Result {
         var acquired: Lease?
-        _ = try Time.poll(milliseconds: 10_000) {
+        _ = try context.world.block(on: .lease, upTo: .seconds(10)) {
             acquired = try context.leases.acquire(name)
             return acquired != nil
         }

@@ -4,7 +4,7 @@ import PlatformKit
 enum Schema {
     /// Times are milliseconds since 1970. Columns whose property is a struct, a list or a dictionary hold JSON.
     static let migrations = [
-        Workflows.migration, Leases.migration, Quotas.migration, Outbox.migration,
+        Operations.migration, Leases.migration, Quotas.migration, Outbox.migration,
         """
         CREATE TABLE datastore (id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, default_version_id TEXT);
         CREATE TABLE datastore_version (
@@ -37,6 +37,7 @@ enum Schema {
             fault TEXT, created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL);
         CREATE INDEX backup_by_project ON backup (project_id, created_at);
         """,
+        Operations.waitsMigration,
     ]
 }
 

@@ -19,6 +19,7 @@ package struct ImagesService: Sendable {
     /// - Parameters:
     ///   - path: of the database.
     ///   - node: the ID of this node, among those that share the database.
+    ///   - world: for leases and imports.
     ///   - stores: have the bytes.
     ///   - pages: where images can be imported from.
     ///   - work: has imports done.
@@ -31,7 +32,7 @@ package struct ImagesService: Sendable {
     ///   - caller: who has a token.
     ///   - now: seconds since 1970.
     package init(
-        path: String, node: String = "local",
+        path: String, node: String = "local", world: World = .system(),
         stores: any BulkStores, pages: any ImageDownloads, work: @escaping LongWork, logger: Logger,
         services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
         mirror: @escaping @Sendable () -> String? = { nil },
@@ -46,7 +47,7 @@ package struct ImagesService: Sendable {
             protections: protections, now: now
         )
         var data = ImageData(images: images, limits: ImageLimits(limit: limit))
-        let leases = try Leases(database: images.database, node: node)
+        let leases = try Leases(database: images.database, node: node, world: world)
         data.uploads = OpenUploads(leases)
         data.cache = try cache.map { try ImageCache(directory: $0.directory, most: $0.most, now: now) }
         if let cache, let files = data.cache {
@@ -57,7 +58,7 @@ package struct ImagesService: Sendable {
         self.data = data
         imports = ImageImport(
             data: data, tasks: ImageTasks(images: images), downloads: pages,
-            workflows: Workflows(database: images.database, work: work, leases: leases, logger: logger),
+            workflows: Operations(database: images.database, leases: leases, world: world, work: work, logger: logger),
             services: services, tell: tell)
         try data.discardAbandonedUploads(always: true)
         try StockDefinitions(definitions: Definitions(namespaces: Namespaces(images: images))).load()

@@ -71,7 +71,7 @@ enum Schema {
         ALTER TABLE leftover ADD COLUMN store INTEGER NOT NULL DEFAULT -1;
         ALTER TABLE task ADD COLUMN request_id TEXT;
         """,
-        Workflows.migration,
+        Operations.migration,
         """
         -- An administrator has deactivated it.
         ALTER TABLE image ADD COLUMN is_held INTEGER NOT NULL DEFAULT 0;
@@ -94,5 +94,6 @@ enum Schema {
         ALTER TABLE image ADD COLUMN catalog_checksum TEXT;
         CREATE INDEX image_catalog ON image(catalog_name);
         """,
+        Operations.waitsMigration,
     ]
 }

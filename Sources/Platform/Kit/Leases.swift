@@ -1,4 +1,4 @@
-package import Daemon
+import Daemon
 package import SQL
 import Synchronization
 
@@ -22,27 +22,28 @@ package final class Leases: Sendable {
     private struct State {
         /// Fencing numbers by the name of the lease.
         var held: [String: Int64] = [:]
-        var renewal: RepeatedWork?
+        var cancelRenewal: (@Sendable () -> Void)?
     }
 
     private let database: Database
     private let node: String
-    private let process = UUIDText.make()
+    private let process: String
     private let clock: WallClock
     private let state = Mutex(State())
 
     /// `node` identifies the data directory. Only one process runs on it at a time, so after a restart the leases of
     /// the previous process are free at once.
-    package init(database: Database, node: String, clock: WallClock = .system) throws {
+    package init(database: Database, node: String, world: World = .system()) throws {
         self.database = database
         self.node = node
-        self.clock = clock
-        let renewal = try RepeatedWork { [self] in
+        clock = world.clock
+        process = world.newID()
+        let cancel = try world.executor.runRepeatedly { [self] in
             // While the database is unreachable, no other node can take a lease over either.
             try? renew()
             return Self.renewalInterval
         }
-        state.withLock { $0.renewal = renewal }
+        state.withLock { $0.cancelRenewal = cancel }
     }
 
     /// Takes a lease, or returns `nil` while a live process (this one included) holds it.
@@ -80,11 +81,11 @@ package final class Leases: Sendable {
 
     /// Stops renewing. Leases that were not released expire.
     package func close() {
-        let renewal = state.withLock { state in
+        let cancel = state.withLock { state in
             state.held = [:]
-            return state.renewal.take()
+            return state.cancelRenewal.take()
         }
-        renewal?.cancel()
+        cancel?()
     }
 
     /// Extends all leases of this process, and forgets those that another node has taken.
@@ -105,14 +106,16 @@ package final class Leases: Sendable {
     fileprivate func release(_ lease: Lease) {
         forget(lease.name, lease.fence)
         // If this fails, the lease expires.
-        _ = try? database.write {
-            try $0.run(
-                "DELETE FROM lease WHERE name = ? AND fence = ? AND process = ?",
-                [.text(lease.name), .integer(lease.fence), .text(process)])
-        }
+        try? database.write { try delete(lease, in: $0) }
     }
 
-    private func forget(_ name: String, _ fence: Int64) {
+    fileprivate func delete(_ lease: Lease, in rows: SQLConnection) throws {
+        try rows.run(
+            "DELETE FROM lease WHERE name = ? AND fence = ? AND process = ?",
+            [.text(lease.name), .integer(lease.fence), .text(process)])
+    }
+
+    fileprivate func forget(_ name: String, _ fence: Int64) {
         state.withLock { if $0.held[name] == fence { $0.held[name] = nil } }
     }
 }
@@ -140,4 +143,10 @@ package struct Lease: Sendable {
 
     /// Frees the lease. Must not be called inside a transaction.
     package func release() { leases.release(self) }
+
+    /// Frees the lease as part of a transaction. Call `forget` after it.
+    func giveUp(in rows: SQLConnection) throws { try leases.delete(self, in: rows) }
+
+    /// Stops renewing the lease.
+    func forget() { leases.forget(name, fence) }
 }

@@ -95,7 +95,7 @@ package struct LocalService: Sendable {
 }
 
 extension Caller {
-    /// A service that finishes work which it has already authorized for a project. Workflows act as this caller,
+    /// A service that finishes work which it has already authorized for a project. Operations act as this caller,
     /// because they outlive tokens and must not store any.
     package static func service(_ name: String, in project: String) -> Caller {
         let domain = Named(id: "default", name: "Default")

@@ -3,9 +3,12 @@ package enum UUIDText {
     private static let lengths = [8, 4, 4, 4, 12]
 
     /// A random one, of version 4.
-    package static func make() -> String {
-        let high = UInt64.random(in: .min ... .max) & ~0xF000 | 0x4000
-        let low = UInt64.random(in: .min ... .max) & ~(3 << 62) | 1 << 63
+    package static func make() -> String { make(high: .random(in: .min ... .max), low: .random(in: .min ... .max)) }
+
+    /// The one of version 4 with these random bits.
+    static func make(high: UInt64, low: UInt64) -> String {
+        let high = high & ~0xF000 | 0x4000
+        let low = low & ~(3 << 62) | 1 << 63
         var digits = [high, low].map { half in
             let text = String(half, radix: 16)
             return String(repeating: "0", count: 16 - text.utf8.count) + text

@@ -6,12 +6,14 @@ import SQL
 /// The database of the service, and the signal that tells the reconciler about changes.
 final class Context: Sendable {
     let database: Database
+    let world: World
     private let publisher: String
     /// A pipe that is readable after a change on this node.
     let changeSignal: Int32
     private let signalWriter: Int32
 
-    init(database path: String, hostName: String) throws {
+    init(database path: String, hostName: String, world: World) throws {
+        self.world = world
         database = try Database(path: path, migrations: Schema.migrations)
         publisher = "network.\(hostName)"
         var ends: [Int32] = [0, 0]
@@ -58,6 +60,7 @@ final class Context: Sendable {
     private func transaction(_ rows: SQLConnection, _ call: Call?) -> Transaction {
         Transaction(
             rows: rows, project: call?.caller?.project?.id ?? "", isAdmin: call == nil || call?.caller?.isAdmin == true,
-            readsAll: call == nil || call?.caller?.mayRead == true, now: WallClock.system.seconds, publisher: publisher)
+            readsAll: call == nil || call?.caller?.mayRead == true, now: world.clock.seconds, publisher: publisher,
+            world: world)
     }
 }

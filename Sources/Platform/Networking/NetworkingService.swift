@@ -7,7 +7,7 @@ import SQL
 
 /// OpenStack's networking (Neutron) and load balancer (Octavia) APIs on OVN.
 package final class NetworkingService: Sendable {
-    private let context: Context
+    let context: Context
     private let leases: Leases
     private let logger: Logger
     private let progress = ReconcilerProgress()
@@ -15,9 +15,9 @@ package final class NetworkingService: Sendable {
     private static let leaseName = "ovn"
 
     /// `database` is a path or a URL; see `Database`.
-    package init(database: String, nodeID: String, hostName: String, logger: Logger) throws {
-        context = try Context(database: database, hostName: hostName)
-        leases = try Leases(database: context.database, node: nodeID)
+    package init(database: String, nodeID: String, hostName: String, world: World = .system(), logger: Logger) throws {
+        context = try Context(database: database, hostName: hostName, world: world)
+        leases = try Leases(database: context.database, node: nodeID, world: world)
         self.logger = logger
     }
 

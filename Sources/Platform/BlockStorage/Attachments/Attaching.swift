@@ -54,7 +54,7 @@ struct Attaching: Sendable {
             let attachment = try volume.attach(
                 instance: request.instanceUUID.nonEmpty, host: connector?.host, device: connector?.mountpoint,
                 mode: request.mode, as: connector == nil ? .reserved : .attaching,
-                managedAs: request.id.map { try call.newID($0) }, change)
+                managedAs: request.id.map { try call.newID($0, change) }, change)
             return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
         }
     }

@@ -87,7 +87,7 @@ extension Volume {
             throw Fault.invalid("Invalid attaching mode 'rw' for volume \(id), which is read-only.")
         }
         let attachment = VolumeAttachment(
-            id: managedID ?? UUIDText.make(), projectID: projectID, volumeID: id,
+            id: managedID ?? change.newID(), projectID: projectID, volumeID: id,
             instanceID: try instance.map { try Validation.uuid($0, "instance_uuid") },
             hostName: try Validation.text(host, "host_name"), device: try Validation.text(device, "mountpoint"),
             mode: mode ?? (isReadonly == true ? .ro : .rw), status: status, isExport: isExport, isServed: isExport,

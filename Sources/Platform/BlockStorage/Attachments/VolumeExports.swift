@@ -1,4 +1,3 @@
-import Daemon
 import PlatformKit
 import SQL
 
@@ -56,7 +55,7 @@ package struct VolumeExports: Sendable {
             // An export that has crashed must be able to come back while its volume is backed up, uploaded or extended.
             let hasOnlineJob = !earlier.isEmpty && [.backingUp, .uploading, .extending].contains(status)
             if hasOnlineJob { volume.status = .inUse }
-            let change = Change(rows, host: hostName, clock: .system)
+            let change = Change(rows, host: hostName, world: .system())
             let attachment = try volume.attach(
                 instance: nil, host: hostName, device: nil, mode: isReadOnly ? .ro : .rw, as: .attached, isExport: true,
                 change)
@@ -95,7 +94,7 @@ package struct VolumeExports: Sendable {
                 var volume = try Volume.find(export.volumeID, in: rows)
             else { return }
             try attachment.delete(in: rows)
-            try volume.attachmentsChanged(event: "detach.end", Change(rows, host: hostName, clock: .system))
+            try volume.attachmentsChanged(event: "detach.end", Change(rows, host: hostName, world: .system()))
         }
     }
 }

@@ -26,7 +26,7 @@ struct Backup: Resource {
     var container: String?
     let archive: ArchiveLocation
     var objectCount = 0
-    /// How far the running job has come.
+    /// How far the running operation has come.
     var percent = 0
     var metadata: [String: String] = [:]
     var jobID: String?
@@ -49,17 +49,21 @@ struct Backup: Resource {
             "Invalid backup: Cannot \(action). Backup \(id) status must be \(names), but is \(status.rawValue).")
     }
 
-    /// Hands the backup to a job.
-    mutating func begin(_ job: Job, as status: Status) { (jobID, self.status, percent) = (job.id, status, 0) }
+    /// Hands the backup to an operation.
+    mutating func begin(_ operation: OperationHeader, as status: Status) {
+        jobID = operation.id
+        self.status = status
+        percent = 0
+    }
 
-    /// Ends or supersedes the running job.
+    /// Ends or supersedes the running operation.
     mutating func settle(as status: Status) { (jobID, self.status) = (nil, status) }
 
     func summary(_ call: Call) -> JSONValue {
         ["id": .string(id), "name": JSONValue(name), "links": call.links("backups", id)]
     }
 
-    /// Cinder has no field for progress, and clients refuse unknown ones, so a running job shows it as metadata.
+    /// Cinder has no field for progress, and clients refuse unknown ones, so a running operation shows it as metadata.
     func detail(_ call: Call) -> JSONValue {
         let progress = jobID == nil ? [:] : ["ringfort:progress": "\(percent)%"]
         let view: JSONValue = [

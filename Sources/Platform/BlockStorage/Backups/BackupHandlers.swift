@@ -51,27 +51,31 @@ struct BackupHandlers: Sendable {
             var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
             let snapshot = try request.snapshotID.nonEmpty.map { try call.find(Snapshot.self, $0, in: change.rows) }
             var backup = try makeBackup(request, of: volume, snapshot, call, change)
-            var job = Job(.createBackup, for: backup, call)
-            (job.backupID, job.archive, job.volumeID) = (backup.id, backup.archive, volume.id)
+            let header = OperationHeader(for: backup, call, change)
+            let source: (disk: Disk?, snapshot: Disk)
             if var snapshot {
                 guard snapshot.volumeID == volume.id else {
                     throw Fault.invalid(
                         "Invalid volume: Snapshot \(snapshot.id) is not a snapshot of volume \(volume.id).")
                 }
                 try snapshot.require(.available, to: "back it up")
-                (job.snapshot, job.snapshotID) = (snapshot.disk, snapshot.id)
-                snapshot.begin(job, as: .backingUp)
+                source = (nil, snapshot.disk)
+                snapshot.begin(header, as: .backingUp)
                 try change.save(snapshot)
             } else {
                 try volume.require(.available, request.force == true ? .inUse : .available, to: "back it up")
-                job.read(try volume.diskToCopy(in: change.rows))
-                volume.begin(job, as: .backingUp)
+                let disk = try volume.diskToCopy(in: change.rows)
+                source = (disk, change.newDisk(in: disk.backend))
+                volume.begin(header, as: .backingUp)
                 try change.save(volume)
             }
-            backup.jobID = job.id
+            backup.jobID = header.id
             try backup.insert(in: change.rows)
             try change.notify("create.start", of: backup)
-            return (job, Reply(202, ["backup": backup.summary(call)]))
+            let operation = CreateBackup(
+                header: header, volumeID: volume.id, archive: backup.archive, disk: source.disk,
+                snapshot: source.snapshot)
+            return (operation, Reply(202, ["backup": backup.summary(call)]))
         }
     }
 
@@ -87,7 +91,7 @@ struct BackupHandlers: Sendable {
         let target = try BackupTargets.target(for: container, in: change.rows)
         let policy = target == nil ? context.configuration.policies().first(where: \.isDefault)?.number : nil
         var backup = Backup(
-            id: UUIDText.make(), projectID: volume.projectID, userID: call.userID,
+            id: change.newID(), projectID: volume.projectID, userID: call.userID,
             name: try Validation.text(request.name, "name"),
             description: try Validation.text(request.description, "description"), volumeID: volume.id,
             snapshotID: snapshot?.id,
@@ -123,11 +127,10 @@ struct BackupHandlers: Sendable {
         try context.start { change in
             var backup = try call.find(Backup.self, in: change.rows)
             if !isForced { try backup.require(.available, .error, .errorDeleting, to: "delete it") }
-            var job = Job(.deleteBackup, for: backup, call)
-            (job.backupID, job.archive, job.isForced) = (backup.id, backup.archive, isForced)
-            backup.begin(job, as: .deleting)
+            let header = OperationHeader(for: backup, call, change)
+            backup.begin(header, as: .deleting)
             try change.save(backup, event: "delete.start")
-            return (job, .accepted)
+            return (DeleteBackup(header: header, archive: backup.archive, isForced: isForced), .accepted)
         }
     }
 
@@ -137,32 +140,36 @@ struct BackupHandlers: Sendable {
         return try context.start { change in
             let backup = try call.find(Backup.self, in: change.rows)
             try backup.require(.available, to: "restore it")
-            let (volume, job) =
+            let (volume, operation) =
                 try request?.volumeID.nonEmpty.map { try overwrite($0, with: backup, call, change) }
                 ?? createVolume(named: request?.name.nonEmpty, from: backup, call, change)
             let view: JSONValue = [
                 "backup_id": .string(backup.id), "volume_id": .string(volume.id),
                 "volume_name": .string(volume.name ?? ""),
             ]
-            return (job, Reply(202, ["restore": view]))
+            return (operation, Reply(202, ["restore": view]))
         }
     }
 
     private func createVolume(named name: String?, from backup: Backup, _ call: Call, _ change: Change) throws -> (
-        Volume, Job?
+        Volume, any VolumeOperation
     ) {
         var request = CreateVolumeRequest()
         (request.backupID, request.name) = (backup.id, name ?? "restore_backup_\(backup.id)")
-        var (volume, job) = try VolumeCreation(context: context, call: call, change: change).prepare(
-            request, image: nil)
-        guard job != nil else { throw Fault(503, "No backend is available for the default volume type.") }
-        job?.restoresName = name == nil
+        let prepared = try VolumeCreation(context: context, call: call, change: change).prepare(request, image: nil)
+        guard var operation = prepared.operation else {
+            throw Fault(503, "No backend is available for the default volume type.")
+        }
+        operation.restoresName = name == nil
+        var volume = prepared.volume
         volume.status = .restoringBackup
         try change.save(volume)
-        return (volume, job)
+        return (volume, operation)
     }
 
-    private func overwrite(_ id: String, with backup: Backup, _ call: Call, _ change: Change) throws -> (Volume, Job?) {
+    private func overwrite(_ id: String, with backup: Backup, _ call: Call, _ change: Change) throws -> (
+        Volume, any VolumeOperation
+    ) {
         var (volume, backup) = (try call.find(Volume.self, id, in: change.rows), backup)
         try volume.require(.available, .errorRestoring, to: "restore a backup to it")
         try volume.requireDetached(to: "restore a backup to it", in: change.rows)
@@ -171,14 +178,15 @@ struct BackupHandlers: Sendable {
             throw Fault.invalid(
                 "Invalid volume: volume size \(volume.size) is too small to restore backup of size \(backup.size).")
         }
-        var job = Job(.restore, for: volume, call)
-        (job.backupID, job.archive) = (backup.id, backup.archive)
-        (job.target, job.size) = (Disk(in: try volume.existingDisk().backend), volume.size)
-        volume.begin(job, as: .restoringBackup)
-        backup.begin(job, as: .restoring)
+        let header = OperationHeader(for: volume, call, change)
+        let operation = RestoreVolume(
+            header: header, backupID: backup.id, archive: backup.archive,
+            target: change.newDisk(in: try volume.existingDisk().backend), size: volume.size)
+        volume.begin(header, as: .restoringBackup)
+        backup.begin(header, as: .restoring)
         try change.save(volume)
         try change.save(backup, event: "restore.start")
-        return (volume, job)
+        return (volume, operation)
     }
 
     private func resetStatus(_ call: Call) throws -> Reply {

@@ -52,10 +52,11 @@ struct BackupRecords: Sendable {
                 archive: location, objectCount: manifest.chunkCount,
                 metadata: try Validation.metadata(details.metadata),
                 dataTimestamp: min(max(0, details.dataTimestamp), change.now), createdAt: change.now)
-            var job = Job(.importBackup, for: backup, call)
-            (job.backupID, job.archive, backup.jobID) = (contents.manifest, location, job.id)
+            let operation = ImportBackup(
+                header: OperationHeader(for: backup, call, change), backupID: contents.manifest, archive: location)
+            backup.jobID = operation.header.id
             try backup.insert(in: change.rows)
-            return (job, Reply(201, ["backup": backup.summary(call)]))
+            return (operation, Reply(201, ["backup": backup.summary(call)]))
         }
     }
 
@@ -75,7 +76,7 @@ struct BackupRecords: Sendable {
 
     private func manifest(of backup: String, at location: ArchiveLocation) throws -> BackupManifest? {
         do { return try context.archive(at: location).manifest(of: backup) } catch {
-            throw Outages.isOne(error) ? Fault(503, JobRunner.fault(error).message) : JobRunner.fault(error)
+            throw DiskWork.fault(error)
         }
     }
 

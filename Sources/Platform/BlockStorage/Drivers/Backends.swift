@@ -15,12 +15,14 @@ struct Backends: Sendable {
     private static let driverSpecs = ["volume_backend_name", "capabilities:volume_backend_name"]
     static let policySpec = "ringfort:storage_policy"
 
-    /// Throws `Workflow.Wait` for a file on another node, which leaves the work to that node.
+    /// Throws `Wait` for a file on another node, which leaves the work to that node.
     func driver(for backend: Backend) throws -> any VolumeDriver {
         switch backend.driver {
         case .store: return StoreDriver(library: library(policy: backend.policy ?? 0))
         case .file:
-            guard backend.node == configuration.nodeID else { throw Workflow.Wait(for: "the node that has the file") }
+            guard backend.node == configuration.nodeID else {
+                throw Wait(for: "the node that has the file", until: Signal(.node, backend.node ?? ""))
+            }
             return FileDriver(directory: configuration.fileDirectory, scratch: configuration.scratchDirectory)
         }
     }

@@ -15,17 +15,18 @@ package struct Backend: StoredValue, Hashable {
     package var policy: Int?
     /// The id of the node that has the file, for `file`.
     package var node: String?
+
+    /// An operation runs on one node, which must reach both its source and its target.
+    func requireOneNode(with source: Backend?) throws {
+        guard let from = source?.node, let node, from != node else { return }
+        throw Fault.invalid("The file driver cannot copy a volume to another node.")
+    }
 }
 
 /// A disk or a snapshot of a driver. A volume gets a new disk when it is restored, reverted or moved.
 package struct Disk: StoredValue, Hashable {
     package let id: String
     package let backend: Backend
-}
-
-extension Disk {
-    /// One with a new id.
-    init(in backend: Backend) { self.init(id: UUIDText.make(), backend: backend) }
 }
 
 /// Keeps disks and their snapshots. Sizes are in bytes. Calls block and are safe to repeat.

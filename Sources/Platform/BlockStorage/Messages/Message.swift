@@ -19,18 +19,21 @@ struct Message: Owned {
     let userMessage: String
     let createdAt: Int64
 
-    static func add(_ problem: String, about job: Job, _ change: Change) throws {
-        let (type, action) = job.kind.subject
+    static func add(
+        _ problem: String, about operation: any VolumeOperation.Type, _ header: OperationHeader, _ change: Change
+    ) throws {
+        let subject = operation.subject
         try Message(
-            id: UUIDText.make(), projectID: job.projectID, requestID: job.requestID,
-            eventID: "VOLUME_\(type)_\(job.kind.rawValue.uppercased())_FAILED", resourceType: type,
-            resourceUUID: job.resourceID, userMessage: "\(action): \(problem)", createdAt: change.now
+            id: change.newID(), projectID: header.projectID, requestID: header.requestID,
+            eventID: "VOLUME_\(subject.resourceType)_\(operation.kind.uppercased())_FAILED",
+            resourceType: subject.resourceType,
+            resourceUUID: header.resourceID, userMessage: "\(subject.action): \(problem)", createdAt: change.now
         ).insert(in: change.rows)
         try change.rows.run(
             """
             DELETE FROM message WHERE project_id = ?1 AND id NOT IN (
                 SELECT id FROM message WHERE project_id = ?1 ORDER BY created_at DESC LIMIT \(maxPerProject))
-            """, [.text(job.projectID)])
+            """, [.text(header.projectID)])
     }
 
     func view(_ call: Call) -> JSONValue {

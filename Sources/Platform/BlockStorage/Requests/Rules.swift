@@ -42,8 +42,8 @@ extension Call {
     func maySee(_ item: some Owned) -> Bool { isAdmin || item.projectID == caller?.project?.id }
 
     /// The id for a new resource. Another service may choose it, so that it can repeat a request after a crash.
-    func newID(_ chosen: String?) throws -> String {
-        guard let chosen, isByService else { return UUIDText.make() }
+    func newID(_ chosen: String?, _ change: Change) throws -> String {
+        guard let chosen, isByService else { return change.newID() }
         return try Validation.uuid(chosen, "id")
     }
 

@@ -49,10 +49,13 @@ struct Snapshot: Resource {
         }
     }
 
-    /// Hands the snapshot to a job.
-    mutating func begin(_ job: Job, as status: Status) { (jobID, self.status) = (job.id, status) }
+    /// Hands the snapshot to an operation.
+    mutating func begin(_ operation: OperationHeader, as status: Status) {
+        jobID = operation.id
+        self.status = status
+    }
 
-    /// Ends or supersedes the running job.
+    /// Ends or supersedes the running operation.
     mutating func settle(as status: Status) { (jobID, self.status) = (nil, status) }
 
     func view(inDetail: Bool) -> JSONValue {

@@ -53,19 +53,20 @@ struct SnapshotHandlers: Sendable {
             try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
             let disk = try volume.diskToCopy(in: change.rows)
             var snapshot = Snapshot(
-                id: try call.newID(request.id), projectID: volume.projectID, userID: call.userID,
+                id: try call.newID(request.id, change), projectID: volume.projectID, userID: call.userID,
                 name: try Validation.text(request.name ?? request.displayName, "name"),
                 description: try Validation.text(request.description, "description"), volumeID: volume.id,
                 typeID: volume.typeID, size: volume.size, metadata: try Validation.metadata(request.metadata),
-                bootable: volume.bootable, imageMetadata: volume.imageMetadata, disk: Disk(in: disk.backend),
+                bootable: volume.bootable, imageMetadata: volume.imageMetadata, disk: change.newDisk(in: disk.backend),
                 createdAt: change.now)
             let type = try VolumeType.of(volume, in: change.rows)
             try Usage.require(snapshots: 1, gigabytes: volume.size, of: type, in: volume.projectID, change.rows)
-            var job = Job(.createSnapshot, for: snapshot, call)
-            (job.disk, job.snapshot, snapshot.jobID) = (disk, snapshot.disk, job.id)
+            let header = OperationHeader(for: snapshot, call, change)
+            snapshot.jobID = header.id
             try snapshot.insert(in: change.rows)
             try change.notify("create.start", of: snapshot)
-            return (job, Reply(202, ["snapshot": snapshot.view(inDetail: false)]))
+            let operation = CreateSnapshot(header: header, disk: disk, snapshot: snapshot.disk)
+            return (operation, Reply(202, ["snapshot": snapshot.view(inDetail: false)]))
         }
     }
 
@@ -82,10 +83,10 @@ struct SnapshotHandlers: Sendable {
         try context.start { change in
             var snapshot = try call.find(Snapshot.self, in: change.rows)
             if !isForced { try snapshot.requireDeletable(in: change.rows) }
-            let job = Job(.deleteSnapshot, for: snapshot, call)
-            snapshot.begin(job, as: .deleting)
+            let header = OperationHeader(for: snapshot, call, change)
+            snapshot.begin(header, as: .deleting)
             try change.save(snapshot, event: "delete.start")
-            return (job, .accepted)
+            return (DeleteSnapshot(header: header), .accepted)
         }
     }
 

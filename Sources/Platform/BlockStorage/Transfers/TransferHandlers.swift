@@ -70,7 +70,7 @@ struct TransferHandlers: Sendable {
             let noSnapshots: Bool?
         }
         let request: Request = try call.decode("transfer")
-        let (id, key) = (UUIDText.make(), String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
+        let (id, key) = (context.world.newID(), String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
         return try context.write { change in
             var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
             try volume.require(.available, to: "transfer it")

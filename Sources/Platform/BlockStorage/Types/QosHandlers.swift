@@ -75,7 +75,7 @@ struct QosHandlers: Sendable {
             guard try QosSpec.count(where: "name = ?", [.text(name)], in: change.rows) == 0 else {
                 throw Fault.conflict("QoS Specs \(name) already exists.")
             }
-            var spec = QosSpec(id: UUIDText.make(), name: name, createdAt: change.now)
+            var spec = QosSpec(id: change.newID(), name: name, createdAt: change.now)
             try spec.set(keys)
             try spec.insert(in: change.rows)
             return reply(spec, call)

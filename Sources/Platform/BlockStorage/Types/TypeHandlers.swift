@@ -78,7 +78,7 @@ struct TypeHandlers: Sendable {
             Bool?.self, from: call.body["volume_type"]?[Self.publicKey] ?? .null, named: Self.publicKey)
         return try context.write { change in
             let type = VolumeType(
-                id: UUIDText.make(), name: try Validation.requiredText(request.name, "name"),
+                id: change.newID(), name: try Validation.requiredText(request.name, "name"),
                 description: try Validation.text(request.description, "description"),
                 isPublic: flag ?? request.isPublic ?? true, specs: try Self.validated(request.extraSpecs ?? [:]),
                 createdAt: change.now)

@@ -37,7 +37,7 @@ struct Volume: Resource {
     var disk: Disk?
     var migrationStatus: String?
     var jobID: String?
-    /// The size and the type that the running job leads to. They count against quotas meanwhile.
+    /// The size and the type that the running operation leads to. They count against quotas meanwhile.
     var reservedSize: Int?
     var reservedTypeID: String?
     let createdAt: Int64
@@ -100,10 +100,13 @@ struct Volume: Resource {
         }
     }
 
-    /// Hands the volume to a job.
-    mutating func begin(_ job: Job, as status: Status) { (jobID, self.status) = (job.id, status) }
+    /// Hands the volume to an operation.
+    mutating func begin(_ operation: OperationHeader, as status: Status) {
+        jobID = operation.id
+        self.status = status
+    }
 
-    /// Ends or supersedes the running job. Without a `status` the volume gets the one that its attachments imply.
+    /// Ends or supersedes the running operation. Without a `status` the volume gets the one that its attachments imply.
     mutating func settle(as status: Status? = nil, in rows: SQLConnection) throws {
         let attached = Set(try attachments(in: rows).map(\.status))
         (jobID, reservedSize, reservedTypeID) = (nil, nil, nil)

@@ -45,11 +45,12 @@ struct VolumeActions: Sendable {
             try type.requireSize(size)
             try Usage.require(
                 gigabytes: size - volume.size, volumeSize: size, of: type, in: volume.projectID, change.rows)
-            var job = Job(.extend, for: volume, call)
-            (job.disk, job.size, volume.reservedSize) = (try volume.existingDisk(), size, size)
-            volume.begin(job, as: .extending)
+            let operation = ExtendVolume(
+                header: OperationHeader(for: volume, call, change), disk: try volume.existingDisk(), size: size)
+            volume.reservedSize = size
+            volume.begin(operation.header, as: .extending)
             try change.save(volume, event: "resize.start")
-            return (job, .accepted)
+            return (operation, .accepted)
         }
     }
 
@@ -115,14 +116,14 @@ struct VolumeActions: Sendable {
             guard snapshots.isEmpty else {
                 throw Fault.invalid("Invalid volume: A volume with snapshots cannot be migrated.")
             }
-            try Job.requireOneNode(disk.backend, backend)
-            var job = Job(.retype, for: volume, call)
-            job.read(disk)
-            (job.target, job.size) = (Disk(in: backend), volume.size)
+            try backend.requireOneNode(with: disk.backend)
+            let operation = RetypeVolume(
+                header: OperationHeader(for: volume, call, change), disk: disk,
+                snapshot: change.newDisk(in: disk.backend), target: change.newDisk(in: backend), size: volume.size)
             (volume.reservedTypeID, volume.migrationStatus) = (type.id, "migrating")
-            volume.begin(job, as: .retyping)
+            volume.begin(operation.header, as: .retyping)
             try change.save(volume)
-            return (job, .accepted)
+            return (operation, .accepted)
         }
     }
 
@@ -141,14 +142,15 @@ struct VolumeActions: Sendable {
             }
             try volume.requireDetached(to: "revert it", in: change.rows)
             try volume.requireNoPendingCopy(to: "revert it", in: change.rows)
-            var job = Job(.revert, for: volume, call)
-            (job.disk, job.snapshot, job.snapshotID) = (try volume.existingDisk(), snapshot.disk, snapshot.id)
-            (job.target, job.size) = (Disk(in: snapshot.disk.backend), volume.size)
-            volume.begin(job, as: .reverting)
-            snapshot.begin(job, as: .restoring)
+            let operation = RevertVolume(
+                header: OperationHeader(for: volume, call, change), disk: try volume.existingDisk(),
+                snapshotID: snapshot.id, snapshot: snapshot.disk, target: change.newDisk(in: snapshot.disk.backend),
+                size: volume.size)
+            volume.begin(operation.header, as: .reverting)
+            snapshot.begin(operation.header, as: .restoring)
             try change.save(volume, event: "revert.start")
             try change.save(snapshot)
-            return (job, .accepted)
+            return (operation, .accepted)
         }
     }
 
@@ -191,10 +193,10 @@ struct VolumeActions: Sendable {
         do {
             return try context.start { change in
                 var (volume, disk) = try uploadable(change.rows)
-                var job = Job(.upload, for: volume, call)
-                job.read(disk)
-                (job.imageID, job.imageFormat) = (image.id, format)
-                volume.begin(job, as: .uploading)
+                let operation = UploadVolume(
+                    header: OperationHeader(for: volume, call, change), disk: disk,
+                    snapshot: change.newDisk(in: disk.backend), imageID: image.id, imageFormat: format)
+                volume.begin(operation.header, as: .uploading)
                 try change.save(volume)
                 let view: JSONValue = [
                     "id": .string(volume.id), "updated_at": Timestamp.view(change.now), "status": volume.status.stored,
@@ -204,7 +206,7 @@ struct VolumeActions: Sendable {
                     "container_format": .string(container), "disk_format": .string(format),
                     "visibility": .string(visibility), "protected": .bool(request.protected ?? false),
                 ]
-                return (job, Reply(202, ["os-volume_upload_image": view]))
+                return (operation, Reply(202, ["os-volume_upload_image": view]))
             }
         } catch let fault as Fault {
             if existing == nil { try? images.delete(image.id) }

@@ -29,7 +29,7 @@ struct CreateVolumeRequest: Decodable {
     }
 }
 
-/// Turns a request into a new volume and the job that creates its disk.
+/// Turns a request into a new volume and the operation that creates its disk.
 struct VolumeCreation {
     let context: Context
     let call: Call
@@ -37,6 +37,7 @@ struct VolumeCreation {
 
     /// What the new volume inherits.
     private struct Source {
+        var contents = VolumeSource.blank
         var minSize = 1
         var defaultSize: Int?
         var typeID: String?
@@ -44,16 +45,18 @@ struct VolumeCreation {
     }
 
     /// `image` has been looked up with the caller's token, and is `nil` if it was not found.
-    /// There is no job if no backend suits the volume.
-    func prepare(_ request: CreateVolumeRequest, image: ImageClient.Image?) throws -> (Volume, Job?) {
+    /// There is no operation if no backend suits the volume.
+    func prepare(_ request: CreateVolumeRequest, image: ImageClient.Image?) throws -> (
+        volume: Volume, operation: CreateVolume?
+    ) {
         var volume = Volume(
-            id: try call.newID(request.id), projectID: try call.projectID, userID: call.userID,
+            id: try call.newID(request.id, change), projectID: try call.projectID, userID: call.userID,
             name: try Validation.text(request.name ?? request.displayName, "name"),
             description: try Validation.text(request.description ?? request.displayDescription, "description"),
             size: 0, status: .creating, typeID: "", metadata: try Validation.metadata(request.metadata),
             createdAt: change.now)
-        var job = Job(.createVolume, for: volume, call)
-        let source = try image.map { try use($0, &volume, &job) } ?? useSource(request, &volume, &job)
+        let header = OperationHeader(for: volume, call, change)
+        let source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
         guard let size = request.size ?? source.defaultSize else {
             throw Fault.invalid("Invalid input received: 'size' is a required property.")
         }
@@ -70,56 +73,58 @@ struct VolumeCreation {
         volume.typeID = type.id
         try type.requireSize(size)
         try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change.rows)
-        var isScheduled = true
+        var operation: CreateVolume?
         switch try context.backends.schedule(type, preferring: source.backend, in: change.rows) {
         case .success(let backend):
-            try Job.requireOneNode(source.backend, backend)
-            (job.target, job.size, volume.jobID) = (Disk(in: backend), size, job.id)
+            try backend.requireOneNode(with: source.backend)
+            operation = CreateVolume(
+                header: header, source: source.contents, target: change.newDisk(in: backend), size: size)
+            volume.jobID = header.id
         case .failure(let fault):
-            (volume.status, isScheduled) = (.error, false)
-            try Message.add(fault.message, about: job, change)
+            volume.status = .error
+            try Message.add(fault.message, about: CreateVolume.self, header, change)
         }
         try volume.insert(in: change.rows)
         try change.notify("create.start", of: volume)
-        if isScheduled, var backup = try job.backupID.flatMap({ try Backup.find($0, in: change.rows) }) {
-            backup.begin(job, as: .restoring)
+        if case .backup(let id, _)? = operation?.source, var backup = try Backup.find(id, in: change.rows) {
+            backup.begin(header, as: .restoring)
             try change.save(backup, event: "restore.start")
         }
-        return (volume, isScheduled ? job : nil)
+        return (volume, operation)
     }
 
-    private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume, _ job: inout Job) throws -> Source {
-        if let id = request.image { return try useDeletedImage(id, &volume, &job) }
+    private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume) throws -> Source {
+        if let id = request.image { return try useDeletedImage(id, &volume) }
         if let id = request.snapshotID.nonEmpty {
-            return try use(call.find(Snapshot.self, id, in: change.rows), &volume, &job)
+            return try use(call.find(Snapshot.self, id, in: change.rows), &volume)
         }
         if let id = request.sourceVolid.nonEmpty {
             let other = try call.find(Volume.self, id, in: change.rows)
             try other.require(.available, .inUse, to: "clone it")
             (volume.sourceVolid, volume.bootable, volume.imageMetadata) = (id, other.bootable, other.imageMetadata)
-            job.read(try other.diskToCopy(in: change.rows))
+            let disk = try other.diskToCopy(in: change.rows)
             return Source(
-                minSize: other.size, defaultSize: other.size, typeID: other.typeID, backend: other.disk?.backend)
+                contents: .volume(disk, through: change.newDisk(in: disk.backend)), minSize: other.size,
+                defaultSize: other.size, typeID: other.typeID, backend: other.disk?.backend)
         }
         guard let id = request.backupID.nonEmpty else { return Source() }
         let backup = try call.find(Backup.self, id, in: change.rows)
         try backup.require(.available, to: "restore it")
-        (job.backupID, job.archive) = (backup.id, backup.archive)
-        return Source(minSize: backup.size, defaultSize: backup.size)
+        return Source(contents: .backup(backup.id, backup.archive), minSize: backup.size, defaultSize: backup.size)
     }
 
-    private func use(_ snapshot: Snapshot, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+    private func use(_ snapshot: Snapshot, _ volume: inout Volume) throws -> Source {
         try snapshot.require(.available, .backingUp, to: "create a volume from it")
         volume.snapshotID = snapshot.id
         volume.bootable = snapshot.bootable
         volume.imageMetadata = snapshot.imageMetadata
-        job.snapshot = snapshot.disk
         return Source(
-            minSize: snapshot.size, defaultSize: snapshot.size, typeID: snapshot.typeID, backend: snapshot.disk.backend)
+            contents: .snapshot(snapshot.disk), minSize: snapshot.size, defaultSize: snapshot.size,
+            typeID: snapshot.typeID, backend: snapshot.disk.backend)
     }
 
     /// The compute service rescues a server with its image even after that has been deleted.
-    private func useDeletedImage(_ id: String, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+    private func useDeletedImage(_ id: String, _ volume: inout Volume) throws -> Source {
         guard call.isByService, volume.projectID == VolumeClient.serverDiskProject else {
             throw Fault.invalid("Invalid image identifier or unable to access requested image.")
         }
@@ -128,12 +133,13 @@ struct VolumeCreation {
         }
         volume.imageMetadata = ["image_id": id]
         volume.bootable = true
-        job.snapshot = base.disk
-        return Source(minSize: Int((base.size + 1.gibibytes - 1) >> 30), backend: base.disk.backend)
+        return Source(
+            contents: .snapshot(base.disk), minSize: Int((base.size + 1.gibibytes - 1) >> 30),
+            backend: base.disk.backend)
     }
 
     /// Cinder does this from 3.46 on, and before that makes a volume of zeros, which nobody wants.
-    private func useSnapshot(of image: ImageClient.Image, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+    private func useSnapshot(of image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
         guard let id = image.bootSnapshotID else {
             throw Fault.invalid("Invalid input received: Image \(image.id) has no data.")
         }
@@ -144,37 +150,35 @@ struct VolumeCreation {
                 "Image \(image.id) stands for volume snapshot \(id.prefix(100)), which has been deleted or belongs to "
                     + "another project.")
         }
-        return try use(snapshot, &volume, &job)
+        return try use(snapshot, &volume)
     }
 
     /// The disk of an OVA that the volume's metadata chooses. `nil` for any other image.
-    private func useOVADisk(of image: ImageClient.Image, _ volume: Volume, _ job: inout Job) throws -> ImageClient
-        .OVADisk?
-    {
+    private func ovaDisk(of image: ImageClient.Image, _ volume: Volume) throws -> (
+        number: Int, disk: ImageClient.OVADisk
+    )? {
         guard image.containerFormat == "ova" else { return nil }
         let disks = image.ovaDisks
         guard !disks.isEmpty else {
             throw Fault.invalid("Invalid input received: The OVA's disks are not known. Upload it again.")
         }
         guard let number = Int(volume.metadata[ImageClient.ovaDiskKey] ?? "1"), (1...disks.count).contains(number),
-            let file = disks[number - 1].file
+            disks[number - 1].file != nil
         else {
             throw Fault.invalid(
                 "Invalid input received: \(ImageClient.ovaDiskKey) must be the number of one of the OVA's "
                     + "\(disks.count) disks, and not of an empty one.")
         }
-        job.ovaFile = file
-        job.ovaDisk = number == 1 ? nil : number
-        return disks[number - 1]
+        return (number, disks[number - 1])
     }
 
-    private func use(_ image: ImageClient.Image, _ volume: inout Volume, _ job: inout Job) throws -> Source {
+    private func use(_ image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
         guard image.status == "active" else {
             throw Fault.invalid("Invalid input received: Image \(image.id) is not active.")
         }
-        guard !image.isEmpty else { return try useSnapshot(of: image, &volume, &job) }
-        let ovaDisk = try useOVADisk(of: image, volume, &job)
-        guard let format = job.ovaFile?.format ?? image.diskFormat, QemuImage.formats[format] != nil,
+        guard !image.isEmpty else { return try useSnapshot(of: image, &volume) }
+        let ova = try ovaDisk(of: image, volume)
+        guard let format = ova?.disk.file?.format ?? image.diskFormat, QemuImage.formats[format] != nil,
             ["bare", "ami", "aki", "ari", "ovf", "ova"].contains(image.containerFormat ?? "")
         else { throw Fault.invalid("Invalid input received: A volume cannot be made of an image of this format.") }
         var metadata = image.fields.filter {
@@ -185,10 +189,14 @@ struct VolumeCreation {
         }
         (metadata["image_id"], metadata["image_name"]) = (image.id, image.fields["name"])
         (volume.imageMetadata, volume.bootable) = (metadata, true)
-        (job.imageID, job.imageFormat, job.imageChecksum) = (image.id, format, image.checksum)
-        if let ovaDisk, job.ovaDisk != nil { return Source(minSize: ovaDisk.gibibytes) }
-        job.hasImageBase = try ImageBase.count(where: "image_id = ?", [.text(image.id)], in: change.rows) > 0
+        var source = ImageSource(id: image.id, format: format, checksum: image.checksum, ovaFile: ova?.disk.file)
+        if let ova, ova.number > 1 {
+            source.ovaDisk = ova.number
+            return Source(contents: .image(source), minSize: ova.disk.gibibytes)
+        }
+        source.hasBase = try ImageBase.count(where: "image_id = ?", [.text(image.id)], in: change.rows) > 0
         let bytes = image.virtualSize ?? image.size ?? 0
-        return Source(minSize: max(image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum()))
+        return Source(
+            contents: .image(source), minSize: max(image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum()))
     }
 }

@@ -69,9 +69,9 @@ struct VolumeHandlers: Sendable {
         try request.validate(call)
         let image = try request.image.flatMap { UUIDText.isOne($0) ? try context.images(for: call).find($0) : nil }
         return try context.start { change in
-            let (volume, job) = try VolumeCreation(context: context, call: call, change: change).prepare(
+            let (volume, operation) = try VolumeCreation(context: context, call: call, change: change).prepare(
                 request, image: image)
-            return (job, Reply(202, ["volume": try views(call, change.rows).basic(volume)]))
+            return (operation, Reply(202, ["volume": try views(call, change.rows).basic(volume)]))
         }
     }
 
@@ -99,18 +99,18 @@ struct VolumeHandlers: Sendable {
                 try volume.requireNoPendingCopy(to: "delete it", in: change.rows)
             }
             try volume.requireDetached(to: "delete it", in: change.rows)
-            let job = Job(.deleteVolume, for: volume, call)
+            let header = OperationHeader(for: volume, call, change)
             for var snapshot in try volume.snapshots(in: change.rows) {
                 guard cascades else {
                     throw Fault.invalid("Invalid volume: Volume \(volume.id) still has snapshots. Delete them first.")
                 }
                 if !isForced { try snapshot.requireDeletable(in: change.rows) }
-                snapshot.begin(job, as: .deleting)
+                snapshot.begin(header, as: .deleting)
                 try change.save(snapshot)
             }
-            volume.begin(job, as: .deleting)
+            volume.begin(header, as: .deleting)
             try change.save(volume, event: "delete.start")
-            return (job, .accepted)
+            return (DeleteVolume(header: header), .accepted)
         }
     }
 }

@@ -1,4 +1,3 @@
-import Daemon
 import Hypervisor
 import JSON
 import Logging
@@ -11,7 +10,7 @@ import Synchronization
 /// The compute agent of this host: registers it, reports that it is alive, and runs commands on its guests.
 final class Agent: Sendable {
     /// A command that is running, or whose response nobody has fetched yet.
-    private struct Operation {
+    private struct Running {
         let command: AgentCommand
         var response: JSONValue?
     }
@@ -22,15 +21,25 @@ final class Agent: Sendable {
 
     let context: Context
     let driver: any HypervisorDriver
-    private let pool = WorkerPool(named: "compute agent", threads: Agent.threads)
+    private let pool: any TaskPool
     /// By server.
-    private let operations = Mutex<[String: Operation]>([:])
+    private let commands = Mutex<[String: Running]>([:])
     /// Whether the driver has reported a change that the reconciler has not looked at.
     let hasNews = Mutex(true)
 
     init(context: Context, driver: any HypervisorDriver) {
         self.context = context
         self.driver = driver
+        pool = context.world.executor.makePool(named: "compute agent", threads: Self.threads)
+    }
+
+    /// A new reconciler's, and the heartbeat.
+    var chores: [Chore] {
+        let reconciler = Reconciler(agent: self)
+        return [
+            Chore("compute-heartbeat", everySeconds: 5) { [self] _ in try heartbeat() },
+            Chore("compute-reconciler", everySeconds: 1) { _ in try reconciler.runIfDue() },
+        ]
     }
 
     var name: String { context.configuration.hostName }
@@ -65,11 +74,11 @@ final class Agent: Sendable {
         let (resources, configuration) = (try driver.resources(), context.configuration)
         var host = try context.write { change in
             let known = try Host.find(named: name, in: change.rows)
-            guard known == nil || known?.nodeID == configuration.nodeID || known?.isUp == false else {
+            guard known == nil || known?.nodeID == configuration.nodeID || known?.isUp(at: change.now) == false else {
                 throw Fault.conflict("Another node is running as compute host \(name). Choose another --host-name.")
             }
             if let known { return known }
-            let host = Host(id: UUIDText.make(), number: try change.nextNumber(of: Host.table), name: name)
+            let host = Host(id: change.newID(), number: try change.nextNumber(of: Host.table), name: name)
             try host.insert(in: change.rows)
             return host
         }
@@ -103,40 +112,38 @@ final class Agent: Sendable {
             return ["status": 501, "message": "The compute host runs another version of Ringfort."]
         }
         guard command.job != nil else { return respond(to: command) }
-        var response: JSONValue = [:]
-        _ = Timestamp.poll(seconds: Int64(min(max(0, call["wait"].integer ?? 0), 5))) {
-            begin(command)
-            return operations.withLock { operations in
-                guard let operation = operations[command.server], operation.command == command,
-                    let result = operation.response
-                else { return false }
-                (response, operations[command.server]) = (result, nil)
-                return true
+        begin(command)
+        return commands.withLock { commands in
+            guard let last = commands[command.server], last.command == command, let response = last.response else {
+                return [:]
             }
+            commands[command.server] = nil
+            return response
         }
-        return response
     }
+
+    func isBusy(with server: String) -> Bool { commands.withLock { $0[server].map { $0.response == .none } ?? false } }
 
     /// Starts a command, unless another one is running on the guest or the same one has a response waiting.
     func begin(_ command: AgentCommand) {
-        let isFree = operations.withLock { operations in
-            if let last = operations[command.server], last.response == .none || last.command == command { return false }
-            operations[command.server] = Operation(command: command)
+        let isFree = commands.withLock { commands in
+            if let last = commands[command.server], last.response == .none || last.command == command { return false }
+            commands[command.server] = Running(command: command)
             return true
         }
         guard isFree else { return }
-        pool.submit { [self] activity in
-            guard case .active = activity else { return }
+        pool.submit { [self] in
             let response = respond(to: command)
-            operations.withLock {
-                $0[command.server] = command.job == nil ? nil : Operation(command: command, response: response)
+            commands.withLock {
+                $0[command.server] = command.job == nil ? nil : Running(command: command, response: response)
             }
+            context.world.signals.raise(.command(on: command.server, host: name))
         }
     }
 
-    /// Forgets responses that no job is going to fetch.
+    /// Forgets responses that no operation is going to fetch.
     func dropResponses(keeping busy: Set<String>) {
-        operations.withLock { $0 = $0.filter { $0.value.response == .none || busy.contains($0.key) } }
+        commands.withLock { $0 = $0.filter { $0.value.response == .none || busy.contains($0.key) } }
     }
 
     private func respond(to command: AgentCommand) -> JSONValue {
@@ -152,7 +159,7 @@ final class Agent: Sendable {
     }
 
     private static func fault(_ error: any Error) -> Fault {
-        if Workflow.isInterruption(error) {
+        if error.isInterruption {
             return Fault(503, "The compute host is busy or cannot reach the database.")
         }
         guard let failure = error as? HypervisorError else {

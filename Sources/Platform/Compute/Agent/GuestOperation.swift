@@ -13,7 +13,7 @@ struct GuestOperation {
     private static let shutdownTimeout = 60
     private static let maxShutdownTimeout = 600
     /// Seconds for which a guest is held still while its disks are cloned.
-    private static let maxQuiesce: Int64 = 30
+    private static let maxQuiesce = 30
 
     let agent: Agent
     let command: AgentCommand
@@ -24,20 +24,21 @@ struct GuestOperation {
 
     func run() throws -> JSONValue {
         switch command.method {
-        case .uptime: return try Self.uptime().stored
+        case .uptime: return try uptime().stored
         case .status: return (try driver.status(of: id)?.state.rawValue).stored
+        case .isBusy: return agent.isBusy(with: id).stored
         case .consoleLog: return try driver.consoleLog(of: id).stored
         case .statistics: return try diagnostics()
         case .abortMigration: try driver.abortMigration(of: id)
         case .forceMigration: try driver.forceMigration(of: id)
         case .reconcile: try Reconciler.reconcile(id, agent)
         default:
-            // A message can arrive after its job has given up.
+            // A message can arrive after its operation has given up.
             let server = try context.read { rows in
                 try command.job == nil || ServerAction.isRunning(command.job, in: rows)
                     ? Server.find(id, in: rows) : nil
             }
-            guard let server else { throw JobRunner.cancelled }
+            guard let server else { throw Fault.cancelled }
             try change(server)
         }
         return .null
@@ -95,27 +96,29 @@ struct GuestOperation {
         }
         let status = try driver.status(of: id)
         // A migration that an earlier process has started goes on by itself.
-        guard status?.isMigrating != true else { throw Workflow.Wait(for: "a migration") }
+        guard status?.isMigrating != true else { throw Wait(for: "a migration") }
         guard let host else { throw Context.hostDown }
         if status?.state != .migrated {
-            guard migration?.status == .running else { throw JobRunner.cancelled }
+            guard migration?.status == .running else { throw Fault.cancelled }
             try driver.migrate(id, to: host.address)
         }
-        // The job does this too, but it may be seconds before it looks again.
+        // The operation does this too, but only after several more steps.
         for port in server.portIDs { try? context.networks("").activateBinding(of: port, on: host.name) }
     }
 
     /// Clones the root disk or takes snapshots of the volumes, all of one moment.
     private func copyDisks(_ server: Server) throws {
-        let job = try ValueDecoder.decode(
-            Job.self, from: JSONValue(parsing: Array(command.argument.utf8)), named: "job")
-        let (resources, volumes) = (
-            ServerResources(context: context, job: job), try context.volumes(as: job.caller, job.requestID)
-        )
-        let clones = Array(server.disks.filter { job.staged.contains($0.volumeID) })
-        let name = try context.images(as: .nova, job.requestID).find(job.imageID ?? "")?.fields["name"] ?? ""
+        let input = try JSONValue(parsing: Array(command.argument.utf8))
+        guard let operation = try ServerOperations.read(input) as? any ImageOperation else {
+            throw Fault(501, "The compute host does not know this command.")
+        }
+        let header = operation.header
+        let resources = ServerResources(context: context, header)
+        let volumes = try context.volumes(as: header.caller, header.requestID)
+        let clones = server.disks(among: operation.copy.staged)
+        let name = try context.images(as: .nova, header.requestID).find(operation.copy.imageID)?.fields["name"] ?? ""
         func areTaken() throws -> Bool {
-            let statuses = try job.snapshots.map { volume, snapshot in
+            let statuses = try operation.copy.snapshots.map { volume, snapshot in
                 let fields: JSONValue = [
                     "volume_id": volume.stored,
                     "name": .string("snapshot for \(String(name.unicodeScalars.prefix(200)))"), "force": true,
@@ -123,11 +126,11 @@ struct GuestOperation {
                 return try volumes.ensure(.snapshot, snapshot, fields).field("status")
             }
             guard !statuses.contains("error") else { throw Fault.conflict("A volume snapshot has failed.") }
-            return try resources.areReady(clones) && !statuses.contains("creating")
+            return try resources.firstUnready(of: clones) == nil && !statuses.contains("creating")
         }
         func copy() throws {
             try resources.create(clones)
-            guard try Timestamp.poll(seconds: Self.maxQuiesce, until: areTaken) else {
+            guard try context.world.block(on: .volume, upTo: .seconds(Self.maxQuiesce), until: areTaken) else {
                 throw Fault.conflict("The block storage service took too long to copy the server's disks.")
             }
         }
@@ -162,12 +165,12 @@ struct GuestOperation {
     }
 
     /// In the format of `uptime`, which clients parse. Signed-in users are not counted.
-    private static func uptime() throws -> String {
+    private func uptime() throws -> String {
         var (boot, loads) = (timespec(), [Double](repeating: 0, count: 3))
         guard clock_gettime(CLOCK_BOOTTIME, &boot) == 0, getloadavg(&loads, 3) == 3 else {
             throw Fault(500, "The host's uptime is not available.")
         }
-        let (time, minutes) = (Moment.text(WallClock.system.seconds).dropFirst(11).dropLast(), boot.tv_sec / 60)
+        let (time, minutes) = (Moment.text(context.world.clock.seconds).dropFirst(11).dropLast(), boot.tv_sec / 60)
         let load = loads.map { "\(($0 * 100).rounded() / 100)" }.joined(separator: ", ")
         return " \(time) up \(minutes / 1440) days, \(minutes % 1440) min,  0 users,  load average: \(load)"
     }

@@ -5,7 +5,7 @@ import PlatformKit
 import SQL
 import Synchronization
 
-/// Compares this host's guests with the servers that should be here. Servers with a job are left to it.
+/// Compares this host's guests with the servers that should be here. Servers with an operation are left to it.
 final class Reconciler: Sendable {
     /// Seconds between passes when the driver reports nothing, and between attempts to start one guest.
     private static let interval = 15 * Timestamp.second
@@ -24,7 +24,7 @@ final class Reconciler: Sendable {
 
     func runIfDue() throws {
         guard !agent.driver.isHostStopping else { return }
-        let (now, context) = (Timestamp.now, agent.context)
+        let (now, context) = (agent.context.world.now, agent.context)
         let hasNews = agent.hasNews.withLock { news in
             defer { news = false }
             return news

@@ -106,7 +106,7 @@ struct FlavorHandlers: Sendable {
         }
         let request: Request = try call.request("flavor", ["description": 55...latest])
         let given = request.id.map { $0.string ?? $0.text }.nonEmpty
-        let id = try Validation.name(given == "auto" ? UUIDText.make() : given ?? UUIDText.make(), "id")
+        let id = try Validation.name(given.flatMap { $0 == "auto" ? nil : $0 } ?? context.world.newID(), "id")
         guard Validation.isWord(id, or: "_.- ") else { throw Fault.invalid("id", "It has a forbidden character.") }
         guard let factor = Double(request.rxtxFactor.map { $0.string ?? $0.text } ?? "1"), factor > 0, factor < 3.4e38
         else { throw Fault.invalid("rxtx_factor", "It must be a positive number.") }

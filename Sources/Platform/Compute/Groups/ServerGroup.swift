@@ -118,7 +118,7 @@ struct GroupHandlers: Sendable {
         guard most == nil || policy == .antiAffinity else { throw Fault.invalid("Only anti-affinity supports rules.") }
         return try context.write { change in
             let group = try ServerGroup(
-                id: UUIDText.make(), projectID: call.projectID, userID: call.userID,
+                id: change.newID(), projectID: call.projectID, userID: call.userID,
                 name: Validation.name(request.name), policy: policy, maxPerHost: most, createdAt: change.now)
             try Usage.require(["server_groups": 1], in: group.projectID, user: group.userID, change.rows)
             try group.insert(in: change.rows)

@@ -53,7 +53,7 @@ struct AggregateHandlers: Sendable {
         let request: Request = try call.request("aggregate")
         return try context.write { change in
             var aggregate = Aggregate(
-                id: UUIDText.make(), number: try change.nextNumber(of: Aggregate.table), name: request.name ?? "",
+                id: change.newID(), number: try change.nextNumber(of: Aggregate.table), name: request.name ?? "",
                 createdAt: change.now)
             aggregate.metadata[Aggregate.zoneKey] = request.availabilityZone
             try check(aggregate, status: 400, change.rows)
@@ -158,7 +158,7 @@ struct AggregateHandlers: Sendable {
             zone, hosts -> JSONValue in
             let services = hosts.map { host -> JSONMember in
                 let state: JSONValue = [
-                    "available": host.isUp.stored, "active": .bool(!host.isDisabled),
+                    "available": host.isUp(at: context.world.now).stored, "active": .bool(!host.isDisabled),
                     "updated_at": Timestamp.view(host.updatedAt),
                 ]
                 return JSONMember(host.name, [HostHandlers.binary: state])

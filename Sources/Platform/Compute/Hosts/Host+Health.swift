@@ -6,8 +6,9 @@ extension Host {
     static func healthCheck(_ context: Context) -> HealthCheck {
         HealthCheck("compute-hosts") { outcome in
             let hosts = try context.read { try Host.all(in: $0) }
-            let down = hosts.filter { !$0.isUp && !$0.isDisabled && !$0.isForcedDown }.map(\.name).sorted()
-            outcome.gauges = [.hostsUp: Double(hosts.count(where: \.isUp)), .hostsDown: Double(down.count)]
+            let now = context.world.now
+            let down = hosts.filter { !$0.isUp(at: now) && !$0.isDisabled && !$0.isForcedDown }.map(\.name).sorted()
+            outcome.gauges = [.hostsUp: Double(hosts.count { $0.isUp(at: now) }), .hostsDown: Double(down.count)]
             guard !down.isEmpty else { return }
             outcome.findings = [
                 .problem(

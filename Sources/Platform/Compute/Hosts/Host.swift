@@ -26,7 +26,7 @@ struct Host: Record {
     var isForcedDown = false
     var updatedAt: Int64 = 0
 
-    var isUp: Bool { !isForcedDown && Timestamp.now - updatedAt < Self.timeout }
+    func isUp(at now: Int64) -> Bool { !isForcedDown && now - updatedAt < Self.timeout }
 
     static func find(named name: String?, in rows: SQLConnection) throws -> Host? {
         try all(where: "name = ?", [.text(name ?? "")], in: rows).first

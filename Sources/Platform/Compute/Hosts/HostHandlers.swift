@@ -59,7 +59,8 @@ struct HostHandlers: Sendable {
         let view: JSONValue = [
             "id": id(host, call), "binary": Self.binary.stored, "host": host.name.stored,
             "zone": zones[host.name].stored, "status": .string(host.isDisabled ? "disabled" : "enabled"),
-            "state": .string(host.isUp ? "up" : "down"), "updated_at": Timestamp.view(host.updatedAt),
+            "state": .string(host.isUp(at: context.world.now) ? "up" : "down"),
+            "updated_at": Timestamp.view(host.updatedAt),
             "disabled_reason": host.disabledReason.stored, "forced_down": host.isForcedDown.stored,
         ]
         return call.versioned(view, ["forced_down": 11...latest])
@@ -169,7 +170,8 @@ struct HostHandlers: Sendable {
 
     private func summary(_ host: Host, _ call: Call) -> JSONValue {
         [
-            "id": id(host, call), "hypervisor_hostname": host.name.stored, "state": .string(host.isUp ? "up" : "down"),
+            "id": id(host, call), "hypervisor_hostname": host.name.stored,
+            "state": .string(host.isUp(at: context.world.now) ? "up" : "down"),
             "status": .string(host.isDisabled ? "disabled" : "enabled"),
         ]
     }

@@ -105,7 +105,7 @@ struct KeyPairHandlers: Sendable {
             let used = try KeyPair.count(where: "user_id = ?", [.text(user)], in: change.rows)
             try Usage.require("key_pairs", total: used + 1, in: call.caller?.project?.id ?? "", change.rows)
             let key = KeyPair(
-                id: UUIDText.make(), number: try change.nextNumber(of: KeyPair.table), userID: user, name: request.name,
+                id: change.newID(), number: try change.nextNumber(of: KeyPair.table), userID: user, name: request.name,
                 kind: kind, publicKey: imported.text, fingerprint: imported.fingerprint, createdAt: change.now)
             try key.insert(in: change.rows)
             var view = key.view(call) + ["user_id": user.stored]

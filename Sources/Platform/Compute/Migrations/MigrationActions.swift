@@ -9,35 +9,35 @@ struct MigrationActions: Sendable {
     var all: [Action] {
         [
             Action("resize", .writer("servers:resize"), resize),
-            Action("confirmResize", .writer("servers:confirm_resize")) { try decide($0, .confirmResize) },
-            Action("revertResize", .writer("servers:revert_resize")) { try decide($0, .revertResize) },
+            Action("confirmResize", .writer("servers:confirm_resize")) { try confirm($0) },
+            Action("revertResize", .writer("servers:revert_resize")) { try revert($0) },
             Action("migrate", .admin("os-migrate-server:migrate"), migrate),
             Action("os-migrateLive", .admin("os-migrate-server:migrate_live"), migrateLive),
             Action("evacuate", .admin("os-evacuate"), evacuate),
         ]
     }
 
+    /// Records a migration, and returns its id.
     private func begin(
-        _ kind: Job.Kind, _ type: Migration.Kind, _ server: inout Server, host: String? = nil, flavor: Flavor? = nil,
-        _ call: Call, _ change: Change
-    ) throws -> Job {
-        var job = Job(kind, for: server, call)
-        job.host = try Host.requested(host, in: change.rows)?.name
+        _ type: Migration.Kind, _ server: inout Server, host: String? = nil, flavor: Flavor? = nil, _ call: Call,
+        _ change: Change
+    ) throws -> String {
+        _ = try Host.requested(host, in: change.rows)
         guard host == nil || host != server.host else { throw Fault.invalid("The target host can't be the same one.") }
-        let isUp = try Host.find(named: server.host, in: change.rows)?.isUp ?? false
+        let isUp = try Host.find(named: server.host, in: change.rows)?.isUp(at: change.now) ?? false
         guard isUp || type == .evacuation else { throw Fault.conflict("The server's host is down.") }
         guard !isUp || type != .evacuation else {
             throw Fault.invalid("Compute service of \(server.host ?? "") is still in use.")
         }
         let migration = Migration(
-            id: UUIDText.make(), number: try change.nextNumber(of: Migration.table), serverID: server.id,
+            id: change.newID(), number: try change.nextNumber(of: Migration.table), serverID: server.id,
             projectID: call.caller?.project?.id ?? server.projectID, userID: call.userID, kind: type,
             source: server.host,
             oldFlavor: server.flavor, newFlavor: flavor ?? server.flavor, wasStopped: server.vmState == .stopped,
             createdAt: change.now, updatedAt: change.now)
         try migration.insert(in: change.rows)
-        (server.migrationID, job.migrationID) = (migration.id, migration.id)
-        return job
+        server.migrationID = migration.id
+        return migration.id
     }
 
     private func resize(_ call: Call) throws -> Reply {
@@ -46,7 +46,7 @@ struct MigrationActions: Sendable {
             let diskConfig: ServerFields.DiskConfig?
         }
         let request: Request = try call.request("resize")
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             let (old, new) = (server.flavor, try Flavor.referenced(by: request.flavorRef, call, in: change.rows))
             try server.require([.active, .stopped], to: "resize", call)
             guard new.number != old.number else { throw Fault.invalid("When resizing, instances must change flavor!") }
@@ -59,15 +59,18 @@ struct MigrationActions: Sendable {
             try Usage.require(growth, in: server.projectID, user: server.userID, change.rows)
             (server.cores, server.ram) = (max(old.vcpus, new.vcpus), max(old.ram, new.ram))
             server.diskConfig = request.diskConfig?.rawValue ?? server.diskConfig
-            var job = try begin(.resize, .resize, &server, flavor: new, call, change)
-            try stageDisks(for: new, &server, &job)
-            return job
+            var operation = ResizeServer(
+                header: header, migrationID: try begin(.resize, &server, flavor: new, call, change))
+            try stageDisks(for: new, &server, &operation, change)
+            return operation
         }
         return .accepted
     }
 
     /// A disk grows by a larger clone, so that reverting can go back to the original.
-    private func stageDisks(for flavor: Flavor, _ server: inout Server, _ job: inout Job) throws {
+    private func stageDisks(
+        for flavor: Flavor, _ server: inout Server, _ operation: inout ResizeServer, _ change: Change
+    ) throws {
         let local = Array(server.disks.filter { $0.isLocal && $0.isInGuest })
         let sizes: [(ServerDisk.Role, Int, Int)] = [
             (.root, server.flavor.disk, flavor.disk), (.ephemeral, server.flavor.ephemeral, flavor.ephemeral),
@@ -76,42 +79,51 @@ struct MigrationActions: Sendable {
             guard let disk = local.first(where: { $0.role == role }) else { continue }
             guard after > before, after >= disk.size else { throw Fault.invalid("Unable to resize disk down.") }
             var larger = disk
-            (larger.volumeID, larger.attachmentID, larger.state) = (UUIDText.make(), UUIDText.make(), .staged)
             (larger.source, larger.sourceID) = (.clone, disk.volumeID)
             larger.size = role == .root ? after : disk.size + after - before
-            job.stage([larger], replacing: [disk], in: &server)
+            operation.staged += server.stage([larger], change)
+            operation.replaced.append(disk.volumeID)
         }
         if !local.contains(where: { $0.role == .firmware }) {
-            job.stage(GuestProperties(image: server.image.properties, flavor: flavor).firmwareDisks, in: &server)
+            let firmware = GuestProperties(image: server.image.properties, flavor: flavor).firmwareDisks
+            operation.staged += server.stage(firmware, change)
         }
         let swap = flavor.swap == server.flavor.swap ? [] : local.filter { $0.role == .swap }
-        job.stage([], replacing: swap, in: &server)
+        operation.replaced += swap.map(\.volumeID)
         for var disk in DiskPlan.scratchDisks(flavor) {
             let replaced = disk.role == .swap ? swap.first : nil
             guard replaced != nil || !local.contains(where: { $0.role == disk.role }) else { continue }
             disk.device = try replaced?.device ?? DiskPlan.freeDevice(among: server.disks)
-            job.stage([disk], in: &server)
+            operation.staged += server.stage([disk], change)
         }
     }
 
-    private func decide(_ call: Call, _ kind: Job.Kind) throws -> Reply {
-        try context.start(call) { server, change in
-            try server.require([.resized], to: kind.names.action, call)
-            guard try kind == .confirmResize || Host.find(named: server.otherHost, in: change.rows)?.isUp == true
-            else { throw Fault.conflict("The server's previous host is down.") }
-            var job = Job(kind, for: server, call)
-            job.migrationID = server.migrationID
-            return job
+    private func confirm(_ call: Call) throws -> Reply {
+        try context.start(call) { server, header, _ in
+            try server.require([.resized], to: ConfirmResize.names.action, call)
+            return ConfirmResize(header: header, migrationID: server.migrationID ?? "")
         }
-        return kind == .confirmResize ? .done : .accepted
+        return .done
+    }
+
+    private func revert(_ call: Call) throws -> Reply {
+        try context.start(call) { server, header, change in
+            try server.require([.resized], to: RevertResize.names.action, call)
+            guard try Host.find(named: server.otherHost, in: change.rows)?.isUp(at: change.now) == true else {
+                throw Fault.conflict("The server's previous host is down.")
+            }
+            return RevertResize(header: header, migrationID: server.migrationID ?? "")
+        }
+        return .accepted
     }
 
     private func migrate(_ call: Call) throws -> Reply {
         struct Request: Decodable { let host: String? }
         let host = call.minor >= 56 ? try (call.request("migrate") as Request).host : nil
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             try server.require([.active, .stopped], to: "migrate", call)
-            return try begin(.migrate, .migration, &server, host: host, call, change)
+            let migration = try begin(.migration, &server, host: host, call, change)
+            return MigrateServer(header: header, migrationID: migration, host: host)
         }
         return .accepted
     }
@@ -123,12 +135,13 @@ struct MigrationActions: Sendable {
             let diskOverCommit, force: Bool?
         }
         let request: Request = try call.request("os-migrateLive", ["disk_over_commit": 1...24, "force": 30...67])
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             try server.require([.active, .paused], to: "os-migrateLive", call)
             guard request.blockMigration.flatMap({ ValueDecoder.boolean($0.string ?? $0.text) }) != true else {
                 throw Fault.invalid("Block migration can not be used with shared storage.")
             }
-            return try begin(.liveMigrate, .live, &server, host: request.host, call, change)
+            let migration = try begin(.live, &server, host: request.host, call, change)
+            return LiveMigrateServer(header: header, migrationID: migration, host: request.host)
         }
         return .accepted
     }
@@ -140,9 +153,10 @@ struct MigrationActions: Sendable {
         }
         let request: Request = try call.request("evacuate", ["onSharedStorage": 1...13, "force": 29...67])
         guard request.adminPass == nil else { throw Fault.invalid("The server keeps its disks, and so its password.") }
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             try server.require([.active, .stopped, .error], to: "evacuate", call)
-            return try begin(.evacuate, .evacuation, &server, host: request.host, call, change)
+            let migration = try begin(.evacuation, &server, host: request.host, call, change)
+            return EvacuateServer(header: header, migrationID: migration, host: request.host)
         }
         return Reply(200)
     }

@@ -25,7 +25,7 @@ struct UsageReports: Sendable {
 
     private func reports(_ call: Call, project: String?, inDetail: Bool) throws -> ([JSONValue], next: String?) {
         try call.allowQuery(["start", "end", "detailed", "limit", "marker"])
-        let now = Timestamp.now
+        let now = context.world.now
         let (start, end) = (try call.time("start") ?? now, try call.time("end") ?? now)
         guard start < end || call.query("start") == nil && start == end else {
             throw Fault.invalid("Invalid start time. The start time cannot occur after the end time.")

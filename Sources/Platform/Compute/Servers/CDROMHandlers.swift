@@ -29,7 +29,7 @@ struct CDROMHandlers: Sendable {
     }
 
     private func eject(_ call: Call) throws -> Reply {
-        try context.start(call) { server, _ in
+        try context.start(call) { server, header, _ in
             guard let cdrom = cdroms(of: server).first(where: { $0.volumeID == call["cdrom"] }) else {
                 throw Fault.notFound("CD", call["cdrom"])
             }
@@ -37,14 +37,12 @@ struct CDROMHandlers: Sendable {
             guard cdrom.state == .attached else { throw Fault.conflict("The CD is being ejected.") }
             if cdrom.bootIndex == 0 { try Self.bootFromDisk(insteadOf: cdrom, &server) }
             server.disks.update(where: { $0.volumeID == cdrom.volumeID }) { $0.state = .detaching }
-            var job = Job(.detachVolume, for: server, call)
-            job.replaced.append(cdrom.volumeID)
-            return job
+            return DetachVolume(header: header, replaced: [cdrom.volumeID])
         }
         return .accepted
     }
 
-    /// The next disk in the boot order becomes the root disk. The CD takes its place there, in case the job fails.
+    /// The next disk in the boot order becomes the root disk. The CD takes its place there, in case the operation fails.
     private static func bootFromDisk(insteadOf cdrom: ServerDisk, _ server: inout Server) throws {
         let disks = server.disks.filter { [.root, .data].contains($0.role) && $0.state == .attached }
         guard let next = disks.min(by: { $0.bootIndex ?? .max < $1.bootIndex ?? .max }) else {

@@ -15,8 +15,8 @@ struct ConsoleToken: Record {
 
     static func hash(_ token: String) -> String { hexDigest("SHA256", of: Array(token.utf8)) }
 
-    static func target(of token: String, in rows: SQLConnection) throws -> ConsoleTarget? {
-        guard let found = try find(hash(token), in: rows), found.expiresAt > Timestamp.now,
+    static func target(of token: String, at now: Int64, in rows: SQLConnection) throws -> ConsoleTarget? {
+        guard let found = try find(hash(token), in: rows), found.expiresAt > now,
             let kind = ConsoleTarget.Kind(rawValue: found.kind), let server = try Server.find(found.serverID, in: rows),
             server.deletedAt == nil, let host = try Host.find(named: server.host, in: rows)
         else { return nil }
@@ -39,7 +39,11 @@ struct ConsoleHandlers: Sendable {
                 return Reply(200, ["remote_console": console + ["protocol": request.protocol.stored]])
             },
             Route("GET", "/os-console-auth-tokens/{token}", .admin("os-console-auth-tokens")) { call in
-                guard let target = try context.read({ try ConsoleToken.target(of: call["token"], in: $0) }) else {
+                guard
+                    let target = try context.read({
+                        try ConsoleToken.target(of: call["token"], at: context.world.now, in: $0)
+                    })
+                else {
                     throw Fault(404, "Token not found")
                 }
                 let port = target.address.split(separator: ":").last ?? ""

@@ -3,7 +3,7 @@ import PlatformClients
 import PlatformKit
 import SQL
 
-/// Attaches and detaches volumes and ports. These jobs set no task state; they queue behind each other.
+/// Attaches and detaches volumes and ports. These operations set no task state; they queue behind each other.
 /// Detaching needs the guest to let go, which a paused one cannot.
 struct DeviceHandlers: Sendable {
     let context: Context
@@ -12,9 +12,9 @@ struct DeviceHandlers: Sendable {
     private static let portStates: [Server.State] = [.active, .paused, .stopped]
     private static let ideDrives = 4
     private static let swapRule = Rule.admin("os-volumes-attachments:swap")
-    /// Seconds that a request to attach a port waits for the server's earlier jobs, and then for its own.
-    private static let queueTimeout: Int64 = 20
-    private static let attachTimeout: Int64 = 45
+    /// Seconds that a request to attach a port waits for the server's earlier operations, and then for its own.
+    private static let queueTimeout = 20
+    private static let attachTimeout = 45
 
     var routes: [Route] {
         let (volumes, ports) = ("/servers/{id}/os-volume_attachments", "/servers/{id}/os-interface")
@@ -72,21 +72,19 @@ struct DeviceHandlers: Sendable {
         try known.require(states, to: "attach_volume", call)
         let volume = try DiskPlan(context: context, call: call).find(volume: id, for: known, missing: 404)
         // A volume that has just been detached shows as available a moment before its server forgets it.
-        _ = try Timestamp.poll(seconds: 2) {
+        _ = try context.world.block(on: .operation, upTo: .seconds(2)) {
             try context.read { (try? Server.requireUnused(id, column: "disks", in: known.projectID, $0)) != nil }
         }
         var disk = ServerDisk(
             volumeID: id, role: .data, source: .existing, isLocal: false,
             deletesWithServer: request.deleteOnTermination ?? false, tag: try Validation.tag(request.tag),
             isReadOnly: volume["metadata"]?.field("readonly") == "True")
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             try server.require(states, to: "attach_volume", call)
             try Server.requireUnused(id, column: "disks", in: server.projectID, change.rows)
             disk.device = try DiskPlan.freeDevice(among: server.disks)
             disk.bus = Self.busOfNewVolume(in: server)
-            var job = Job(.attachVolume, for: server, call)
-            job.stage([disk], in: &server)
-            return job
+            return AttachVolume(header: header, staged: server.stage([disk], change))
         }
         return Reply(200, ["volumeAttachment": view(disk, call)])
     }
@@ -140,7 +138,7 @@ struct DeviceHandlers: Sendable {
     }
 
     private func detachVolume(_ call: Call) throws -> Reply {
-        try context.start(call) { server, _ in
+        try context.start(call) { server, header, _ in
             let disk = try disk(of: server, call)
             guard disk.device != DiskPlan.rootDevice, disk.role != .root else {
                 throw Fault.invalid("Cannot detach a root device volume")
@@ -151,9 +149,7 @@ struct DeviceHandlers: Sendable {
                 throw Fault.invalid("Invalid volume: It is being attached or detached.")
             }
             server.disks.update(where: { $0.volumeID == disk.volumeID }) { $0.state = .detaching }
-            var job = Job(.detachVolume, for: server, call)
-            job.replaced.append(disk.volumeID)
-            return job
+            return DetachVolume(header: header, replaced: [disk.volumeID])
         }
         return .accepted
     }
@@ -209,16 +205,14 @@ struct DeviceHandlers: Sendable {
         let id: String
         var predecessor: String?
         do {
-            id = try context.start(call) { server, change in
+            id = try context.start(call) { server, header, change in
                 try server.require(Self.portStates, to: "attach_interface", call)
                 try Server.requireUnused(port, column: "interfaces", in: server.projectID, change.rows)
                 try Validation.number(
                     server.interfaces.count + 1, "number of interfaces", max: NetworkPlan.maxInterfaces)
                 server.interfaces.append(interface)
-                var job = Job(.attachPort, for: server, call)
-                job.portID = port
                 predecessor = server.lastJobID
-                return job
+                return AttachPort(header: header, portID: port)
             }
         } catch let fault as Fault {
             if !interface.isPreexisting { try? client.delete(.port, port) }
@@ -228,36 +222,37 @@ struct DeviceHandlers: Sendable {
         return try showPort(port, call)
     }
 
-    /// Clients expect the guest to have the port when the request returns. So a job that takes too long is withdrawn,
-    /// and undoes itself.
-    private func awaitAttachment(_ job: String, behind predecessor: String?) throws {
-        func ends(_ job: String?, within seconds: Int64) throws -> Bool {
-            try Timestamp.poll(seconds: seconds) { try context.read { try !ServerAction.isRunning(job, in: $0) } }
+    /// Clients expect the guest to have the port when the request returns. So an operation that takes too long is
+    /// withdrawn, and undoes itself.
+    private func awaitAttachment(_ operation: String, behind predecessor: String?) throws {
+        func ends(_ id: String?, within seconds: Int) throws -> Bool {
+            try context.world.block(on: .operation, upTo: .seconds(seconds)) {
+                try context.read { try !ServerAction.isRunning(id, in: $0) }
+            }
         }
         let hasBegun = try ends(predecessor, within: Self.queueTimeout)
-        if try !hasBegun || !ends(job, within: Self.attachTimeout) {
+        if try !hasBegun || !ends(operation, within: Self.attachTimeout) {
             let cause = hasBegun ? "it took too long" : "the server is busy with an earlier operation"
             try context.write { change in
                 try change.rows.run(
                     "UPDATE server_action SET problem = ? WHERE id = ? AND finished_at IS NULL",
-                    [.text("The port was not attached: \(cause)."), .text(job)])
+                    [.text("The port was not attached: \(cause)."), .text(operation)])
             }
+            context.operations.wake(operation)
         }
-        guard let problem = try context.read({ try ServerAction.find(job, in: $0)?.problem }) else { return }
+        guard let problem = try context.read({ try ServerAction.find(operation, in: $0)?.problem }) else { return }
         throw Fault(hasBegun ? 500 : 409, problem)
     }
 
     private func detachPort(_ call: Call) throws -> Reply {
-        try context.start(call) { server, _ in
+        try context.start(call) { server, header, _ in
             guard let interface = server.interfaces.first(where: { $0.portID == call["port"] }) else {
                 throw Fault.notFound("Port", call["port"])
             }
             try server.require([.active, .stopped], to: "detach_interface", call)
             guard interface.isInGuest else { throw Fault.conflict("The port is being attached or detached.") }
             server.interfaces.update(where: { $0.portID == interface.portID }) { $0.isInGuest = false }
-            var job = Job(.detachPort, for: server, call)
-            job.portID = interface.portID
-            return job
+            return DetachPort(header: header, portID: call["port"])
         }
         return .accepted
     }

@@ -63,7 +63,7 @@ struct DiskPlan {
         }
         others = Self.scratchDisks(server.flavor).filter { disk in !others.contains { $0.role == disk.role } } + others
         for var disk in try applianceDisks(beside: server.disks.first, named: image) + others {
-            guard !server.disks.contains(where: { $0.volumeID == disk.volumeID }) else {
+            guard disk.source != .existing || !server.disks.contains(where: { $0.volumeID == disk.volumeID }) else {
                 throw BlockDeviceMapping.invalid("A volume is named twice.")
             }
             disk.device = try Self.freeDevice(among: server.disks)
@@ -150,7 +150,6 @@ struct DiskPlan {
         (root.size, root.device, root.bootIndex) = (max(root.size, flavor.disk), Self.rootDevice, 0)
         guard image.diskFormat == "iso" else { return [root] }
         (root.source, root.sourceID) = (.blank, nil)
-        (cdrom.volumeID, cdrom.attachmentID) = (UUIDText.make(), UUIDText.make())
         (cdrom.role, cdrom.device, cdrom.bootIndex) = (.cdrom, Self.cdromDevice, 1)
         return [root, cdrom]
     }

@@ -65,15 +65,14 @@ struct ExternalEvents: Sendable {
     /// False if the server does not have the volume, or is being deleted.
     private func beginExtending(_ volume: String, of id: String, _ call: Call) throws -> Bool {
         var hasBegun = false
-        try context.workflows.begin { rows in
+        try context.operations.begin { rows in
             guard var server = try Server.find(id, in: rows), server.taskState != .deleting,
                 server.disks.contains(where: { $0.volumeID == volume && $0.isInGuest })
             else { return nil }
-            var job = Job(.extendVolume, for: server, call)
-            job.replaced.append(volume)
-            try server.enqueue(&job, call, context.change(in: rows))
+            let change = context.change(in: rows)
+            let operation = ExtendVolume(header: OperationHeader(for: server, call, change), replaced: [volume])
             hasBegun = true
-            return JobRunner(context: context, job: job).workflow
+            return try context.enqueue(operation, on: &server, call, change)
         }
         return hasBegun
     }

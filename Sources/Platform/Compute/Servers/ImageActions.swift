@@ -27,18 +27,18 @@ struct ImageActions: Sendable {
         let image = try plan.find(image: body.first.imageRef)
         let boot = try plan.bootImage(image.fields, flavor)
         var view = JSONValue.null
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             try server.require([.active, .stopped, .error], to: "rebuild", call)
             try body.second.first.apply(to: &server, given: call.body["rebuild"])
             let password = try body.second.second.apply(to: &server, given: call.body["rebuild"], call, change.rows)
             view = ["adminPass": password.stored]
-            var job = Job(.rebuild, for: server, call)
+            var operation = RebuildServer(header: header)
             guard server.imageID != nil else {
                 let original = server.image.properties["image_id"] ?? server.disks.first?.sourceID
                 guard original == image.id else {
                     throw Fault.invalid("Unable to rebuild with a different image for a volume-backed server.")
                 }
-                return job
+                return operation
             }
             let old = server.disks.filter {
                 $0.isLocal && $0.isInGuest && ($0.role != .ephemeral || body.first.preserveEphemeral != true)
@@ -49,12 +49,17 @@ struct ImageActions: Sendable {
             var boot = boot
             boot.use(diskBus: server.image.diskBus, cdromBus: server.image.cdromBus)
             let firmware = GuestProperties(image: boot.properties, flavor: server.flavor).firmwareDisks
-            job.stage(try plan.bootDisks(image, for: server) + blank + firmware, replacing: Array(old), in: &server)
-            (job.previousImageID, job.previousImage) = (server.imageID, server.image)
+            let new = try plan.bootDisks(image, for: server) + blank + firmware
+            operation.staged = server.stage(new, change)
+            operation.replaced = old.map(\.volumeID)
+            operation.previousImageID = server.imageID
+            operation.previousImage = server.image
             (server.imageID, server.image, server.postedPassword, server.rescueImage) = (image.id, boot, nil, nil)
-            return job
+            // A server can always be rebuilt with the properties that it runs with.
+            if boot.properties != operation.previousImage?.properties { try server.accept(boot) }
+            return operation
         } then: { rows in
-            view = try ServerViews.reply(call, for: .rebuild, in: rows) + view
+            view = try ServerViews.reply(call, for: .rebuild, in: rows, at: context.world.now) + view
         }
         return Reply(202, ["server": view], headers: [("Location", call.location("servers", call["id"]))])
     }
@@ -66,14 +71,18 @@ struct ImageActions: Sendable {
         try known.require([.active, .stopped, .error], to: "rescue", call)
         let rescue = try rescueDisk(named: request.rescueImageRef.nonEmpty, for: known, call)
         let password = try Validation.password(request.adminPass)
-        try context.start(call) { server, _ in
+        try context.start(call) { server, header, change in
             try server.require([.active, .stopped, .error], to: "rescue", call)
-            var job = Job(.rescue, for: server, call)
             var disk = rescue.disk
             disk.device = try DiskPlan.freeDevice(among: server.disks)
-            job.stage([disk], replacing: server.disks.filter { $0.role == .rescue }, in: &server)
+            let earlier = server.disks.filter { $0.role == .rescue }.map(\.volumeID)
+            let staged = server.stage([disk], change)
             (server.rescueImage, server.adminPass) = (rescue.image, server.hasConfigDrive ? password : nil)
-            return job
+            if rescue.image.properties != server.image.properties {
+                try PropertyRules.check(rescueImage: rescue.image.properties)
+                try server.accept(rescue.image)
+            }
+            return RescueServer(header: header, staged: staged, replaced: earlier)
         }
         return Reply(200, ["adminPass": password.stored])
     }
@@ -105,7 +114,7 @@ struct ImageActions: Sendable {
         }
         let request: Request = try call.request("createImage")
         return try snapshot(
-            call, .snapshot, name: request.name, request.metadata,
+            call, name: request.name, request.metadata,
             ["image_type": request.metadata?["image_type"] ?? "snapshot"])
     }
 
@@ -119,53 +128,54 @@ struct ImageActions: Sendable {
         // Images have whole seconds, which do not order backups.
         let properties = [
             "image_type": "backup", "backup_type": try Validation.name(request.backupType, "backup_type"),
-            "backup_time": Timestamp.view(Timestamp.now).string ?? "",
+            "backup_time": Timestamp.view(context.world.now).string ?? "",
         ]
         return try snapshot(
-            call, .backup, name: request.name, request.metadata, properties,
+            call, name: request.name, request.metadata, properties,
             rotation: Validation.number(request.rotation, "rotation"))
     }
 
-    /// Creates the image with the caller's rights, and a job that fills it.
+    /// Creates the image with the caller's rights, and an operation that fills it. Only a backup has a `rotation`.
     private func snapshot(
-        _ call: Call, _ kind: Job.Kind, name: String, _ metadata: [String: String]?, _ own: [String: String],
-        rotation: Int = 0
+        _ call: Call, name: String, _ metadata: [String: String]?, _ own: [String: String],
+        rotation: Int? = nil
     ) throws -> Reply {
         let (known, states) = (try context.server(call), [Server.State.active, .stopped, .paused, .suspended])
-        try known.require(states, to: kind.names.action, call)
-        guard kind == .snapshot || known.imageID != nil else {
+        let action = rotation == nil ? SnapshotServer.names.action : BackUpServer.names.action
+        try known.require(states, to: action, call)
+        guard rotation == nil || known.imageID != nil else {
             throw Fault.invalid("Backup is not supported for volume-backed instances.")
         }
         try context.read { try Usage.require("metadata_items", total: metadata?.count ?? 0, in: known.projectID, $0) }
-        var job = Job(kind, for: known, call)
+        var snapshots: [String: String] = [:]
         var properties = known.image.properties.filter { !Self.uninherited.contains($0.key) }
         properties.merge(try Validation.metadata(metadata).merging(own) { $1 }) { $1 }
         (properties["instance_uuid"], properties["base_image_ref"]) = (known.id, known.imageID ?? "")
         if known.imageID == nil {
             let volumes = known.disks.filter { !$0.isLocal && $0.isInGuest }
-            for disk in volumes { job.snapshots[disk.volumeID] = UUIDText.make() }
-            properties["block_device_mapping"] = JSONValue.array(volumes.map { mapping($0, job) }).text
+            for disk in volumes { snapshots[disk.volumeID] = context.world.newID() }
+            properties["block_device_mapping"] = JSONValue.array(volumes.map { mapping($0, snapshots) }).text
             (properties["bdm_v2"], properties["root_device_name"]) = ("True", DiskPlan.rootDevice)
         }
         let images = try context.images(as: call.user, call.id)
         // The image belongs to whoever asks for it. As in Nova, the server's owner can use an administrator's.
         let isShared = try call.projectID != known.projectID
         let image = try images.create(
-            name: Validation.name(name), diskFormat: known.imageID == nil ? "raw" : JobRunner.snapshotFormat,
+            name: Validation.name(name), diskFormat: known.imageID == nil ? "raw" : ImageCopy.format,
             containerFormat: "bare", visibility: isShared ? "shared" : "private", isProtected: false,
             properties: properties.filter { !ImageClient.managedFields.contains($0.key) },
             minDisk: known.rootDisk?.size ?? 0, minRAM: Int(known.image.properties["min_ram"] ?? "") ?? 0)
-        (job.imageID, job.rotation) = (image.id, rotation)
         do {
             if isShared { try images.share(image.id, with: known.projectID) }
-            try context.start(call) { server, _ in
-                try server.require(states, to: kind.names.action, call)
+            try context.start(call) { server, header, change in
+                try server.require(states, to: action, call)
+                var clones: [ServerDisk] = []
                 if let root = server.rootDisk, root.isLocal {
-                    job.stage(
-                        [ServerDisk(role: .copy, source: .clone, sourceID: root.volumeID, size: root.size)], in: &server
-                    )
+                    clones = [ServerDisk(role: .copy, source: .clone, sourceID: root.volumeID, size: root.size)]
                 }
-                return job
+                let copy = ImageCopy(imageID: image.id, staged: server.stage(clones, change), snapshots: snapshots)
+                guard let rotation else { return SnapshotServer(header: header, copy: copy) }
+                return BackUpServer(header: header, copy: copy, rotation: rotation)
             }
         } catch let fault as Fault {
             try? images.delete(image.id)
@@ -177,9 +187,9 @@ struct ImageActions: Sendable {
 
     private static let uninherited = ImageClient.originProperties.union(["backup_type", "backup_time"])
 
-    private func mapping(_ disk: ServerDisk, _ job: Job) -> JSONValue {
+    private func mapping(_ disk: ServerDisk, _ snapshots: [String: String]) -> JSONValue {
         [
-            "source_type": "snapshot", "destination_type": "volume", "snapshot_id": job.snapshots[disk.volumeID].stored,
+            "source_type": "snapshot", "destination_type": "volume", "snapshot_id": snapshots[disk.volumeID].stored,
             "boot_index": disk.bootIndex.stored, "delete_on_termination": disk.deletesWithServer.stored,
             "device_name": disk.device.stored, "device_type": .string(disk.role == .cdrom ? "cdrom" : "disk"),
             "tag": disk.tag.stored,

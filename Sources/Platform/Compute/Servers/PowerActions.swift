@@ -8,13 +8,15 @@ struct PowerActions: Sendable {
 
     var all: [Action] {
         [
-            plain("os-start", .start, from: [.stopped]), plain("os-stop", .stop, from: [.active, .error]),
-            plain("pause", .pause, from: [.active]), plain("unpause", .unpause, from: [.paused]),
-            plain("suspend", .suspend, from: [.active]), plain("resume", .resume, from: [.suspended]),
-            plain("shelve", .shelve, from: [.active, .stopped, .paused, .suspended]),
-            plain("unrescue", .unrescue, from: [.rescued]),
+            plain("os-start", StartServer.self, from: [.stopped]),
+            plain("os-stop", StopServer.self, from: [.active, .error]),
+            plain("pause", PauseServer.self, from: [.active]), plain("unpause", UnpauseServer.self, from: [.paused]),
+            plain("suspend", SuspendServer.self, from: [.active]),
+            plain("resume", ResumeServer.self, from: [.suspended]),
+            plain("shelve", ShelveServer.self, from: [.active, .stopped, .paused, .suspended]),
+            plain("unrescue", UnrescueServer.self, from: [.rescued]),
             // Shelving offloads at once and deleting is final, so no server is ever in a state for these two.
-            plain("shelveOffload", .shelve, from: []), plain("restore", .start, from: []),
+            plain("shelveOffload", ShelveServer.self, from: []), plain("restore", StartServer.self, from: []),
             Action("reboot", .writer("servers:reboot"), reboot),
             Action("unshelve", .writer("os-shelve:unshelve"), unshelve),
             Action("changePassword", .writer("os-admin-password"), changePassword),
@@ -25,11 +27,11 @@ struct PowerActions: Sendable {
         ]
     }
 
-    private func plain(_ name: String, _ kind: Job.Kind, from states: [Server.State]) -> Action {
+    private func plain(_ name: String, _ operation: any PlainOperation.Type, from states: [Server.State]) -> Action {
         Action(name, .writer("servers:\(name)")) { call in
-            try context.start(call) { server, _ in
+            try context.start(call) { server, header, _ in
                 try server.require(states, to: name.replacing("os-", with: ""), call)
-                return Job(kind, for: server, call)
+                return operation.init(header: header)
             }
             return .accepted
         }
@@ -39,10 +41,10 @@ struct PowerActions: Sendable {
         struct Request: Decodable { let type: String }
         let type = try (call.request("reboot") as Request).type.uppercased()
         guard ["SOFT", "HARD"].contains(type) else { throw Fault.invalid("type", "It must be SOFT or HARD.") }
-        try context.start(call) { server, _ in
+        try context.start(call) { server, header, _ in
             let states: [Server.State] = type == "HARD" ? [.active, .stopped, .paused, .suspended, .error] : [.active]
             try server.require(states, to: "reboot", call, during: type == "HARD" ? [.rebooting] : [])
-            return Job(type == "HARD" ? .hardReboot : .reboot, for: server, call)
+            return type == "HARD" ? HardRebootServer(header: header) : RebootServer(header: header)
         }
         return .accepted
     }
@@ -50,11 +52,11 @@ struct PowerActions: Sendable {
     private func unshelve(_ call: Call) throws -> Reply {
         struct Request: Decodable { let availabilityZone: String? }
         let zone = call.minor >= 77 ? try (call.request("unshelve") as Request).availabilityZone : nil
-        try context.start(call) { server, change in
+        try context.start(call) { server, header, change in
             try server.require([.shelved], to: "unshelve", call)
             try zone.map(Zones(in: change.rows).require)
             server.requestedZone = zone ?? server.requestedZone
-            return Job(.unshelve, for: server, call)
+            return UnshelveServer(header: header)
         }
         return .accepted
     }

@@ -77,7 +77,7 @@ struct Server: Record {
     /// `impliedStatus`, for lists to filter by.
     var status = "BUILD"
     var powerState = Power.none
-    /// The job that has set `taskState`, and the last of all unfinished jobs.
+    /// The operation that has set `taskState`, and the last of all unfinished ones.
     var jobID, lastJobID: String?
     /// `owner` or `admin`.
     var lockedBy, lockedReason, fault: String?
@@ -125,32 +125,11 @@ struct Server: Record {
         guard lockedBy == nil || call.isAdmin else { throw Fault.conflict("Instance \(id) is locked") }
     }
 
-    /// Puts a job behind the server's others, and saves the server.
-    mutating func enqueue(_ job: inout Job, _ call: Call, _ change: Change) throws {
-        try acceptImage(of: job)
-        (job.predecessor, lastJobID) = (lastJobID, job.id)
-        let names = job.kind.names
-        if let task = names.task { (taskState, jobID) = (task, job.id) }
-        try change.save(&self, event: "\(names.event).start")
-        try ServerAction(job.id, names.action, event: names.step, of: self, call, at: change.now).insert(
-            in: change.rows)
-    }
-
-    /// A server can always be rebuilt or rescued with the properties that it runs with.
-    private mutating func acceptImage(of job: Job) throws {
-        if job.kind == .rebuild, let previous = job.previousImage, previous.properties != image.properties {
-            try accept(image)
-        }
-        guard job.kind == .rescue, let rescueImage, rescueImage.properties != image.properties else { return }
-        try PropertyRules.check(rescueImage: rescueImage.properties)
-        try accept(rescueImage)
-    }
-
     mutating func use(_ flavor: Flavor) {
         (self.flavor, flavorID, cores, ram) = (flavor, flavor.id, flavor.vcpus, flavor.ram)
     }
 
-    /// Records the state that a job has brought the guest to.
+    /// Records the state that an operation has brought the guest to.
     mutating func settle(as state: State) {
         let power: [State: Int] = [
             .stopped: Power.shutDown, .shelved: Power.shutDown, .paused: Power.paused, .suspended: Power.suspended,
@@ -229,7 +208,8 @@ struct ServerDisk: StoredValue {
         case discarded
     }
 
-    var volumeID = UUIDText.make()
+    /// For a volume that does not exist yet, empty until the disk is staged.
+    var volumeID = ""
     var role: Role
     var source: Source
     var sourceID: String?
@@ -250,11 +230,17 @@ struct ServerDisk: StoredValue {
     var state = State.staged
     /// Whether reverting the pending resize discards it.
     var isTentative = false
-    var attachmentID = UUIDText.make()
+    var attachmentID = ""
     /// During a move: the attachment that is to be deleted.
     var staleAttachmentID: String?
 
     var isInGuest: Bool { state == .attached || state == .detaching }
+
+    /// Gives up a disk that the server never got, or no longer needs. A user's own volume is only detached.
+    mutating func discard() {
+        state = .discarded
+        deletesWithServer = source != .existing
+    }
 }
 
 /// A port that a server has, or is about to get.

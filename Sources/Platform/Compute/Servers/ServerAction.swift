@@ -2,7 +2,7 @@ import JSON
 import PlatformKit
 import SQL
 
-/// An entry in a server's history. That of a job has the job's id, and shows how far the job has come.
+/// An entry in a server's history. That of an operation has the same id, and shows how far that has come.
 struct ServerAction: Record {
     static let table = "server_action"
 
@@ -23,7 +23,7 @@ struct ServerAction: Record {
 
     /// Records something that is done when its transaction commits.
     static func record(_ name: String, of server: Server, _ call: Call, _ change: Change) throws {
-        var action = ServerAction(UUIDText.make(), name, event: "api_\(name)", of: server, call, at: change.now)
+        var action = ServerAction(change.newID(), name, event: "api_\(name)", of: server, call, at: change.now)
         action.finishedAt = change.now
         try action.insert(in: change.rows)
     }

@@ -3,7 +3,7 @@ import PlatformClients
 import PlatformKit
 import SQL
 
-/// `POST /servers`: checks the request with the caller's rights, then records the servers and the jobs that build them.
+/// `POST /servers`: checks the request with the caller's rights, then records the servers and the operations that build them.
 struct ServerCreation {
     private struct Request: Decodable {
         let flavorRef: JSONValue
@@ -51,7 +51,7 @@ struct ServerCreation {
         else { throw Fault.invalid("Several servers cannot share a volume, a port or a fixed address.") }
         try PropertyRules.check(flavor: server.flavor.specs)
         try server.accept(server.image)
-        server.reservationID = "r-\(UUIDText.make().prefix(8))"
+        server.reservationID = "r-\(context.world.newID().prefix(8))"
         let id = try record(server, counts: least...most, host: host)
         if request.returnReservationID == true { return Reply(202, ["reservation_id": server.reservationID.stored]) }
         let view: JSONValue = [
@@ -102,29 +102,27 @@ struct ServerCreation {
 
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
     private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> String {
-        var jobs: [Job] = []
-        try context.workflows.beginAll { rows in
+        var ids: [String] = []
+        try context.operations.beginAll { rows in
             let change = context.change(in: rows)
             let count = try admit(template, counts: counts, rows)
-            for index in 0..<count {
+            return try (0..<count).map { index in
                 var server = template
-                (server.id, server.number) = (UUIDText.make(), try change.nextNumber(of: Server.table))
+                (server.id, server.number) = (change.newID(), try change.nextNumber(of: Server.table))
                 (server.launchIndex, server.createdAt) = (index, change.now + Int64(index))
                 if count > 1 { server.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(index + 1)" }
                 server.hostname = Self.hostname(of: server)
-                server.disks.update(where: { $0.source != .existing }) {
-                    ($0.volumeID, $0.attachmentID) = (UUIDText.make(), UUIDText.make())
-                }
+                server.disks = StoredList()
+                let staged = server.stage(Array(template.disks), change)
                 try server.encryptPassword(with: change.passwords)
                 try server.insert(in: rows)
-                var job = Job(.create, for: server, call)
-                job.host = host
-                try server.enqueue(&job, call, change)
-                jobs.append(job)
+                ids.append(server.id)
+                let operation = CreateServer(
+                    header: OperationHeader(for: server, call, change), host: host, staged: staged)
+                return try context.enqueue(operation, on: &server, call, change)
             }
-            return jobs.map { JobRunner(context: context, job: $0).workflow }
         }
-        return jobs.first?.serverID ?? ""
+        return ids.first ?? ""
     }
 
     private func admit(_ server: Server, counts: ClosedRange<Int>, _ rows: SQLConnection) throws -> Int {

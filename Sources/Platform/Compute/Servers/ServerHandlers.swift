@@ -20,7 +20,8 @@ struct ServerHandlers: Sendable {
                 try? NetworkCache(context: context).refresh(id: context.server(call).id)
                 return try context.read { rows in
                     _ = try call.server(in: rows)
-                    return Reply(200, ["server": try ServerViews.reply(call, for: .show, in: rows)])
+                    return Reply(
+                        200, ["server": try ServerViews.reply(call, for: .show, in: rows, at: context.world.now)])
                 }
             },
             Route("PUT", "/servers/{id}", .writer("servers:update"), update),
@@ -35,19 +36,23 @@ struct ServerHandlers: Sendable {
             try server.requireUnlocked(call)
             try request.apply(to: &server, given: call.body["server"])
             try change.save(&server, event: "update")
-            return Reply(200, ["server": try ServerViews.reply(call, for: .update, in: change.rows)])
+            return Reply(200, ["server": try ServerViews.reply(call, for: .update, in: change.rows, at: change.now)])
         }
     }
 
     func delete(_ call: Call) throws -> Reply {
-        try context.workflows.begin { rows in
+        var cancelled: [ServerAction] = []
+        try context.operations.begin { rows in
             var server = try call.server(in: rows)
             try server.requireUnlocked(call)
             guard server.taskState != .deleting else { return nil }
-            var job = Job(.delete, for: server, call)
-            try server.enqueue(&job, call, context.change(in: rows))
-            return JobRunner(context: context, job: job).workflow
+            cancelled = try ServerAction.all(
+                where: "server_id = ? AND finished_at IS NULL", [.text(server.id)], in: rows)
+            let change = context.change(in: rows)
+            let operation = DeleteServer(header: OperationHeader(for: server, call, change))
+            return try context.enqueue(operation, on: &server, call, change)
         }
+        for action in cancelled { context.operations.wake(action.id) }
         return .done
     }
 }

@@ -77,7 +77,7 @@ struct ServerList {
             found = try load()
         }
         return try context.read { rows in
-            let views = try ServerViews(call, rows)
+            let views = try ServerViews(call, rows, at: context.world.now)
             let list = try found.map { inDetail ? try views.detail($0, for: .list) : views.summary($0) }
             return call.list("servers", list, next: page.marker(after: found))
         }

@@ -12,22 +12,24 @@ final class ServerViews {
     private let minor: Int
     private let isAdmin: Bool
     private let zones: Zones
+    private let now: Int64
     private let rows: SQLConnection
     /// Many servers have the same of these.
     private var flavors: [String: JSONValue] = [:]
     private var hostIDs: [String: JSONValue] = [:]
     private var hostStatuses: [String: JSONValue] = [:]
 
-    init(_ call: Call, _ rows: SQLConnection) throws {
+    init(_ call: Call, _ rows: SQLConnection, at now: Int64) throws {
+        self.now = now
         (self.call, self.rows, minor, isAdmin, zones) = (call, rows, call.minor, call.isAdmin, try Zones(in: rows))
     }
 
     /// The response with one server.
-    static func reply(_ call: Call, for purpose: Purpose, in rows: SQLConnection) throws -> JSONValue {
+    static func reply(_ call: Call, for purpose: Purpose, in rows: SQLConnection, at now: Int64) throws -> JSONValue {
         guard let row = try rows.row("SELECT * FROM server WHERE id = ?", [.text(call["id"])]) else {
             throw Fault.notFound("Instance", call["id"])
         }
-        return try ServerViews(call, rows).detail(row, for: purpose)
+        return try ServerViews(call, rows, at: now).detail(row, for: purpose)
     }
 
     /// Tells a project which of its servers share a host, without naming it.
@@ -117,7 +119,8 @@ final class ServerViews {
         add(prefix + "ramdisk_id", since: 3, image.field("ramdisk_id").stored)
         add(prefix + "root_device_name", since: 3, DiskPlan.rootDevice.stored)
         try add(
-            "host_status", since: 16, cached(&hostStatuses, host ?? "") { [rows] in try Self.status(of: host, rows) })
+            "host_status", since: 16,
+            cached(&hostStatuses, host ?? "") { [rows] in try Self.status(of: host, rows, at: now) })
         return .object(members)
     }
 
@@ -152,8 +155,9 @@ final class ServerViews {
         return .array(views)
     }
 
-    private static func status(of name: String?, _ rows: SQLConnection) throws -> JSONValue {
+    private static func status(of name: String?, _ rows: SQLConnection, at now: Int64) throws -> JSONValue {
         guard let host = try Host.find(named: name, in: rows) else { return "" }
-        return .string(host.isForcedDown ? "DOWN" : host.isDisabled ? "MAINTENANCE" : host.isUp ? "UP" : "UNKNOWN")
+        return .string(
+            host.isForcedDown ? "DOWN" : host.isDisabled ? "MAINTENANCE" : host.isUp(at: now) ? "UP" : "UNKNOWN")
     }
 }

@@ -72,12 +72,11 @@ struct BackupHandlers: Sendable {
                 instanceID: instance.id, versionID: version.id,
                 parentID: try parent(request.parentID, isIncremental: request.incremental == true, of: instance, rows),
                 volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0)
-            var job = Job(.backup, for: instance, call.id)
-            job.backupID = backup.id
+            let header = OperationHeader(for: instance, call.id, context.world)
             try backup.insert(in: rows)
-            try instance.begin(job, as: .backup, in: rows)
+            try instance.begin(header, as: .backup, in: rows)
             view = backup.view(of: version)
-            return [job]
+            return [CreateBackup(header: header, backupID: backup.id)]
         }
         return Reply(202, ["backup": view])
     }
@@ -111,9 +110,8 @@ struct BackupHandlers: Sendable {
             }
             (backup.status, backup.updatedAt) = (.deleting, Time.now)
             try backup.update(in: rows)
-            var job = Job(.deleteBackup, instance: backup.instanceID, project: backup.projectID, call.id)
-            job.backupID = backup.id
-            return [job]
+            let header = OperationHeader(instance: backup.instanceID, project: backup.projectID, call.id, context.world)
+            return [DeleteBackup(header: header, backupID: backup.id)]
         }
         return .accepted
     }

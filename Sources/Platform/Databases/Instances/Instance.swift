@@ -92,9 +92,9 @@ struct Instance: Owned {
         else { throw notReady }
     }
 
-    /// Hands the instance to a job, and saves it.
-    mutating func begin(_ job: Job, as task: Task, in rows: SQLConnection) throws {
-        (jobID, self.task) = (job.id, task)
+    /// Hands the instance to an operation, and saves it.
+    mutating func begin(_ operation: OperationHeader, as task: Task, in rows: SQLConnection) throws {
+        (jobID, self.task) = (operation.id, task)
         if task != .delete { fault = nil }
         try save(in: rows)
     }

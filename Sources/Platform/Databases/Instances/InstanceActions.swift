@@ -11,11 +11,13 @@ struct InstanceActions: Sendable {
 
     var routes: [Route] {
         let ofUsers: [String: Action] = [
-            "restart": { try start(.restart, as: .reboot, $0) }, "resize": resize, "reset_status": resetStatus,
+            "restart": { try start(.reboot, $0) { _, header, _ in RestartEngine(header: header) } }, "resize": resize,
+            "reset_status": resetStatus,
             "promote_to_replica_source": promote, "eject_replica_source": eject,
         ]
         let ofAdministrators: [String: Action] = [
-            "stop": { try start(.stop, as: .reboot, $0) }, "reboot": { try start(.reboot, as: .reboot, $0) },
+            "stop": { try start(.reboot, $0) { _, header, _ in StopEngine(header: header) } },
+            "reboot": { try start(.reboot, $0) { _, header, _ in RebootInstance(header: header) } },
             "rebuild": rebuild, "reset-task-status": resetStatus,
         ]
         return [
@@ -35,20 +37,20 @@ struct InstanceActions: Sendable {
     }
 
     private func start(
-        _ kind: Job.Kind, as task: Instance.Task, _ call: Call,
-        prepare: (inout Instance, inout Job, SQLConnection) throws -> Void = { _, _, _ in }
+        _ task: Instance.Task, _ call: Call,
+        prepare: (inout Instance, OperationHeader, SQLConnection) throws -> any InstanceOperation
     ) throws {
         try context.start { rows in
             var instance = try call.find(Instance.self, in: rows)
             try instance.requireIdle()
-            var job = Job(kind, for: instance, call.id)
-            try prepare(&instance, &job, rows)
-            try instance.begin(job, as: task, in: rows)
-            return [job]
+            let header = OperationHeader(for: instance, call.id, context.world)
+            let operation = try prepare(&instance, header, rows)
+            try instance.begin(header, as: task, in: rows)
+            return [operation]
         }
     }
 
-    /// Gives up a build, or forgets the fault of the last job. Other jobs end by their own timeouts.
+    /// Gives up a build, or forgets the fault of the last operation. Others end by their own timeouts.
     private func resetStatus(_ call: Call) throws {
         try context.write { rows in
             var instance = try call.find(Instance.self, in: rows)
@@ -73,13 +75,14 @@ struct InstanceActions: Sendable {
         if let size = request.volume?.size { return try resizeVolume(to: size, call) }
         let engine = try context.read { try call.find(Instance.self, in: $0).version(in: $0).engine }
         let flavor = try Flavor(request.flavorRef.stored, for: engine, context.cloud(call))
-        try start(.resizeFlavor, as: .resize, call) { instance, job, rows in
+        try start(.resize, call) { instance, header, rows in
             guard flavor.id != instance.flavor.id else { throw Fault.invalid("The instance already has this flavor.") }
             guard flavor.ephemeral >= instance.flavor.ephemeral else {
                 throw Fault.invalid("The new flavor's ephemeral disk is smaller.")
             }
             try Usage.require(["ram": flavor.ram - instance.flavor.ram], in: instance.projectID, rows)
-            (job.flavor, instance.reservedRAM) = (flavor, flavor.ram)
+            instance.reservedRAM = flavor.ram
+            return ResizeFlavor(header: header, flavor: flavor)
         }
     }
 
@@ -91,13 +94,15 @@ struct InstanceActions: Sendable {
             guard size > subject.size else {
                 throw Fault.invalid("The new volume size must be larger than the current size of \(subject.size) GiB.")
             }
-            return try ([subject] + subject.replicas(in: rows)).filter { $0.size < size }.map { member in
-                var (instance, job) = (member, Job(.resizeVolume, for: member, call.id))
+            return try ([subject] + subject.replicas(in: rows)).filter { $0.size < size }.map {
+                member -> any InstanceOperation in
+                var instance = member
+                let header = OperationHeader(for: member, call.id, context.world)
                 try instance.requireIdle()
                 try Usage.require(["volumes": size - instance.size], in: instance.projectID, rows)
-                (job.size, instance.reservedSize) = (size, size)
-                try instance.begin(job, as: .resize, in: rows)
-                return job
+                instance.reservedSize = size
+                try instance.begin(header, as: .resize, in: rows)
+                return ResizeVolume(header: header, size: size)
             }
         }
     }
@@ -121,35 +126,39 @@ struct InstanceActions: Sendable {
 
     private func replaceImage(_ image: ImageClient.Image, version: DatastoreVersion?, _ call: Call) throws {
         let engine = try Engine(of: image)
-        try start(.rebuild, as: .upgrade, call) { instance, job, rows in
+        try start(.upgrade, call) { instance, header, rows in
             try engine.requireData(of: instance.version(in: rows).engine)
             _ = try engine.settings(instance.settings(in: rows))
-            (job.imageID, job.versionID) = (image.id, version?.id)
+            return RebuildInstance(header: header, imageID: image.id, versionID: version?.id)
         }
     }
 
     // MARK: Replication
 
     func detach(_ call: Call) throws {
-        try start(.assumeRole, as: .detach, call) { instance, job, _ in
+        try start(.detach, call) { instance, header, _ in
             guard instance.replicaOf != nil else { throw Fault.invalid("Instance \(instance.id) is not a replica.") }
-            (job.formerPrimary, instance.replicaOf, instance.needsRole) = (instance.replicaOf, nil, true)
+            let operation = AssumeRole(header: header, formerPrimary: instance.replicaOf)
+            instance.replicaOf = nil
+            instance.needsRole = true
+            return operation
         }
     }
 
     private func promote(_ call: Call) throws {
         try context.start { rows in
             let subject = try call.find(Instance.self, in: rows)
-            guard subject.replicaOf != nil else { throw Fault.invalid("Instance \(subject.id) is not a replica.") }
-            var job = Job(.promote, for: subject, call.id)
-            job.formerPrimary = subject.replicaOf
+            guard let primary = subject.replicaOf else {
+                throw Fault.invalid("Instance \(subject.id) is not a replica.")
+            }
+            let header = OperationHeader(for: subject, call.id, context.world)
             for var member in try subject.replicaSet(in: rows) {
                 try member.requireIdle(healthy: true)
-                // Whatever becomes of the job, the primary must not stay read-only.
-                member.needsRole = member.id == job.formerPrimary
-                try member.begin(job, as: .promote, in: rows)
+                // Whatever becomes of the operation, the primary must not stay read-only.
+                member.needsRole = member.id == primary
+                try member.begin(header, as: .promote, in: rows)
             }
-            return [job]
+            return [PromoteReplica(header: header, formerPrimary: primary)]
         }
     }
 
@@ -166,15 +175,14 @@ struct InstanceActions: Sendable {
         try context.start { rows in
             let subject = try call.find(Instance.self, in: rows)
             guard subject.replicaOf == nil else { throw subject.notReady }
-            var job = Job(.eject, for: subject, call.id)
-            (job.formerPrimary, job.previousAccess) = (subject.id, subject.access)
+            let header = OperationHeader(for: subject, call.id, context.world)
             for var member in try subject.replicaSet(in: rows) {
                 try member.requireIdle()
                 // Should the primary come back, no client may commit to it unnoticed.
                 if member.id == subject.id { member.access.allowedCIDRs = ["127.0.0.1/32"] }
-                try member.begin(job, as: .eject, in: rows)
+                try member.begin(header, as: .eject, in: rows)
             }
-            return [job]
+            return [EjectPrimary(header: header, previousAccess: subject.access)]
         }
     }
 }

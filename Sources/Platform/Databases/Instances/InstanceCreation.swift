@@ -56,17 +56,17 @@ struct InstanceCreation {
         var view = JSONValue.null
         try context.start { rows in
             let template = try admit(template, count: count, rows)
-            return try (1...count).map { number in
+            return try (1...count).map { number -> any InstanceOperation in
                 var instance = template
                 (instance.id, instance.volumeID) = (UUIDText.make(), UUIDText.make())
                 if count > 1 { instance.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(number)" }
-                var job = Job(.create, for: instance, call.id)
-                let sealed = try context.box.seal(contents.encoded, context: Array(job.id.utf8))
-                job.sealedContents = String(decoding: ByteText.base64(sealed), as: UTF8.self)
+                let header = OperationHeader(for: instance, call.id, context.world)
+                let sealed = try context.box.seal(contents.encoded, context: Array(header.id.utf8))
                 try instance.insert(in: rows)
-                try instance.begin(job, as: .build, in: rows)
+                try instance.begin(header, as: .build, in: rows)
                 if number == 1 { view = try instance.view(of: version, call, rows) }
-                return job
+                return CreateInstance(
+                    header: header, sealedContents: String(decoding: ByteText.base64(sealed), as: UTF8.self))
             }
         }
         return Reply(200, ["instance": view])

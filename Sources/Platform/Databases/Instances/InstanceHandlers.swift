@@ -90,19 +90,20 @@ struct InstanceHandlers: Sendable {
         if request.isPublic == true {
             _ = try context.cloud(for: known.projectID, call.id).externalNetwork(behind: known.nic.networkID)
         }
-        var job = Job(.changeAccess, for: known, call.id)
+        let header = OperationHeader(for: known, call.id, context.world)
         try context.start { rows in
             var instance = try call.find(Instance.self, in: rows)
             try instance.requireIdle()
-            (job.previousAccess, instance.access) = (instance.access, try request.applied(to: instance.access))
-            try instance.begin(job, as: .update, in: rows)
-            return [job]
+            let operation = ChangeAccess(header: header, previousAccess: instance.access)
+            instance.access = try request.applied(to: instance.access)
+            try instance.begin(header, as: .update, in: rows)
+            return [operation]
         }
-        // No status shows this job, so clients expect it to be done. A slow one goes on in the background.
+        // No status shows this operation, so clients expect it to be done. A slow one goes on in the background.
         var instance: Instance?
-        _ = try Time.poll(milliseconds: 20_000) {
+        _ = try context.world.block(on: .operation, upTo: .seconds(20)) {
             instance = try context.read { try Instance.find(known.id, in: $0) }
-            return instance?.jobID != job.id
+            return instance?.jobID != header.id
         }
         if let problem = instance?.fault { throw Fault.conflict(problem) }
     }
@@ -115,10 +116,10 @@ struct InstanceHandlers: Sendable {
             guard try instance.replicas(in: rows).isEmpty else {
                 throw Fault(403, "Instance \(instance.id) has replicas. Detach or delete them first.")
             }
-            var job = Job(.delete, for: instance, call.id)
-            job.predecessor = instance.jobID
-            try instance.begin(job, as: .delete, in: rows)
-            return [job]
+            let header = OperationHeader(for: instance, call.id, context.world)
+            let operation = DeleteInstance(header: header, predecessor: instance.jobID)
+            try instance.begin(header, as: .delete, in: rows)
+            return [operation]
         }
         return .accepted
     }

@@ -55,9 +55,9 @@ struct Monitor: Sendable {
             needsSettings = try instance.settings(in: rows).text != instance.appliedSettings
             guard isAwake, instance.needsRole, instance.task == nil, Time.now - instance.faultAt > Self.repairInterval
             else { return [] }
-            let job = Job(.assumeRole, for: instance, requestID)
-            try instance.begin(job, as: .update, in: rows)
-            return [job]
+            let header = OperationHeader(for: instance, requestID, context.world)
+            try instance.begin(header, as: .update, in: rows)
+            return [AssumeRole(header: header, formerPrimary: nil)]
         }
         if isAwake, needsSettings { try Fence(context).applySettings(to: id, requestID) }
     }

@@ -8,7 +8,7 @@ struct ImageImport: Sendable {
     let data: ImageData
     let tasks: ImageTasks
     let downloads: any ImageDownloads
-    let workflows: Workflows
+    let workflows: Operations
     /// Where the image service of a region is; `nil`: there is none.
     let services: @Sendable (_ region: String, _ interface: String) throws -> String?
     let tell: @Sendable (Event) -> Void

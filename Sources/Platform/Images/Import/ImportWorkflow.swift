@@ -21,19 +21,20 @@ struct ImportWorkflow: Sendable {
     private var data: ImageData { imports.data }
     private var database: Database { data.images.database }
 
-    var workflow: Workflow {
+    var workflow: OperationPlan {
         let copies = plan.targets.map { target in
-            Workflow.Step("copy to \(target)", act: { try copy(to: target, $0) }, undo: { try uncopy(target, $0) })
+            Step("copy to \(target)", act: { try copy(to: target, $0) }, undo: { try uncopy(target, $0) })
         }
-        let first = plan.origin == .store ? [] : [Workflow.Step("fetch", act: fetch)]
-        return Workflow(
-            id: plan.task, project: plan.project, input: plan.json,
-            steps: first + copies + [Workflow.Step("activate", act: activate)], fail: fail)
+        let first = plan.origin == .store ? [] : [Step("fetch", act: fetch)]
+        var steps = first + copies + [Step("activate", act: activate)]
+        // A 503 is the answer of the server that the image is fetched from, which its user should hear of.
+        for index in steps.indices { steps[index].outageLimit = .zero }
+        return OperationPlan(id: plan.task, queue: plan.project, input: plan.json, steps: steps, fail: fail)
     }
 
     // MARK: Forward
 
-    private func fetch(_ attempt: Workflow.Attempt) throws {
+    private func fetch(_ attempt: Attempt) throws {
         let origin = try origin()
         let way = ImageData.Way.fetching(copies: plan.targets.count + 1, mustAllSucceed: plan.mustAllSucceed)
         let format = origin.format(instead: try database.read { try data.format(of: image($0), way, $0) })
@@ -51,7 +52,7 @@ struct ImportWorkflow: Sendable {
 
     /// Stores the data, and throws unless it matches its checksum.
     private func download(
-        _ origin: ImageOrigin, as upload: ImageData.Upload, _ format: ImageData.Format, _ attempt: Workflow.Attempt
+        _ origin: ImageOrigin, as upload: ImageData.Upload, _ format: ImageData.Format, _ attempt: Attempt
     ) throws -> ImageData.Found {
         // Every image gets a SHA-512 anyway.
         let sha256 = origin.checksum?.algorithm == .sha256 ? ImageHasher(.sha256) : nil
@@ -91,7 +92,7 @@ struct ImportWorkflow: Sendable {
         }
     }
 
-    private func copy(to target: Int, _ attempt: Workflow.Attempt) throws {
+    private func copy(to target: Int, _ attempt: Attempt) throws {
         let image = try database.read(image)
         guard let source = image.locations.first(where: { $0.store == plan.source })?.upload else {
             throw ImageData.gone
@@ -105,14 +106,14 @@ struct ImportWorkflow: Sendable {
                 }
                 try attempt.complete { try data.keep(upload, .there, of: self.image($0).id, $0) }
             }
-        } catch  where !plan.mustAllSucceed && !Workflow.isInterruption(error) {
+        } catch  where !plan.mustAllSucceed && !error.isInterruption {
             // Without any copy the import has failed all the same.
             guard target != plan.targets.last || plan.targets.contains(where: image.isIn) else { throw error }
             try attempt.complete { try ImageLocation.fail(target, of: self.image($0).id, $0) }
         }
     }
 
-    private func activate(_ attempt: Workflow.Attempt) throws {
+    private func activate(_ attempt: Attempt) throws {
         var event = "image.update"
         try attempt.complete { rows in
             let image = try image(rows)
@@ -135,7 +136,7 @@ struct ImportWorkflow: Sendable {
 
     // MARK: Back
 
-    private func uncopy(_ target: Int, _ attempt: Workflow.Attempt) throws {
+    private func uncopy(_ target: Int, _ attempt: Attempt) throws {
         try attempt.complete { rows in
             // Where the source has lost the image meanwhile, the copies may be all that it has.
             guard let image = try find(rows), image.isIn(target), image.isIn(plan.source) else { return }
@@ -144,7 +145,7 @@ struct ImportWorkflow: Sendable {
         }
     }
 
-    private func fail(_ problem: String, _ attempt: Workflow.Attempt) throws {
+    private func fail(_ problem: String, _ attempt: Attempt) throws {
         var deletion: Event?
         try attempt.complete { rows in
             try ImageLocation.failAwaited(plan.image, rows)
@@ -199,7 +200,7 @@ struct ImportWorkflow: Sendable {
 
     /// The same bytes, as long as there are a service and an image that wait for them.
     private func whileWanted(
-        _ next: @escaping () throws -> ByteBuffer?, _ attempt: Workflow.Attempt
+        _ next: @escaping () throws -> ByteBuffer?, _ attempt: Attempt
     ) -> () throws -> ByteBuffer? {
         var unchecked = 0
         return {

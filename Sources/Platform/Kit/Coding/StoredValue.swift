@@ -1,6 +1,6 @@
 package import JSON
 
-/// A value that is kept in a column or in a workflow's input. `ValueDecoder` reads it back.
+/// A value that is kept in a column or in an operation's input. `ValueDecoder` reads it back.
 ///
 /// Structs and enums with string values get the conformance for free: a struct becomes an object of its stored
 /// properties, in snake case. Each of them must be a `StoredValue` too, which unoptimized builds check.

@@ -134,7 +134,7 @@ enum Ports: Resource {
         ]
         return try tx.elevated.create(
             Self.self, body.with(fixedIPs.map { [JSONMember("fixed_ips", .array($0))] } ?? []),
-            preset: ["id": .string(UUIDText.make()), "project_id": .string(project)])
+            preset: ["id": .string(tx.world.newID()), "project_id": .string(project)])
     }
 
     /// Deletes a port that the service manages.
@@ -303,7 +303,7 @@ enum Ports: Resource {
 
     private static func unusedMAC(_ tx: Transaction) throws -> String {
         for _ in 0..<100 {
-            let mac = MACAddress(bytes: [0xFA, 0x16, 0x3E] + (0..<3).map { _ in .random(in: 0...255) }).description
+            let mac = MACAddress(bytes: [0xFA, 0x16, 0x3E] + (0..<3).map { _ in tx.world.randomByte() }).description
             if try tx.count("port", "mac_address = ?", mac) == 0 { return mac }
         }
         throw Fault.named(503, "HostMacAddressGenerationFailure", "Unable to generate a unique MAC address.")

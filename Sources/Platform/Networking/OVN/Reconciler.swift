@@ -262,6 +262,9 @@ final class Reconciler {
                 try rows.run(status.sql, status.values)
             }
         }
+        for status in statuses where status.owner.unit == .port {
+            context.world.signals.raise(Signal(.port, status.owner.id))
+        }
     }
 
     /// None if the resource is gone.

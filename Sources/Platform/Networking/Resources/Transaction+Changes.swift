@@ -23,7 +23,7 @@ extension Transaction {
                     "Failed to parse request. Required attribute '\(attribute.name)' not specified")
             }
         }
-        if entity["id"] == .null { entity["id"] = .string(UUIDText.make()) }
+        if entity["id"] == .null { entity["id"] = .string(world.newID()) }
         (entity["created_at"], entity["updated_at"]) = (.string(Moment.text(now)), .string(Moment.text(now)))
         try type.prepare(&entity, self)
         try NetworkQuotas.requireRoom(for: type, in: entity.project, self)

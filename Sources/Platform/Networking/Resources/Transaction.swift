@@ -13,6 +13,7 @@ struct Transaction {
     let now: Int64
     /// For events: the service and its host.
     let publisher: String
+    let world: World
     var checksQuotas = true
     let workload = Workload()
 

@@ -69,7 +69,7 @@ enum RBACPolicies: Resource {
         var policy = Entity(kind)
         let now = JSONValue.string(Moment.text(tx.now))
         let values: [String: JSONValue] = [
-            "id": .string(UUIDText.make()), "project_id": object["project_id"], "created_at": now, "updated_at": now,
+            "id": .string(tx.world.newID()), "project_id": object["project_id"], "created_at": now, "updated_at": now,
             "object_type": .string(object.kind.table), "object_id": object["id"], "action": .string(action.rawValue),
             "target_tenant": "*",
         ]

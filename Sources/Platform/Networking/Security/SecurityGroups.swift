@@ -20,7 +20,7 @@ enum SecurityGroups: Resource {
         own.checksQuotas = false
         return try own.create(
             Self.self, ["name": .string(defaultName), "description": "Default security group"],
-            preset: ["id": .string(UUIDText.make()), "project_id": .string(project)])
+            preset: ["id": .string(tx.world.newID()), "project_id": .string(project)])
     }
 
     /// Clients expect the default group in the first list that they ask for, administrators also of another project.

@@ -148,7 +148,7 @@ final class Engine: Sendable {
             }
         } catch {
             // `resumeOperations` starts again from what is recorded.
-            if !Workflow.isInterruption(error) {
+            if !error.isInterruption {
                 logger.error(
                     "A stack operation was interrupted and will be retried",
                     metadata: ["stack": "\(id)", "reason": "\(error)"])

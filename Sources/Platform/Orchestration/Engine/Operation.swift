@@ -58,7 +58,7 @@ final class Operation: @unchecked Sendable {
             steps == nil || stack.generation == generation
         else { return nil }
         generation = stack.generation
-        do { if steps == nil { try load(stack) } } catch  where !Workflow.isInterruption(error) {
+        do { if steps == nil { try load(stack) } } catch  where !error.isInterruption {
             return try finish(stack, failure: describe(error))
         }
         guard let steps else { return nil }
@@ -149,7 +149,7 @@ final class Operation: @unchecked Sendable {
                 }
                 node.dependents = []
             }
-        } catch  where !Workflow.isInterruption(error) {
+        } catch  where !error.isInterruption {
             node.outages += 1
             if (error as? Fault)?.status == 503, node.outages < Self.maxOutages { return postpone(node) }
             let reason = describe(error)
@@ -170,8 +170,8 @@ final class Operation: @unchecked Sendable {
             postpone(node)
         case .failure(let error):
             steps.noteProgress(resource)
-            if error is Workflow.Wait { return postpone(node) }
-            if Workflow.isInterruption(error) { throw error }
+            if error is Wait { return postpone(node) }
+            if error.isInterruption { throw error }
             node.outages += 1
             if (error as? Fault)?.status == 503, node.outages < Self.maxOutages { return postpone(node) }
             let reason = describe(error)

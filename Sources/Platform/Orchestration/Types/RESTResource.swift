@@ -169,7 +169,7 @@ struct RESTResource: Sendable {
             return try resource.session.send(method, collection(of: resource), path, body: body)
         } catch let fault as Fault where fault.status == 409 && fault.message.contains("immutable") && status != nil {
             // A load balancer takes one change at a time.
-            throw Workflow.Wait(for: "the load balancer")
+            throw Wait(for: "the load balancer")
         }
     }
 }

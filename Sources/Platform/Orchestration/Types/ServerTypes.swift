@@ -170,7 +170,7 @@ extension Resource {
             where ["task_state", "has not finished", "being attached or detached"].contains(
                 where: fault.message.contains)
         {
-            throw Workflow.Wait(for: "the server")
+            throw Wait(for: "the server")
         }
     }
 }

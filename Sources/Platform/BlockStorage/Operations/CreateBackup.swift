@@ -1,0 +1,51 @@
+import PlatformKit
+import VolumeBackups
+
+/// Copies a volume, or one of its snapshots, to a backup target.
+struct CreateBackup: VolumeOperation {
+    static let kind = "createBackup"
+    static let subject = OperationSubject.backup("create backup")
+
+    let header: OperationHeader
+    let volumeID: String
+    let archive: ArchiveLocation
+    /// With a disk, the snapshot is a temporary one of it. Without, it is the user's.
+    let disk: Disk?
+    let snapshot: Disk
+
+    var disks: [Disk] { [snapshot] }
+    var copiesData: Bool { true }
+
+    func perform(_ work: DiskWork) throws -> Commit {
+        work.backupID = header.resourceID
+        if let disk { try work.take(snapshot, of: disk) }
+        let archive = try work.lockArchive(at: archive, exclusively: false)
+        let (backup, details) = try work.context.read { rows in
+            let backup = try header.subject(Backup.self, in: rows)
+            let volume = try Volume.find(backup.volumeID, in: rows)
+            let snapshot = try backup.snapshotID.flatMap { try Snapshot.find($0, in: rows) }
+            let details = BackupDetails(
+                name: backup.name, description: backup.description, metadata: backup.metadata,
+                volumeID: backup.volumeID, dataTimestamp: backup.dataTimestamp, volumeName: volume?.name,
+                volumeDescription: volume?.description, volumeMetadata: volume?.metadata ?? [:],
+                imageMetadata: snapshot?.imageMetadata ?? volume?.imageMetadata ?? [:],
+                bootable: snapshot?.bootable ?? volume?.bootable ?? false)
+            return (backup, details)
+        }
+        let manifest = try archive.create(
+            backup.id, of: work.driver(snapshot).open(snapshot.id, progress: work.progress), since: backup.parentID,
+            details: details.stored, progress: work.progress)
+        return { try header.finishBackup(manifest, $0) }
+    }
+
+    func fail(_ problem: String, _ change: Change) throws { try header.failBackup(as: .error, problem, change) }
+
+    func release(_ change: Change) throws {
+        if disk != nil { try change.discard(snapshot, isSnapshot: true) }
+        try header.unlockArchive(change)
+        try header.settleSnapshots(as: .available, change)
+        guard var volume = try header.held(Volume.self, volumeID, in: change.rows) else { return }
+        try volume.settle(in: change.rows)
+        try change.save(volume)
+    }
+}

@@ -1,0 +1,130 @@
+import JSON
+import PlatformClients
+import PlatformKit
+import SQL
+
+/// Makes the first disk of a volume.
+struct CreateVolume: VolumeOperation {
+    static let kind = "createVolume"
+    static let subject = OperationSubject.volume("create volume")
+    static let inlined = ["header", "source"]
+
+    let header: OperationHeader
+    let source: VolumeSource
+    let target: Disk
+    /// In GiB.
+    let size: Int
+    /// Whether the volume takes the name of the one that was backed up.
+    var restoresName = false
+
+    var disks: [Disk] {
+        switch source {
+        case .snapshot(let snapshot), .volume(_, let snapshot): [snapshot, target]
+        case .blank, .backup, .image: [target]
+        }
+    }
+
+    var copiesData: Bool {
+        switch source {
+        case .backup: true
+        case .image(let image): !image.hasBase
+        case .blank, .snapshot, .volume: false
+        }
+    }
+
+    func perform(_ work: DiskWork) throws -> Commit {
+        let details = try fill(work)
+        return { change in
+            var volume = try header.replaceDisk(with: target, change)
+            if let details {
+                volume.adopt(details)
+                if restoresName {
+                    volume.name = details.volumeName ?? volume.name
+                    volume.description = details.volumeDescription
+                }
+            }
+            try volume.settle(in: change.rows)
+            try change.save(volume, event: "create.end")
+        }
+    }
+
+    private func fill(_ work: DiskWork) throws -> BackupDetails? {
+        switch source {
+        case .blank: try work.driver(target).create(target.id, size: size.gibibytes)
+        case .snapshot(let snapshot): try work.copy(snapshot, to: target, gibibytes: size)
+        case .volume(let disk, let snapshot):
+            try work.take(snapshot, of: disk)
+            try work.copy(snapshot, to: target, gibibytes: size)
+        case .backup(let id, let archive): return try work.restore(id, from: archive, to: target, gibibytes: size)
+        case .image(let image): try ImageConversion(work: work, image: image, target: target, size: size).run()
+        }
+        return nil
+    }
+
+    func fail(_ problem: String, _ change: Change) throws {
+        try change.discard(target)
+        try header.failVolume(as: .error, change)
+    }
+
+    func release(_ change: Change) throws {
+        switch source {
+        case .volume(_, let snapshot): try change.discard(snapshot, isSnapshot: true)
+        case .backup(let id, _): try header.endRestore(of: id, change)
+        case .image: try ImageConversion.discard(after: header, in: target.backend, change)
+        case .blank, .snapshot: break
+        }
+    }
+}
+
+/// What a new volume starts with.
+enum VolumeSource: StoredValue {
+    case blank
+    case snapshot(Disk)
+    /// Read through a temporary snapshot, so that it can be written meanwhile.
+    case volume(Disk, through: Disk)
+    case backup(String, ArchiveLocation)
+    case image(ImageSource)
+
+    /// The members of all cases, as they are stored.
+    private struct Members: StoredValue {
+        var disk, snapshot: Disk?
+        var backupID: String?
+        var archive: ArchiveLocation?
+        var imageID, imageFormat, imageChecksum: String?
+        var ovaFile: ImageClient.OVADisk.File?
+        var ovaDisk: Int?
+        var hasImageBase: Bool?
+    }
+
+    init(from decoder: any Decoder) throws {
+        let members = try Members(from: decoder)
+        if let snapshot = members.snapshot {
+            self = members.disk.map { .volume($0, through: snapshot) } ?? .snapshot(snapshot)
+        } else if let id = members.backupID, let archive = members.archive {
+            self = .backup(id, archive)
+        } else if let id = members.imageID, let format = members.imageFormat {
+            let image = ImageSource(
+                id: id, format: format, checksum: members.imageChecksum, ovaFile: members.ovaFile,
+                ovaDisk: members.ovaDisk, hasBase: members.hasImageBase ?? false)
+            self = .image(image)
+        } else if members.disk == nil, members.backupID == nil, members.imageID == nil {
+            self = .blank
+        } else {
+            throw Fault(500, "The source of a volume is incomplete.")
+        }
+    }
+
+    var stored: JSONValue {
+        switch self {
+        case .blank: Members().stored
+        case .snapshot(let snapshot): Members(snapshot: snapshot).stored
+        case .volume(let disk, let snapshot): Members(disk: disk, snapshot: snapshot).stored
+        case .backup(let id, let archive): Members(backupID: id, archive: archive).stored
+        case .image(let image):
+            Members(
+                imageID: image.id, imageFormat: image.format, imageChecksum: image.checksum, ovaFile: image.ovaFile,
+                ovaDisk: image.ovaDisk, hasImageBase: image.hasBase
+            ).stored
+        }
+    }
+}

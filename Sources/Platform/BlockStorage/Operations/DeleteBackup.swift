@@ -1,0 +1,40 @@
+import PlatformKit
+import SQL
+import VolumeBackups
+import JSON
+
+/// Deletes a backup, and the chunks that no other one needs.
+struct DeleteBackup: VolumeOperation {
+    static let kind = "deleteBackup"
+    static let subject = OperationSubject.backup("delete backup")
+
+    let header: OperationHeader
+    let archive: ArchiveLocation
+    /// An administrator can get rid of a backup whose target is gone for good.
+    let isForced: Bool
+
+    var copiesData: Bool { true }
+
+    func perform(_ work: DiskWork) throws -> Commit {
+        work.backupID = header.resourceID
+        let archive = try work.lockArchive(at: archive, exclusively: true)
+        let (backup, all) = try work.context.read { rows in
+            let backup = try header.subject(Backup.self, in: rows)
+            return (backup, try Backup.all(where: "archive = ?", [.text(backup.archive.stored.text)], in: rows))
+        }
+        try archive.delete(backup.id, keeping: all.map(\.id), progress: work.progress)
+        return { try forget(backup, $0) }
+    }
+
+    func fail(_ problem: String, _ change: Change) throws {
+        guard isForced else { return try header.failBackup(as: .errorDeleting, problem, change) }
+        if let backup = try header.held(Backup.self, in: change.rows) { try forget(backup, change) }
+    }
+
+    func release(_ change: Change) throws { try header.unlockArchive(change) }
+
+    private func forget(_ backup: Backup, _ change: Change) throws {
+        try backup.delete(in: change.rows)
+        try change.notify("delete.end", of: backup)
+    }
+}

@@ -1,0 +1,82 @@
+import DiskImages
+import PlatformKit
+import SQL
+import VolumeBackups
+
+extension DiskWork {
+    /// Makes a new disk of a backup.
+    func restore(_ backup: String, from location: ArchiveLocation, to target: Disk, gibibytes size: Int) throws
+        -> BackupDetails
+    {
+        backupID = backup
+        let archive = try context.archive(at: location)
+        let manifest = try Self.manifest(of: backup, in: archive)
+        guard manifest.size <= size.gibibytes else { throw Fault.invalid("The backup is larger than the volume.") }
+        try driver(target).create(
+            target.id, size: size.gibibytes, fill: { try archive.restore(manifest, to: $0, progress: progress) },
+            progress: progress)
+        return try BackupDetails.read(manifest.details)
+    }
+
+    static func manifest(of backup: String, in archive: BackupArchive) throws -> BackupManifest {
+        guard let manifest = try archive.manifest(of: backup) else {
+            throw BackupError.damaged("The manifest of backup \(backup) is missing.")
+        }
+        return manifest
+    }
+
+    /// Keeps the deletion of unused chunks apart from backups that rely on them, until `unlockArchive`.
+    ///
+    /// The lock is taken by project, not by target, since two targets may name the same bucket.
+    func lockArchive(at location: ArchiveLocation, exclusively: Bool) throws -> BackupArchive {
+        try write { change in
+            let others = try change.rows.rows(
+                "SELECT job_id, is_exclusive FROM archive_lock WHERE archive = ? AND job_id <> ? ORDER BY job_id",
+                [.text(location.project), .text(header.id)])
+            if let holder = others.first(where: { exclusively || $0.bool("is_exclusive") })?.text("job_id") {
+                throw Wait(for: "another backup of the project", until: Signal(.operation, holder))
+            }
+            try change.rows.run(
+                "INSERT INTO archive_lock VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
+                [.text(header.id), .text(location.project), SQLValue(exclusively)])
+        }
+        return try context.archive(at: location)
+    }
+}
+
+extension OperationHeader {
+    func unlockArchive(_ change: Change) throws {
+        try change.rows.run("DELETE FROM archive_lock WHERE job_id = ?", [.text(id)])
+    }
+
+    func finishBackup(_ manifest: BackupManifest, _ change: Change) throws {
+        var backup = try subject(Backup.self, in: change.rows)
+        backup.objectCount = manifest.chunkCount
+        backup.percent = 100
+        backup.settle(as: .available)
+        try change.save(backup, event: "create.end")
+    }
+
+    func failBackup(as status: Backup.Status, _ problem: String, _ change: Change) throws {
+        guard var backup = try held(Backup.self, in: change.rows) else { return }
+        backup.settle(as: status)
+        backup.failReason = problem
+        try change.save(backup)
+    }
+
+    /// Lets go of a backup that has been read.
+    func endRestore(of id: String, _ change: Change) throws {
+        guard var backup = try held(Backup.self, id, in: change.rows) else { return }
+        backup.settle(as: .available)
+        try change.save(backup, event: "restore.end")
+    }
+}
+
+extension Volume {
+    /// Takes over what a backup has recorded of its volume.
+    mutating func adopt(_ details: BackupDetails) {
+        bootable = details.bootable
+        imageMetadata = details.imageMetadata
+        metadata.merge(details.volumeMetadata) { $1 }
+    }
+}

@@ -1,0 +1,108 @@
+import Daemon
+import DiskImages
+import Glibc
+import PlatformClients
+import PlatformKit
+import SQL
+import VirtualDisk
+import VolumeBackups
+
+/// One attempt at an operation: its drivers, its progress, and the copies that several operations make.
+final class DiskWork {
+    let context: Context
+    let header: OperationHeader
+    /// The backup that shows how far the work has come.
+    var backupID: String?
+    private let subject: OperationSubject
+    private let attempt: Attempt
+    private var reportedAt: Int64?
+
+    private static let reportInterval = Duration.seconds(1)
+
+    /// Throws if the operation has been superseded.
+    init(_ context: Context, _ header: OperationHeader, subject: OperationSubject, _ attempt: Attempt) throws {
+        self.context = context
+        self.header = header
+        self.subject = subject
+        self.attempt = attempt
+        try progress(0)
+    }
+
+    var images: ImageClient { context.images(for: header) }
+
+    /// To be called often. Throws if the work should stop.
+    func progress(_ fraction: Double) throws {
+        guard attempt.goesOn() else { throw Fault.ending }
+        let now = context.world.now
+        if let reportedAt, abs(now - reportedAt) <= Self.reportInterval.microseconds { return }
+        reportedAt = now
+        let select = "SELECT 1 FROM \(subject.table) WHERE id = ? AND job_id = ?"
+        guard try context.read({ try $0.row(select, [.text(header.resourceID), .text(header.id)]) != nil }) else {
+            throw Fault.cancelled
+        }
+        guard fraction > 0, let backupID else { return }
+        try write { change in
+            guard var backup = try header.held(Backup.self, backupID, in: change.rows) else { return }
+            backup.percent = Int(fraction * 100)
+            try change.save(backup)
+        }
+    }
+
+    /// A write before the end of the step. It fails if another node has taken the operation over.
+    @discardableResult
+    func write<Value: Sendable>(_ body: (Change) throws -> Value) throws -> Value {
+        try context.write { change in
+            try attempt.lease.check(in: change.rows)
+            return try body(change)
+        }
+    }
+
+    /// Leaves a file on another node to that node, unless it has been down for as long as operations wait.
+    func driver(_ disk: Disk) throws -> any VolumeDriver {
+        do { return try context.backends.driver(for: disk.backend) } catch let wait as Wait {
+            guard try !context.isGone(node: disk.backend.node ?? "") else {
+                throw Fault.conflict("The node that has the file is down.")
+            }
+            throw wait
+        }
+    }
+
+    func take(_ snapshot: Disk, of disk: Disk) throws {
+        try driver(disk).snapshot(disk.id, as: snapshot.id, progress: progress)
+    }
+
+    /// Within one backend this is a clone. Between two, the data is copied.
+    func copy(_ snapshot: Disk, to target: Disk, gibibytes size: Int) throws {
+        guard snapshot.backend != target.backend else {
+            return try driver(target).clone(snapshot.id, as: target.id, size: size.gibibytes, progress: progress)
+        }
+        let source = try driver(snapshot).open(snapshot.id, progress: progress)
+        try driver(target).create(
+            target.id, size: size.gibibytes, fill: { try source.copy(to: $0, progress: progress) }, progress: progress)
+    }
+
+    /// Throws a `Wait` for a backup target that is unreachable, and otherwise what `fault` makes of an error.
+    static func translatingErrors(_ body: () throws -> Void) throws {
+        do { try body() } catch BackupError.unavailable(let text) {
+            throw Wait.outage(Fault(400, text), limit: Step.usualOutageLimit)
+        } catch  where !error.isInterruption {
+            throw fault(error)
+        }
+    }
+
+    /// What the user is told about an error. Details that name this machine go to the log alone.
+    static func fault(_ error: any Error) -> Fault {
+        switch error {
+        case let fault as Fault: fault
+        case DiskError.noSpace: Fault(507, "The store is full.")
+        case DiskError.notFound: Fault(409, "The source no longer exists.")
+        case DiskError.unavailable(let detail): Fault(503, "The store is unavailable.", detail: detail)
+        case BackupError.unavailable(let text): Fault(503, text)
+        case BackupError.refused(let text), BackupError.damaged(let text): Fault(400, text)
+        case is QemuImage.Failure: Fault(400, "The disk image could not be converted.", detail: "\(error)")
+        case let error as FileError where error.code == ENOSPC:
+            Fault(507, "The node's disk is full.", detail: "\(error)")
+        default: Fault(500, "An unexpected error occurred.", detail: "\(error)")
+        }
+    }
+}

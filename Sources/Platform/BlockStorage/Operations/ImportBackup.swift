@@ -1,0 +1,25 @@
+import PlatformKit
+import VolumeBackups
+
+/// Makes a backup that is in a backup target known to this cloud.
+struct ImportBackup: VolumeOperation {
+    static let kind = "importBackup"
+    static let subject = OperationSubject.backup("import backup")
+
+    let header: OperationHeader
+    /// Its id in the backup target.
+    let backupID: String
+    let archive: ArchiveLocation
+
+    var copiesData: Bool { true }
+
+    func perform(_ work: DiskWork) throws -> Commit {
+        let archive = try work.lockArchive(at: archive, exclusively: false)
+        let manifest = try DiskWork.manifest(of: backupID, in: archive)
+        if backupID != header.resourceID { try archive.copy(manifest, as: header.resourceID) }
+        return { try header.finishBackup(manifest, $0) }
+    }
+
+    func fail(_ problem: String, _ change: Change) throws { try header.failBackup(as: .error, problem, change) }
+    func release(_ change: Change) throws { try header.unlockArchive(change) }
+}

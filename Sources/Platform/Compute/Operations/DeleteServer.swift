@@ -1,0 +1,45 @@
+import JSON
+import PlatformKit
+
+/// Removes the guest, and releases all that the server's row records.
+struct DeleteServer: ServerOperation {
+    static let kind = "delete"
+    static let names = OperationNames(
+        task: .deleting, action: "delete", step: "compute_terminate_instance", event: "delete")
+
+    var header: OperationHeader
+
+    func steps(_ common: ServerSteps) -> [ServerStep] {
+        let end = common.finish { server, change in
+            server.settle(as: .deleted)
+            server.deletedAt = change.now
+            server.otherHost = nil
+            server.userData = nil
+            server.adminPass = nil
+            server.encryptedAdminPass = nil
+        }
+        return [common.leaveHost, common.leaveOtherHost, release(common), common.releaseClaim, end]
+    }
+
+    func fail(_ problem: String, _ server: inout Server, _ change: Change) {
+        server.fail(with: problem, at: change.now)
+    }
+
+    private func release(_ common: ServerSteps) -> ServerStep {
+        ServerStep("release") { server in
+            // A user's volume that the server was giving up, or had not got yet, is only detached.
+            var disks = server.disks
+            disks.update(where: { $0.state == .detaching || $0.state == .staged && $0.source == .existing }) {
+                $0.deletesWithServer = false
+            }
+            try common.resources.release(Array(disks))
+            try common.resources.releasePorts(of: server)
+            return { server, _ in
+                server.disks = StoredList()
+                server.interfaces = StoredList()
+                server.addresses = [:]
+                server.securityGroups = []
+            }
+        }
+    }
+}

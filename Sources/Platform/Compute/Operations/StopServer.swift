@@ -1,0 +1,14 @@
+import PlatformKit
+
+/// Shuts a guest down, and cuts its power if it does not react.
+struct StopServer: PlainOperation {
+    static let kind = "stop"
+    static let names = OperationNames(
+        task: .poweringOff, action: "stop", step: "compute_stop_instance", event: "power_off")
+
+    var header: OperationHeader
+
+    func steps(_ common: ServerSteps) -> [ServerStep] {
+        [common.command(.shutDown), common.finish(as: .stopped)]
+    }
+}

@@ -1,0 +1,26 @@
+import PlatformKit
+
+/// Boots a shelved server on whichever host has room.
+struct UnshelveServer: ServerOperation {
+    static let kind = "unshelve"
+    static let names = OperationNames.plain("unshelve", task: .unshelving)
+
+    var header: OperationHeader
+
+    func steps(_ common: ServerSteps) -> [ServerStep] {
+        let schedule = common.schedule { server in
+            // The next host must not get the attachments of this one, which may only be cut off.
+            try common.resources.dropStaleAttachments(of: Array(server.disks))
+            _ = try common.resources.bind(server.portIDs, to: nil)
+            return { server, change in
+                server.host = nil
+                server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil }
+                server.renewAttachments(change)
+            }
+        }
+        return [
+            schedule, common.connect, common.checkBindings(), common.boot, common.awaitPorts(else: .shutDown),
+            common.finish(as: .active),
+        ]
+    }
+}

@@ -1,0 +1,111 @@
+import JSON
+import PlatformKit
+import SQL
+
+/// Long work on a database instance, its replicas or one of its backups.
+///
+/// Deleting an instance cancels its operation without undoing it, because the deletion releases everything. Only a
+/// backup is allowed to finish.
+protocol InstanceOperation: Operation {
+    var header: OperationHeader { get }
+    var steps: [InstanceStep] { get }
+    /// Whether another request has taken the instance over. Then nothing is undone.
+    func isSuperseded(_ work: InstanceWork) throws -> Bool
+    /// Whether a user has given the operation up. Then it is undone.
+    func isGivenUp(_ work: InstanceWork) throws -> Bool
+    /// Records a failure, apart from the fault that the instances get.
+    func fail(_ problem: String, _ rows: SQLConnection) throws
+}
+
+extension InstanceOperation {
+    func isSuperseded(_ work: InstanceWork) throws -> Bool { try work.instance().jobID != header.id }
+    func isGivenUp(_ work: InstanceWork) throws -> Bool { false }
+    func fail(_ problem: String, _ rows: SQLConnection) throws {}
+
+    func plan(in context: Context) -> OperationPlan {
+        let bound = steps.map { step in bind(step, context) }
+        var plan = OperationPlan(id: header.id, queue: header.queue, input: input, steps: bound) { problem, attempt in
+            try attempt.complete { rows in
+                try fail(problem, rows)
+                try header.release(problem: problem, rows)
+            }
+        }
+        plan.hasHappened = { signal in try context.read { try !Operations.isRunning(signal.id, in: $0) } }
+        return plan
+    }
+
+    private func bind(_ step: InstanceStep, _ context: Context) -> Step {
+        var bound = Step(step.name) { attempt in
+            let work = InstanceWork(context, header, attempt)
+            guard try !isSuperseded(work), try !isGivenUp(work) else { throw Fault.cancelled }
+            try work.run(step.act, seconds: step.seconds)
+            try attempt.complete { try step.commit(work, $0) }
+        } undo: { attempt in
+            let work = InstanceWork(context, header, attempt)
+            guard try step.isAlwaysUndone || !isSuperseded(work) else { return }
+            try work.run(step.undo, seconds: step.seconds.map { max($0, InstanceStep.usualSeconds) })
+        }
+        bound.onFailure = step.onFailure
+        bound.skipsFailedUndo = true
+        return bound
+    }
+}
+
+enum InstanceOperations {
+    static let all: [any InstanceOperation.Type] = [
+        CreateInstance.self, DeleteInstance.self, RestartEngine.self, RebootInstance.self, StopEngine.self,
+        ResizeFlavor.self, ResizeVolume.self, RebuildInstance.self, ChangeAccess.self, PromoteReplica.self,
+        EjectPrimary.self, AssumeRole.self, CreateBackup.self, DeleteBackup.self,
+    ]
+
+    static func read(_ input: JSONValue) throws -> any InstanceOperation {
+        try OperationInput.type(of: input, among: all) { $0.kind }.read(input)
+    }
+}
+
+/// What every operation of the service has.
+struct OperationHeader: StoredValue {
+    let id: String
+    let instanceID, projectID, requestID: String
+    /// The snapshot that a backup or a replica is made from.
+    let snapshotID: String
+
+    init(instance: String, project: String, _ requestID: String, _ world: World) {
+        id = world.newID()
+        instanceID = instance
+        projectID = project
+        self.requestID = requestID
+        snapshotID = world.newID()
+    }
+
+    init(for instance: Instance, _ requestID: String, _ world: World) {
+        self.init(instance: instance.id, project: instance.projectID, requestID, world)
+    }
+
+    /// Whose turn it takes. A project has two queues, and so half of the threads at most.
+    var queue: String { "\(projectID) \((instanceID.utf8.first ?? 0) % 2)" }
+
+    /// All instances that the operation holds.
+    func members(in rows: SQLConnection) throws -> [Instance] {
+        try Instance.all(where: "job_id = ? ORDER BY created_at, id", [.text(id)], in: rows)
+    }
+
+    /// Lets go of them.
+    func release(problem: String?, _ rows: SQLConnection) throws {
+        for var member in try members(in: rows) {
+            // It has been restored from that backup, or never will be.
+            if member.task == .build { member.backupID = nil }
+            (member.task, member.jobID, member.reservedRAM, member.reservedSize) = (nil, nil, 0, 0)
+            if let problem {
+                member.note(fault: problem)
+            } else if member.needsRole {
+                member.note(fault: "The database has not taken its new role yet.")
+            }
+            if member.hasFailed {
+                (member.replicaOf, member.configurationID, member.serverGroup) = (nil, nil, nil)
+                (member.serverID, member.addresses, member.publicAddress) = (nil, [], nil)
+            }
+            try member.save(in: rows)
+        }
+    }
+}
