@@ -119,6 +119,14 @@ simulate:
 	.build/release/ringfort-simulate $(if $(SEED),--seed $(SEED),--seconds $(SECONDS)) $(if $(TRACE),--trace) $(ARGS)
 	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --membership --seconds $$(($(SECONDS) / 4 + 1)))
 
+# The OpenStack services under faults at every step, and from SEEDS new seeds. `make simulate-cloud SEED=7 TRACE=1` shows one run.
+SEEDS ?= 100
+.PHONY: simulate-cloud
+simulate-cloud:
+	RINGFORT_TEST_ALL=1 $(MAKE) build-tests
+	RINGFORT_TEST_ALL=1 TRACE=$(TRACE) $(if $(SEED),RINGFORT_TEST_SEED=$(SEED) SEEDS=1,SEEDS=$(SEEDS)) \
+		scripts/test-units --filter $(if $(SEED),CloudSimulation.RandomTests,CloudSimulation)
+
 # Bugs that are planted into a copy of the sources and switched on one after the other: each has to be found. `make planted ARGS="--only digests"`.
 planted:
 	scripts/install-dependencies build

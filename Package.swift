@@ -278,6 +278,13 @@ let package = Package(
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
         .target(
             name: "TestWorld", dependencies: ["PlatformKit", "Daemon"], path: "Tests/TestWorld", swiftSettings: settings),
+        tests(
+            "CloudSimulation",
+            [
+                "Compute", "BlockStorage", "Databases", "Networking", "Placement", "Images", "PlatformKit", "PlatformClients",
+                "Hypervisor", "Messaging", "VirtualDisk", "Cryptography", "Access", "Daemon", "JSON", "SQL", "TestWorld",
+                nioCore, logging,
+            ]),
         tests("SQLTests", ["SQL", "TestDatabases"]),
         tests("MessagingTests", ["Messaging", "AMQP", "Ring", "Daemon", logging]),
         tests(

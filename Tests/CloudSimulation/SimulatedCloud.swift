@@ -1,0 +1,134 @@
+import Access
+import Daemon
+import Glibc
+import JSON
+import Logging
+import NIOCore
+import Placement
+import SQL
+import TestWorld
+import VirtualDisk
+
+@testable import Images
+@testable import Networking
+@testable import PlatformKit
+
+/// The real compute, block storage, networking, placement and image services in one thread, with models of the hosts
+/// and of OVN. The tables are SQLite files in memory. Unchecked: nothing here starts a thread.
+final class SimulatedCloud: @unchecked Sendable {
+    let time: SimulatedTime
+    let directory: String
+    let disks = MemoryDiskStore()
+    let backups = MemoryDiskStore()
+    let logger: Logger
+    let networking: NetworkingService
+    private(set) var nodes: [SimulatedNode] = []
+    /// The services without operations of their own here. They never crash.
+    private(set) var sharedServices: [String: Service] = [:]
+
+    /// Decides what happens at each checkpoint of an operation.
+    var inject: (Checkpoint, SimulatedNode) throws -> Void = { _, _ in }
+    /// Whether a call of a service, a host or the bus goes wrong this time.
+    var isUnlucky: () -> Bool = { false }
+    /// Broken rules that were seen as they happened.
+    var violations: [String] = []
+    /// The volumes that each running operation must keep unless it succeeds.
+    var protectedVolumes: [String: (server: String, volumes: [String])] = [:]
+    private var isOVNPending = false
+
+    init(seed: UInt64) throws {
+        time = SimulatedTime(seed: seed)
+        var template = Array("/dev/shm/ringfort-simulation-XXXXXX".utf8CString)
+        guard let path = mkdtemp(&template).map({ String(cString: $0) }) else { throw Fault(500, "no directory") }
+        directory = path
+        let isTraced = getenv("TRACE").map { $0.pointee != 0 } ?? false
+        logger = isTraced ? Logger(label: "cloud") : Logger(label: "cloud") { _ in SwiftLogNoOpLogHandler() }
+        let process = SimulatedProcess(time)
+        let world = process.makeWorld()
+        networking = try NetworkingService(
+            database: "\(path)/network.db", nodeID: "shared", hostName: "shared", world: world, logger: logger)
+        let images = try ImagesService(
+            path: "\(path)/images.db", world: world, stores: ImageBytes(), pages: NoDownloads(), work: process.work,
+            logger: logger, limit: { _, _ in nil }, caller: { _ in nil }, now: { world.clock.seconds })
+        sharedServices = [
+            "image": images.service, "networking": networking.services(caller: { _ in nil })[0],
+            "placement": try PlacementService(database: "\(path)/placement.db", caller: { _ in nil }).service,
+        ]
+        nodes = ["a", "b"].map { SimulatedNode(name: $0, cloud: self) }
+        for node in nodes { try node.start() }
+    }
+
+    /// Frees the memory and the files.
+    func close() {
+        for node in nodes { node.stop() }
+        time.clear()
+        inject = { _, _ in }
+        isUnlucky = { false }
+        for name in ["network", "images", "placement", "compute", "volumes"] {
+            for suffix in ["", "-wal", "-shm"] { unlink("\(directory)/\(name).db\(suffix)") }
+        }
+        for folder in nodes.flatMap({ ["/\($0.name)/scratch", "/\($0.name)"] }) + [""] { rmdir(directory + folder) }
+    }
+
+    /// A node that is up. One always is.
+    var node: SimulatedNode { nodes.first(where: \.isUp) ?? nodes[0] }
+
+    func trace(_ text: @autoclosure () -> String) { logger.info("\(time.now / 1000 % 10_000_000) ms: \(text())") }
+
+    /// Has OVN look at the ports soon: one is `ACTIVE` while the host that it is bound to has it plugged.
+    func notePortChange() {
+        guard !isOVNPending else { return }
+        isOVNPending = true
+        time.schedule(after: .milliseconds(20)) { [self] in
+            isOVNPending = false
+            do { try updatePorts() } catch { violations.append("OVN: \(error)") }
+        }
+    }
+
+    private func updatePorts() throws {
+        let ports = try networking.context.read { tx in
+            try tx.all(Ports.self, "1 = 1").map { ($0.id, $0.text("binding:host_id"), $0.text("status")) }
+        }
+        for (id, host, status) in ports {
+            let wanted = nodes.contains { $0.name == host && $0.host.hasPlugged(id) } ? "ACTIVE" : "DOWN"
+            guard status != wanted else { continue }
+            try networking.context.database.write {
+                try $0.run("UPDATE port SET status = ? WHERE id = ?", [.text(wanted), .text(id)])
+            }
+            if !isUnlucky() { node.raise(Signal(.port, id)) }
+        }
+    }
+}
+
+private final class ImageBytes: BulkStores, BulkStore, @unchecked Sendable {
+    let places = [BulkPlace(number: 0, name: "default", isDefault: true)]
+    private var objects: [String: [UInt8]] = [:]
+
+    func objects(_ place: Int) -> any BulkStore { self }
+    func first() -> Int? { 0 }
+    func remove(_ name: String) { objects[name] = nil }
+
+    func write(_ name: String, hashedBy md5: SeriesMD5, _ next: @escaping () throws -> ByteBuffer?) throws {
+        var bytes: [UInt8] = []
+        while let chunk = try next() { chunk.withUnsafeReadableBytes { bytes += $0 } }
+        bytes.withUnsafeBytes(md5.update)
+        _ = md5.finish()
+        objects[name] = bytes
+    }
+
+    func read(_ name: String, _ range: Range<Int64>, _ body: @escaping (ByteBuffer) throws -> Void) throws {
+        guard let bytes = objects[name] else { throw Fault.missing("object", name) }
+        try body(ByteBuffer(bytes: bytes[Int(range.lowerBound)..<Int(range.upperBound)]))
+    }
+}
+
+private struct NoDownloads: ImageDownloads {
+    func isAddress(_ text: String) -> Bool { false }
+
+    func download<Result>(
+        _ request: ImageDownload,
+        _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
+    ) throws -> Result {
+        throw Fault.invalid("The simulation has no web.")
+    }
+}

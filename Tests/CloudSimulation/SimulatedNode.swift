@@ -1,0 +1,155 @@
+import Cryptography
+import Glibc
+import JSON
+import Messaging
+import PlatformKit
+import SQL
+import TestWorld
+
+@testable import BlockStorage
+@testable import Compute
+
+/// A machine that runs the compute and block storage services and a hypervisor. Its guests outlive its process.
+final class SimulatedNode: @unchecked Sendable {
+    /// What one process has.
+    struct Run {
+        let process: SimulatedProcess
+        let world: World
+        let compute: ComputeService
+        let volumes: BlockStorageService
+        let agent: Agent
+    }
+
+    let name: String
+    let host: ModelHost
+    private(set) var run: Run?
+    /// As other services call them.
+    private(set) var services: [String: LocalService] = [:]
+    private unowned let cloud: SimulatedCloud
+
+    init(name: String, cloud: SimulatedCloud) {
+        self.name = name
+        self.cloud = cloud
+        host = ModelHost(name: name, cloud: cloud)
+    }
+
+    var isUp: Bool { run != nil }
+
+    func raise(_ signal: Signal) { run?.world.signals.raise(signal) }
+
+    func start() throws {
+        let process = SimulatedProcess(cloud.time)
+        var world = process.makeWorld()
+        world.checkpoint = { [unowned self] point in
+            cloud.trace("\(name): \(point.kind) \(point.isUndoing ? "undoes" : "does") \(point.step ?? "fail")")
+            try cloud.observe(point)
+            try cloud.inject(point, self)
+        }
+        for (name, service) in cloud.sharedServices { services[name] = local(service, process) }
+        guard let images = services["image"] else { return }
+        mkdir("\(cloud.directory)/\(name)", 0o700)
+        let key = ClusterKey(secret: [1])
+        let storage = BlockStorageConfiguration(
+            database: "\(cloud.directory)/volumes.db", directory: "\(cloud.directory)/\(name)", nodeID: name,
+            hostName: name, clusterKey: key,
+            policies: {
+                [BulkPlace(number: 0, name: "default", isDefault: true), BulkPlace(number: 1, name: "other")]
+            },
+            disks: { [disks = cloud.disks] _ in disks }, backups: { [backups = cloud.backups] _ in backups },
+            images: images, compute: { [unowned self] in services["compute"] }, caller: { _ in nil },
+            publish: { _ in true }, work: process.work, world: world)
+        let volumes = try BlockStorageService(storage, logger: cloud.logger)
+        let configuration = ComputeConfiguration(
+            database: "\(cloud.directory)/compute.db", nodeID: name, hostName: name, address: name, clusterKey: key,
+            channel: { _, _, _, _ in .null }, service: { [unowned self] in services[$0] }, caller: { _ in nil },
+            bus: { [unowned cloud] in ModelBus(cloud: cloud) }, publish: { _ in true }, work: process.work, world: world
+        )
+        let compute = try ComputeService(configuration, logger: cloud.logger)
+        services["volume"] = local(volumes.service, process)
+        services["compute"] = local(compute.service, process)
+        let agent = Agent(context: compute.context, driver: host)
+        try cloud.withoutFaults { try agent.open() }
+        compute.context.agent = agent
+        let housekeeping = Compute.Housekeeping(context: compute.context)
+        housekeeping.listen()
+        for chore in housekeeping.chores + agent.chores + BlockStorage.Housekeeping(context: volumes.context).chores {
+            _ = process.runRepeatedly { [unowned cloud] in
+                do { try chore.run { process.isAlive } } catch { cloud.trace("\(chore.name): \(error)") }
+                return .seconds(chore.seconds)
+            }
+        }
+        run = Run(process: process, world: world, compute: compute, volumes: volumes, agent: agent)
+    }
+
+    func stop() {
+        run?.process.end()
+        run?.compute.context.agent = nil
+        run?.compute.close()
+        run?.volumes.close()
+        run = nil
+        services = [:]
+    }
+
+    /// Ends the process so that what is still on its stack can record nothing.
+    func kill() throws {
+        try loseLeases()
+        stop()
+    }
+
+    /// The leases stay taken until they expire or the node restarts, but no longer pass a check.
+    func loseLeases() throws {
+        for database in [run?.compute.context.database, run?.volumes.context.database] {
+            try database?.write { try $0.run("UPDATE lease SET fence = -abs(fence) WHERE node = ?", [.text(name)]) }
+        }
+    }
+
+    /// A service that is sometimes unavailable to other services, and always to a process that has ended.
+    private func local(_ service: Service, _ process: SimulatedProcess) -> LocalService {
+        let isNetworking = service.name == "networking"
+        let routes = service.routes.map { route in
+            route.prefixed("") { [unowned cloud] call in
+                guard process.isAlive else { throw Fault.ending }
+                if call.isByService, cloud.isUnlucky() { throw Fault(503, "The service is unavailable.") }
+                if isNetworking, route.method != "GET" { cloud.notePortChange() }
+                return try route.handler(call)
+            }
+        }
+        var wrapped = Service(
+            name: service.name, routes: routes, caller: service.caller, challenge: service.challenge,
+            countsLastSlash: service.countsLastSlash, render: service.render)
+        wrapped.versions = service.versions
+        wrapped.path = service.path
+        return LocalService(wrapped) { _ in }
+    }
+}
+
+/// Carries calls to other hosts' agents, and sometimes loses the request or the response.
+private struct ModelBus: MessageBus {
+    unowned let cloud: SimulatedCloud
+
+    func call(_ topic: Topic, server: String?, _ call: MethodCall, within limit: Duration) throws(MessageError)
+        -> JSONValue
+    {
+        guard let agent = cloud.nodes.first(where: { $0.name == server })?.run?.agent, !cloud.isUnlucky() else {
+            throw .undelivered("lost")
+        }
+        let response = agent.handle(call)
+        guard !cloud.isUnlucky() else { throw .unanswered("lost") }
+        return response
+    }
+
+    func cast(_ topic: Topic, to receiver: Receiver, _ call: MethodCall, within limit: Duration) throws(MessageError) {
+        throw .undelivered("Only calls are modeled.")
+    }
+
+    func serve(_ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]) throws -> any MessageServer {
+        throw MessageError.undelivered("Only calls are modeled.")
+    }
+
+    func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {
+        throw MessageError.undelivered("Only calls are modeled.")
+    }
+
+    func notify(_ event: JSONValue) {}
+    func close() {}
+}
