@@ -82,9 +82,10 @@ class AlarmTests(MeteringTestCase):
         self.assertEqual(stranger.status("GET", f"{ALARMS}?q.field=all_projects&q.value=true"), 403)
 
     def test_history_comes_in_pages(self):
-        alarm = f"{ALARMS}/{self.api('POST', ALARMS, event_alarm('*'))['alarm_id']}"
+        # The tests share a project, and any of its events that fired the alarm would add to the history.
+        alarm = f"{ALARMS}/{self.api('POST', ALARMS, event_alarm('never'))['alarm_id']}"
         for number in range(210):
-            self.api("PUT", alarm, event_alarm("*", description=str(number)))
+            self.api("PUT", alarm, event_alarm("never", description=str(number)))
         whole = [one["event_id"] for one in self.api("GET", f"{alarm}/history")]
         self.assertEqual(len(set(whole)), 211)
         for order, expected in (("desc", whole), ("asc", whole[::-1])):
