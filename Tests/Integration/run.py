@@ -21,7 +21,7 @@ FULL_ONLY = (
     "test_torture", "test_systemd", "test_guest_databases", "test_network_hosts", "test_cloud_broker", "test_cloud_events",
     "test_cloud_cluster", "test_cloud_nodes", "test_cloud_commands", "test_federation", "test_s3_commands",
     "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
-    "test_bench",
+    "test_bench", "test_volume_nodes", "test_dashboard_servers",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_guest_databases", "test_stopped", "test_torture") if IS_FULL else ("test_torture",)
