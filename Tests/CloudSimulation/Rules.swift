@@ -11,7 +11,7 @@ import VirtualDisk
 /// What must hold, whatever has gone wrong.
 extension SimulatedCloud {
     /// Longer than any deadline, and than an undo waits for a host.
-    private static let patience = Duration.seconds(2 * 3600)
+    private static let stuckTimeout = Duration.seconds(2 * 3600)
     /// Long enough for two passes of every sweeper.
     private static let repairSeconds = 150
 
@@ -79,7 +79,7 @@ extension SimulatedCloud {
     }
 
     func finishOperations() throws {
-        guard try !time.run(upTo: Self.patience, until: { try operations().isEmpty }) else { return }
+        guard try !time.run(upTo: Self.stuckTimeout, until: { try operations().isEmpty }) else { return }
         throw Fault(500, "operations are stuck at \(try operations())")
     }
 
