@@ -369,3 +369,17 @@ if Context.environment["RINGFORT_TEST_BUILD"] != nil {
         target.linkerSettings = (target.linkerSettings ?? []) + [runtime]
     }
 }
+
+// `make quick` keeps one test target and what it needs, because SwiftPM would link all tests after every change.
+if let wanted = Context.environment["RINGFORT_ONLY"]?.split(separator: " ").map({ String($0) }), !wanted.isEmpty {
+    var needed: Set<String> = []
+    var pending = wanted
+    while let name = pending.popLast() {
+        guard needed.insert(name).inserted else { continue }
+        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? [] {
+            pending.append(dependency)
+        }
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products.removeAll { $0.name != "ringfort" || !needed.contains("Main") }
+}
