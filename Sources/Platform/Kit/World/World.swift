@@ -70,6 +70,15 @@ package struct Checkpoint: Sendable {
     package let isUndoing: Bool
     /// False before the step has done anything, and true when all that remains is to record it.
     package let hasActed: Bool
+
+    /// For a service that runs its long work without `Operations`.
+    package init(operation: String, kind: String, step: String?, isUndoing: Bool, hasActed: Bool) {
+        self.operation = operation
+        self.kind = kind
+        self.step = step
+        self.isUndoing = isUndoing
+        self.hasActed = hasActed
+    }
 }
 
 extension Duration {
