@@ -92,12 +92,15 @@ package final class Database: Sendable {
 
     private let engine: any SQLEngine
     private let writer: Place
+    /// For locked writes. The first is `writer`.
+    private let writers: [Place]
     private let readers: [Place]
     private let urgent: Place
     private let turn = Atomic<UInt64>(0)
     private let failedWrites = Atomic(0)
 
     private static let readerCount = 4
+    private static let furtherWriters = 2
     /// A server's connections are scarce: they are opened when needed, and further readers are closed again.
     private let isOnServer: Bool
     private static let readerIdleNanoseconds: UInt64 = 10_000_000_000
@@ -116,6 +119,8 @@ package final class Database: Sendable {
         try engine.migrate(migrations)
         self.engine = engine
         writer = Place(engine)
+        writers =
+            [writer] + (0..<(isOnServer && !hasOneConnection ? Self.furtherWriters : 0)).map { _ in Place(engine) }
         readers = hasOneConnection ? [writer] : (0..<Self.readerCount).map { _ in Place(engine) }
         urgent = hasOneConnection ? writer : Place(engine, isUrgent: true)
         for place in isOnServer ? [writer] : readers + [writer, urgent] { try place.open() }
@@ -139,7 +144,27 @@ package final class Database: Sendable {
     /// `SQLFailure.Kind.unreachable` can also mean that it has happened, and nobody could say so.
     @discardableResult
     package func write<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result {
-        do { return try writer.use(.write, changed: engine.noteChange, body) } catch let failure as SQLFailure {
+        try write(.write, on: writer, body)
+    }
+
+    /// The same, but on PostgreSQL it runs beside other writes of this kind. Only a plain `write` excludes them all.
+    ///
+    /// A lock is a name for the rows that belong together, such as `server ID`. Every locked write that changes those rows,
+    /// or relies on them staying as they are, must take it. Locks are taken in the order given, which must be the same
+    /// throughout a service.
+    @discardableResult
+    package func write<Result: Sendable>(locking names: [String], _ body: (SQLConnection) throws -> Result) throws
+        -> Result
+    {
+        defer { for place in writers.dropFirst() { place.close(ifIdleFor: Self.readerIdleNanoseconds) } }
+        let next = writers[Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt64(writers.count))]
+        return try write(.lockedWrite(names), on: writers.first(where: \.isFree) ?? next, body)
+    }
+
+    private func write<Result: Sendable>(
+        _ purpose: SQLPurpose, on place: Place, _ body: (SQLConnection) throws -> Result
+    ) throws -> Result {
+        do { return try place.use(purpose, changed: engine.noteChange, body) } catch let failure as SQLFailure {
             if failure.kind == .unreachable || failure.kind == .busy { failedWrites.add(1, ordering: .relaxed) }
             throw failure
         }

@@ -20,14 +20,22 @@ package final class SQLConnection {
     package func rows(_ sql: String, _ values: [SQLValue] = []) throws(SQLFailure) -> [SQLRow] {
         try engine.run(sql, values).rows
     }
+
+    /// Takes a further lock until the transaction ends; see `Database.write(locking:)`. Read what it protects after this.
+    package func lock(_ name: String) throws(SQLFailure) { try engine.lock(name) }
+
+    /// Takes the lock of all counters that writes share, such as the numbers of events. No other lock may follow it.
+    package func lockCounters() throws(SQLFailure) { try lock("counters") }
 }
 
 /// What a transaction is for.
-enum SQLPurpose {
+enum SQLPurpose: Equatable {
     /// Rows as they are at one moment.
     case read
     /// Nobody else changes anything meanwhile.
     case write
+    /// Other writes of this kind go on meanwhile, unless they have one of the locks.
+    case lockedWrite([String])
 }
 
 /// A connection as SQLite or PostgreSQL have it.
@@ -38,6 +46,8 @@ protocol SQLEngineConnection: AnyObject {
     var isOpen: Bool { get }
 
     func begin(_ purpose: SQLPurpose) throws(SQLFailure)
+    /// Does nothing in a transaction that is the only writer.
+    func lock(_ name: String) throws(SQLFailure)
     func commit() throws(SQLFailure)
     /// Does nothing where there is no transaction.
     func rollback()

@@ -79,8 +79,11 @@ final class SQLiteConnection: SQLEngineConnection {
 
     let isOpen = true
 
+    /// A file has one writer at a time.
+    func lock(_ name: String) {}
+
     func begin(_ purpose: SQLPurpose) throws(SQLFailure) {
-        isReading = purpose != .write
+        isReading = purpose == .read
         if !isReading { last = nil }
         try run(isReading ? "BEGIN" : "BEGIN IMMEDIATE")
     }

@@ -46,7 +46,8 @@ package final class Leases: Sendable {
         state.withLock { $0.cancelRenewal = cancel }
     }
 
-    /// Takes a lease, or returns `nil` while a live process (this one included) holds it.
+    /// Takes a lease, or returns `nil` while a live process (this one included) holds it. This locks the whole service
+    /// for a moment, so no write that has passed the last holder's check is still open afterwards.
     package func acquire(_ name: String) throws -> Lease? {
         guard try !database.read({ try isTaken(name, in: $0) }) else { return nil }
         var lease: Lease?
@@ -60,7 +61,10 @@ package final class Leases: Sendable {
     }
 
     /// The same as part of a write transaction. If that does not commit, release the lease after it has ended.
+    ///
+    /// A locked write must share a lock with all writes that check this lease.
     package func acquire(_ name: String, in rows: SQLConnection) throws -> Lease? {
+        try rows.lockCounters()
         guard try !isTaken(name, in: rows) else { return nil }
         try rows.run("UPDATE lease SET fence = fence + 1 WHERE name = ''")
         let fence = try rows.row("SELECT fence FROM lease WHERE name = ''")?.integer("fence") ?? 0
@@ -91,6 +95,7 @@ package final class Leases: Sendable {
     /// Extends all leases of this process, and forgets those that another node has taken.
     func renew() throws {
         guard !state.withLock({ $0.held.isEmpty }) else { return }
+        // Not a locked write: it would miss the row of a lease whose transaction is still open.
         try database.write { rows in
             for (name, fence) in state.withLock({ $0.held }) {
                 let changed = try rows.run(
@@ -106,7 +111,7 @@ package final class Leases: Sendable {
     fileprivate func release(_ lease: Lease) {
         forget(lease.name, lease.fence)
         // If this fails, the lease expires.
-        try? database.write { try delete(lease, in: $0) }
+        try? database.write(locking: []) { try delete(lease, in: $0) }
     }
 
     fileprivate func delete(_ lease: Lease, in rows: SQLConnection) throws {

@@ -14,6 +14,7 @@ package enum Outbox {
 
     /// Records an event. `publisher` is the service and its host, such as `volume.host1`.
     package static func add(_ event: Event, from publisher: String, in rows: SQLConnection) throws {
+        try rows.lockCounters()
         let number = (try rows.row("SELECT max(number) AS last FROM outbox")?.integer("last") ?? 0) + 1
         let notification = event.notification(from: publisher, time: WallClock.system.seconds)
         try rows.run("INSERT INTO outbox VALUES (?, ?)", [.integer(number), .text(notification.text)])
@@ -32,7 +33,7 @@ package enum Outbox {
                 try publish(JSONValue(parsing: Array(($0.text("notification") ?? "").utf8)))
             }
             guard let last = delivered.last else { return }
-            try database.write { rows in
+            try database.write(locking: []) { rows in
                 try lease.check(in: rows)
                 try rows.run("DELETE FROM outbox WHERE number <= ?", [last["number"]])
             }

@@ -34,6 +34,8 @@ final class PostgreSQLConnection: SQLEngineConnection {
     private(set) var isOpen = true
     private(set) var changes = 0
     private var changesBefore = 0
+    /// `nil` unless the transaction is a locked write.
+    private var locks: Set<String>?
 
     /// Statements that stay prepared. There is one for each combination of NULL and other values.
     private static let mostStatements = 1000
@@ -86,6 +88,7 @@ final class PostgreSQLConnection: SQLEngineConnection {
 
     func begin(_ purpose: SQLPurpose) throws(SQLFailure) {
         changesBefore = changes
+        locks = nil
         switch purpose {
         case .read: try runScript("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
         case .write:
@@ -93,7 +96,27 @@ final class PostgreSQLConnection: SQLEngineConnection {
                 rollback()
                 throw error
             }
+        case .lockedWrite(let names):
+            locks = Set(names)
+            // This mode excludes a plain write, also one of an earlier release, but not itself.
+            let script = ["BEGIN", "LOCK TABLE \(Self.lockedTable) IN ROW EXCLUSIVE MODE"] + names.map(lockStatement)
+            do { try runScript(script.joined(separator: "; ")) } catch {
+                rollback()
+                throw error
+            }
         }
+    }
+
+    func lock(_ name: String) throws(SQLFailure) {
+        if locks?.insert(name).inserted == true { try runScript(lockStatement(name)) }
+    }
+
+    /// The key is the FNV-1a hash of schema and name. Every release must compute the same.
+    private func lockStatement(_ name: String) -> String {
+        let hash = "\(schema) \(name)".utf8.reduce(0xCBF2_9CE4_8422_2325 as UInt64) {
+            ($0 ^ UInt64($1)) &* 0x100_0000_01B3
+        }
+        return "SELECT pg_advisory_xact_lock(\(hash >> 1))"
     }
 
     func commit() throws(SQLFailure) {

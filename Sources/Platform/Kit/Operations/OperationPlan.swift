@@ -15,6 +15,8 @@ package struct OperationPlan: Sendable {
     package var hasHappened: @Sendable (Signal) throws -> Bool = { _ in true }
     /// Raised when the operation has ended, whether or not it has succeeded.
     package var endSignals: [Signal] = []
+    /// What its writes lock, as for `Database.write(locking:)`. Without any, each of them locks the whole service.
+    package var locks: [String] = []
 
     /// - Parameters:
     ///   - id: unique in the service.

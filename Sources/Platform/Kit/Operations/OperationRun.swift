@@ -111,7 +111,7 @@ final class OperationRun {
     // MARK: Writes
 
     private func move(to next: OperationRow?, _ change: (SQLConnection) throws -> Void = { _ in }) throws {
-        try engine.database.write { rows in
+        try engine.write(locking: plan.locks) { rows in
             try lease.check(in: rows)
             try change(rows)
             if let next {
@@ -134,7 +134,7 @@ final class OperationRun {
         parked.signal = wait.signal
         parked.wakeAt = pause.map { engine.world.now + $0.microseconds }
         parked.timers = attempt.timers
-        try engine.database.write { rows in
+        try engine.write(locking: plan.locks) { rows in
             try lease.check(in: rows)
             try parked.update(in: rows)
             try lease.giveUp(in: rows)

@@ -98,18 +98,23 @@ package final class Operations: Sendable {
     /// Records an operation together with what `prepare` changes, and has it run.
     ///
     /// - Parameters:
+    ///   - locks: of that transaction. Without any, it locks the whole service.
     ///   - prepare: returns `nil` if there is nothing more to do.
     ///   - recorded: is called between the transaction and the first step.
-    package func begin(_ prepare: (SQLConnection) throws -> OperationPlan?, recorded: () -> Void = {}) throws {
-        try beginAll({ try prepare($0).map { [$0] } ?? [] }, recorded: recorded)
+    package func begin(
+        locking locks: [String] = [], _ prepare: (SQLConnection) throws -> OperationPlan?, recorded: () -> Void = {}
+    ) throws {
+        try beginAll(locking: locks, { try prepare($0).map { [$0] } ?? [] }, recorded: recorded)
     }
 
     /// The same for several operations in one transaction.
-    package func beginAll(_ prepare: (SQLConnection) throws -> [OperationPlan], recorded: () -> Void = {}) throws {
+    package func beginAll(
+        locking locks: [String] = [], _ prepare: (SQLConnection) throws -> [OperationPlan], recorded: () -> Void = {}
+    ) throws {
         var plans: [OperationPlan] = []
         var held: [String: Lease] = [:]
         do {
-            try database.write { rows in
+            try write(locking: locks) { rows in
                 for plan in try prepare(rows) {
                     guard let first = plan.steps.first else { continue }
                     try OperationRow.insert(plan, at: first, in: rows)
@@ -131,6 +136,10 @@ package final class Operations: Sendable {
 
     package static func isRunning(_ id: String, in rows: SQLConnection) throws -> Bool {
         try OperationRow.find(id, in: rows) != nil
+    }
+
+    func write<Result: Sendable>(locking locks: [String], _ body: (SQLConnection) throws -> Result) throws -> Result {
+        try locks.isEmpty ? database.write(body) : database.write(locking: locks, body)
     }
 
     // MARK: Waking
@@ -251,8 +260,8 @@ package final class Operations: Sendable {
     {
         var lease = held
         do {
-            guard let row = try database.write({ try take(plan.id, submittedAt: submitted, &lease, in: $0) }), let lease
-            else {
+            let row = try write(locking: plan.locks) { try take(plan.id, submittedAt: submitted, &lease, in: $0) }
+            guard let row, let lease else {
                 lease?.release()
                 return nil
             }
@@ -263,7 +272,7 @@ package final class Operations: Sendable {
             return (end, run.hasAdvanced)
         } catch {
             if !error.isInterruption { watch.note(.failing(Finding.reason(error)), of: plan.id) }
-            if let lease { leave(plan.id, lease) }
+            if let lease { leave(plan, lease) }
             if error as? Fault != .ending {
                 logger.warning(
                     "An operation was interrupted and will be retried",
@@ -298,9 +307,10 @@ package final class Operations: Sendable {
     }
 
     /// Records that the process has survived the attempt.
-    private func leave(_ id: String, _ lease: Lease) {
+    private func leave(_ plan: OperationPlan, _ lease: Lease) {
+        let id = plan.id
         do {
-            try database.write { rows in
+            try write(locking: plan.locks) { rows in
                 try lease.check(in: rows)
                 try rows.run("UPDATE workflow SET attempts = 0 WHERE id = ?", [.text(id)])
                 try lease.giveUp(in: rows)
