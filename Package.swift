@@ -101,7 +101,7 @@ let package = Package(
         target(
             "VolumeBackups", "Platform/VolumeBackups",
             ["JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
-        target("PlatformClients", "Platform/Clients", ["JSON", "PlatformKit", nioCore]),
+        target("ServiceAPI", "Platform/API", ["JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
             "PlatformKit", "Platform/Kit",
             [
@@ -149,7 +149,9 @@ let package = Package(
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
 
-        target("Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit"]),
+        target("HostAgent", "Platform/Host", ["JSON", "Daemon", "PlatformKit", "ServiceAPI", "Hypervisor", logging]),
+        target(
+            "Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit", "ServiceAPI"]),
         target(
             "Orchestration", "Platform/Orchestration",
             [
@@ -160,24 +162,27 @@ let package = Package(
             "Metering", "Platform/Metering",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "HTTPClient", "PlatformKit", "Hypervisor",
-                "PlatformClients", "CCrypto", nioCore, logging,
+                "ServiceAPI", "CCrypto", nioCore, logging,
             ]),
         target(
             "Databases", "Platform/Databases",
             [
-                "Addressing", "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "PlatformClients",
+                "Addressing", "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "ServiceAPI",
                 logging,
             ]),
         target(
             "Compute", "Platform/Compute",
             [
-                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "PlatformClients",
+                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "ServiceAPI",
                 "Hypervisor", "HostNetwork", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
         target(
             "Networking", "Platform/Networking",
-            ["Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "HostNetwork", nioCore, logging]),
+            [
+                "Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "ServiceAPI", "HostNetwork", nioCore,
+                logging,
+            ]),
         target(
             "NetworkAgent", "Platform/NetworkAgent",
             [
@@ -197,7 +202,7 @@ let package = Package(
             "BlockStorage", "Platform/BlockStorage",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "DiskImages", "VirtualDisk", "VolumeBackups",
-                "PlatformKit", "PlatformClients", nioCore, logging,
+                "PlatformKit", "ServiceAPI", nioCore, logging,
             ]),
         target(
             "Launch", "Platform/Launch",
@@ -221,7 +226,7 @@ let package = Package(
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
                 "SQL", "AMQP", "Messaging", "CKernel", "ErasureCoding",
-                "Hypervisor", "ComputeHost",
+                "Hypervisor", "ComputeHost", "HostAgent", "ServiceAPI",
                 "Membership",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
@@ -277,12 +282,15 @@ let package = Package(
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
         .target(
-            name: "TestWorld", dependencies: ["PlatformKit", "Daemon"], path: "Tests/TestWorld", swiftSettings: settings),
+            name: "TestWorld", dependencies: ["PlatformKit", "Daemon"], path: "Tests/TestWorld", swiftSettings: settings
+        ),
         tests(
             "CloudSimulation",
             [
-                "Compute", "BlockStorage", "Databases", "Networking", "Placement", "Images", "PlatformKit", "PlatformClients",
-                "Hypervisor", "Messaging", "VirtualDisk", "Cryptography", "Access", "Daemon", "JSON", "SQL", "TestWorld",
+                "Compute", "BlockStorage", "Databases", "Networking", "Placement", "Images", "PlatformKit",
+                "ServiceAPI",
+                "HostAgent", "Hypervisor", "Messaging", "VirtualDisk", "Cryptography", "Access", "Daemon", "JSON",
+                "SQL", "TestWorld",
                 nioCore, logging,
             ]),
         tests("SQLTests", ["SQL", "TestDatabases"]),
@@ -302,7 +310,8 @@ let package = Package(
         tests(
             "BlockStorageTests",
             [
-                "BlockStorage", "VolumeBackups", "VirtualDisk", "DiskImages", "PlatformKit", "JSON", "Cryptography",
+                "BlockStorage", "VolumeBackups", "VirtualDisk", "DiskImages", "PlatformKit", "ServiceAPI", "JSON",
+                "Cryptography",
                 "SQL", "TestDatabases", "TestWorld", nioCore, logging,
             ]),
         tests(
@@ -376,7 +385,8 @@ if let wanted = Context.environment["RINGFORT_ONLY"]?.split(separator: " ").map(
     var pending = wanted
     while let name = pending.popLast() {
         guard needed.insert(name).inserted else { continue }
-        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? [] {
+        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? []
+        {
             pending.append(dependency)
         }
     }

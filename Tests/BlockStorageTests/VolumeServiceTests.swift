@@ -11,6 +11,7 @@ import TestDatabases
 import TestWorld
 import Testing
 import VirtualDisk
+import ServiceAPI
 
 @testable import BlockStorage
 

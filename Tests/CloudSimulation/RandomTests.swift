@@ -5,6 +5,7 @@ import SQL
 import TestRun
 import TestWorld
 import Testing
+import ServiceAPI
 
 @testable import BlockStorage
 @testable import Compute

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import Testing
+import ServiceAPI
 
 @testable import BlockStorage
 @testable import Compute

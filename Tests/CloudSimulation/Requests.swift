@@ -123,3 +123,8 @@ struct Tenant {
 
     func newVolume() throws -> String { try cloud.new("volume", ["size": 1]) }
 }
+
+extension JSONValue {
+    func field(_ name: String) -> String { self[name]?.string ?? "" }
+    func items(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+}

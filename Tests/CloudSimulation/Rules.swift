@@ -4,6 +4,7 @@ import PlatformKit
 import SQL
 import TestWorld
 import VirtualDisk
+import ServiceAPI
 
 @testable import BlockStorage
 @testable import Compute

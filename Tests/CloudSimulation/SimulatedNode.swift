@@ -1,9 +1,11 @@
 import Cryptography
 import Glibc
+import HostAgent
 import JSON
 import Messaging
 import PlatformKit
 import SQL
+import ServiceAPI
 import TestWorld
 
 @testable import BlockStorage
@@ -17,7 +19,6 @@ final class SimulatedNode: @unchecked Sendable {
         let world: World
         let compute: ComputeService
         let volumes: BlockStorageService
-        let agent: Agent
     }
 
     let name: String
@@ -67,23 +68,26 @@ final class SimulatedNode: @unchecked Sendable {
         let compute = try ComputeService(configuration, logger: cloud.logger)
         services["volume"] = local(volumes.service, process)
         services["compute"] = local(compute.service, process)
-        let agent = Agent(context: compute.context, driver: host)
+        let agent = HostAgent(
+            name: name, driver: host, control: compute.controlPlane, world: world, logger: cloud.logger)
         try cloud.withoutFaults { try agent.open() }
-        compute.context.agent = agent
+        compute.use { agent.handle($0) }
         let housekeeping = Compute.Housekeeping(context: compute.context)
         housekeeping.listen()
-        for chore in housekeeping.chores + agent.chores + BlockStorage.Housekeeping(context: volumes.context).chores {
+        for chore in housekeeping.chores + agent.chores + compute.hostChores
+            + BlockStorage.Housekeeping(context: volumes.context).chores
+        {
             _ = process.runRepeatedly { [unowned cloud] in
                 do { try chore.run { process.isAlive } } catch { cloud.trace("\(chore.name): \(error)") }
                 return .seconds(chore.seconds)
             }
         }
-        run = Run(process: process, world: world, compute: compute, volumes: volumes, agent: agent)
+        run = Run(process: process, world: world, compute: compute, volumes: volumes)
     }
 
     func stop() {
         run?.process.end()
-        run?.compute.context.agent = nil
+        run?.compute.use(agent: nil)
         run?.compute.close()
         run?.volumes.close()
         run = nil
@@ -130,10 +134,10 @@ private struct ModelBus: MessageBus {
     func call(_ topic: Topic, server: String?, _ call: MethodCall, within limit: Duration) throws(MessageError)
         -> JSONValue
     {
-        guard let agent = cloud.nodes.first(where: { $0.name == server })?.run?.agent, !cloud.isUnlucky() else {
+        guard let compute = cloud.nodes.first(where: { $0.name == server })?.run?.compute, !cloud.isUnlucky() else {
             throw .undelivered("lost")
         }
-        let response = agent.handle(call)
+        let response = compute.context.receive(call).json
         guard !cloud.isUnlucky() else { throw .unanswered("lost") }
         return response
     }

@@ -1,11 +1,13 @@
 import Compute
 import ComputeHost
 import Daemon
+import HostAgent
 import HostNetwork
 import Hypervisor
 import Messaging
 import Metering
 import PlatformKit
+import ServiceAPI
 
 /// The compute service with its own threads, and on a hypervisor the agent of that host.
 final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
@@ -52,16 +54,24 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
     private static func startHypervisor(for compute: ComputeService, _ context: ServiceContext) throws {
         context.hypervisor.add { cleanups in
             guard let driver = try HypervisorAssembly.makeDriver(context) else { return }
-            let agent = try compute.startAgent(on: driver)
-            cleanups.append(compute.closeAgent)
-            cleanups.append { for task in agent.tasks { task.stop() } }
+            let agent = HostAgent(
+                name: context.host.name, driver: driver, control: compute.controlPlane, world: context.world,
+                logger: context.logger)
+            cleanups.append {
+                compute.use(agent: nil)
+                agent.close()
+            }
+            try agent.open()
+            compute.use { agent.handle($0) }
+            let tasks = try (agent.chores + compute.hostChores).start(logger: context.logger)
+            cleanups.append { for task in tasks { task.stop() } }
             let servers = try context.events.serve(
-                ComputeService.topic, as: context.host.name, threads: 8, [agent.endpoint])
+                ComputeService.topic, as: context.host.name, threads: 8, [compute.agentEndpoint])
             cleanups.append { for server in servers { server.close() } }
             context.hostNetwork?.serveMetadata { compute.metadata(for: $0) }
             let sampler = try context.metering?.startSampling(driver)
             cleanups.append { sampler?.stop() }
-            context.health.watch(agent.tasks + [sampler].compactMap { $0 })
+            context.health.watch(tasks + [sampler].compactMap { $0 })
             let checks = (driver as? LibvirtDriver)?.healthChecks(isTypeChosen: context.host.virtType != nil)
             try context.watch(checks ?? [], until: &cleanups)
         }

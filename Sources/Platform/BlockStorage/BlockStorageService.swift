@@ -3,6 +3,7 @@ import JSON
 package import Logging
 package import PlatformKit
 import SQL
+import ServiceAPI
 
 /// OpenStack's block storage API (Cinder v3): volumes, snapshots and backups.
 package final class BlockStorageService: Sendable {

@@ -1,5 +1,5 @@
 import Logging
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -57,7 +57,7 @@ final class Context: Sendable {
         case .operation: try read { try !Operations.isRunning(signal.id, in: $0) }
         case .lease: try read { try !leases.isTaken(signal.id, in: $0) }
         case .node: try signal.id == configuration.nodeID || isGone(node: signal.id)
-        case .volume, .port, .command: true
+        case .volume, .server, .port, .command: true
         }
     }
 

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// The whole API. Paths are below `/v3` and also below `/v3/{project}`.
 struct Routes {

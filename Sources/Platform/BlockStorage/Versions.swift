@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Version discovery, and what each microversion has added to responses.
 enum Versions {

@@ -5,8 +5,9 @@ package import Logging
 package import Messaging
 package import PlatformKit
 import SQL
+package import ServiceAPI
 
-/// OpenStack's compute API (Nova 2.1), and on a hypervisor the agent of that host.
+/// OpenStack's compute API (Nova 2.1).
 package final class ComputeService: Sendable {
     /// Where agents take commands. Each serves it under the name of its host.
     package static let topic = Topic("ringfort", "compute-agent")
@@ -38,26 +39,23 @@ package final class ComputeService: Sendable {
         return service
     }
 
-    /// Registers this node as a compute host. Returns what to serve at `topic`, and the agent's background work.
-    ///
-    /// The caller stops the tasks and then calls `closeAgent`. If this throws, it has closed the driver.
-    package func startAgent(on driver: any HypervisorDriver) throws -> (endpoint: Endpoint, tasks: [PeriodicTask]) {
-        let agent = Agent(context: context, driver: driver)
-        do {
-            try agent.open()
-            context.agent = agent
-            return (Endpoint(version: "1.0") { agent.handle($0) }, try agent.chores.start(logger: context.logger))
-        } catch {
-            context.agent = nil
-            agent.close()
-            throw error
-        }
+    /// What the agent of this node's host asks.
+    package var controlPlane: any ControlPlane { ownHost }
+
+    /// Gives commands for this node's host to its agent, or with `nil` to nobody.
+    package func use(agent: (@Sendable (AgentCommand) -> AgentResponse)?) { context.agent = agent }
+
+    /// What to serve at `topic`.
+    package var agentEndpoint: Endpoint { Endpoint(version: "1.0") { [context] in context.receive($0).json } }
+
+    /// The service's background work for the servers of this node's host.
+    package var hostChores: [Chore] {
+        [Chore("compute-addresses", everySeconds: 60) { [ownHost] _ in try ownHost.refreshAddresses() }]
     }
 
-    /// Ends the agent's work and closes its driver. Guests keep running.
-    package func closeAgent() {
-        context.agent?.close()
-        context.agent = nil
+    private var ownHost: HostControl {
+        let node = context.configuration
+        return HostControl(context: context, name: node.hostName, nodeID: node.nodeID, ipAddress: node.address)
     }
 
     /// Keeps new servers away from this host at once, instead of when its last heartbeat expires.

@@ -1,7 +1,7 @@
 import Cryptography
 import JSON
 import Logging
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 import Synchronization
@@ -16,6 +16,8 @@ final class Context: Sendable {
     /// Encrypts the passwords that are kept for config drives.
     let passwords: SealedBox
     private let ownAgent = Mutex<Agent?>(nil)
+
+    typealias Agent = @Sendable (AgentCommand) -> AgentResponse
 
     init(_ configuration: ComputeConfiguration, logger: Logger) throws {
         self.configuration = configuration
@@ -42,6 +44,11 @@ final class Context: Sendable {
         try database.write { try body(change(in: $0)) }
     }
 
+    @discardableResult
+    func write<Result: Sendable>(locking locks: [Lock], _ body: (Change) throws -> Result) throws -> Result {
+        try database.write(locking: locks.map(\.name)) { try body(change(in: $0)) }
+    }
+
     func change(in rows: SQLConnection) -> Change {
         Change(rows: rows, publisher: "compute.\(configuration.hostName)", passwords: passwords, world: world)
     }
@@ -57,8 +64,9 @@ final class Context: Sendable {
         then: (SQLConnection) throws -> Void = { _ in }
     ) throws -> String {
         var id = ""
-        try operations.begin { rows in
+        try operations.begin(locking: [Lock.server(call["id"]).name]) { rows in
             var server = try call.server(in: rows)
+            try rows.lock(Lock.project(server.projectID).name)
             let change = change(in: rows)
             let header = OperationHeader(for: server, call, change)
             let plan = try enqueue(prepare(&server, header, change), on: &server, call, change)
@@ -151,6 +159,7 @@ struct Change {
 
     /// The next of a series of integer ids, which older microversions show. None is used twice.
     func nextNumber(of series: String) throws -> Int {
+        try rows.lockCounters()
         let name = [SQLValue.text(series)]
         try rows.run("INSERT INTO counter VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET n = counter.n + 1", name)
         return Int(try rows.row("SELECT n FROM counter WHERE name = ?", name)?.integer("n") ?? 0)
@@ -172,35 +181,9 @@ enum Timestamp {
     static func brief(_ time: Int64?) -> JSONValue { .string(Moment.text((time ?? 0) / second)) }
 }
 
-/// An array that can be a column or a part of one.
-struct StoredList<Element: StoredValue>: StoredValue, RandomAccessCollection, MutableCollection,
-    RangeReplaceableCollection
-{
-    private var elements: [Element]
-
-    init() { elements = [] }
-
-    init(from decoder: any Decoder) throws {
-        elements = try (JSONValue(from: decoder).array ?? []).map {
-            try ValueDecoder.decode(Element.self, from: $0, named: "list", source: .lenientRequest)
-        }
-    }
-
-    var stored: JSONValue { .array(elements.map(\.stored)) }
-    var startIndex: Int { 0 }
-    var endIndex: Int { elements.count }
-
-    subscript(index: Int) -> Element {
-        get { elements[index] }
-        set { elements[index] = newValue }
-    }
-
-    mutating func replaceSubrange<New: Collection>(_ range: Range<Int>, with new: New) where New.Element == Element {
-        elements.replaceSubrange(range, with: new)
-    }
-
+extension Array {
     /// Changes the elements that meet a condition.
     mutating func update(where isChosen: (Element) -> Bool, _ change: (inout Element) -> Void) {
-        for index in elements.indices where isChosen(elements[index]) { change(&elements[index]) }
+        for index in indices where isChosen(self[index]) { change(&self[index]) }
     }
 }

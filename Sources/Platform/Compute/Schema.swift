@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// The tables of the service. Released migrations never change; add new ones at the end.
 enum Schema {
@@ -85,5 +86,6 @@ enum Schema {
             OR problem LIKE '% could not be opened: %' OR problem LIKE 'No valid host was found: host %';
         """,
         Operations.waitsMigration,
+        "CREATE INDEX server_by_other_host ON server (other_host);",
     ]
 }

@@ -7,6 +7,8 @@ package struct Fault: Error, Equatable {
     package let detail: String?
     /// The kind of error, in APIs whose clients tell errors apart by name: `NetworkNotFound`.
     package var name: String?
+    /// What a calling service tells it apart by. Clients never see it.
+    package var code: FaultCode?
 
     package init(_ status: UInt16, _ message: String, detail: String? = nil) {
         self.status = status

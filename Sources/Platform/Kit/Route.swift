@@ -15,9 +15,9 @@ package struct Route: Sendable {
     package var rule: Rule
     let segments: [Segment]
     /// Whether the handler takes the body while it comes (`Call.pipe`), however long it is.
-    let isStreaming: Bool
+    package let isStreaming: Bool
     /// The first and the last microversion that have it.
-    private let first, last: Microversion?
+    package let first, last: Microversion?
     package let handler: Handler
 
     /// - Parameters:

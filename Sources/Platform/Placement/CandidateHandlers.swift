@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// `GET /allocation_candidates`
 struct CandidateHandlers {
@@ -12,12 +13,16 @@ struct CandidateHandlers {
     let cache: ProviderCache
 
     func list(_ call: Call) throws -> Reply {
-        var query = try parse(call)
-        let providers = try database.read { rows in
+        let mostFree = call.isByService ? call.query(PlacementClient.mostFreeParameter) : nil
+        var query = try parse(
+            mostFree == nil
+                ? call : call.with(query: call.query.filter { $0.name != PlacementClient.mostFreeParameter }))
+        var providers = try database.read { rows in
             for index in query.groups.indices { try query.groups[index].resolve(in: rows) }
             try NameKind.trait.check(query.rootTraits.names, in: rows)
             return try cache.providers(in: rows)
         }
+        if let mostFree { providers = Self.sorted(providers, byFree: mostFree) }
         let search = try CandidateSearch(query, among: providers)
         var involved = Set(search.candidates.joined())
         if call.has(29) {
@@ -27,6 +32,12 @@ struct CandidateHandlers {
         let summaries = involved.sorted().map { JSONMember(providers[$0].id, summary(providers[$0], classes, call)) }
         let requests = search.candidates.map { request($0, of: search, call) }
         return Reply(200, ["allocation_requests": .array(requests), "provider_summaries": .object(summaries)])
+    }
+
+    /// Those with the most first. The search takes trees in this order.
+    private static func sorted(_ providers: [Provider], byFree name: String) -> [Provider] {
+        let free = providers.map { ($0.inventories[name]?.capacity ?? 0) - $0.used[name, default: 0] }
+        return providers.indices.sorted { free[$0] > free[$1] }.map { providers[$0] }
     }
 
     private func parse(_ call: Call) throws -> CandidateQuery {

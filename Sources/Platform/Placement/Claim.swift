@@ -2,6 +2,7 @@ import Daemon
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Something that holds resources, such as a server. It exists as long as it has allocations.
 struct Consumer: Record {
@@ -82,7 +83,8 @@ extension Claim {
         func add(_ amounts: Amounts, sign: Int) throws {
             for (id, resources) in amounts {
                 guard var provider = try providers[id] ?? Provider.find(id, in: rows) else {
-                    throw Fault.invalid("Unable to allocate on resource provider '\(id)' that does not exist.")
+                    throw Fault.invalid("Unable to allocate on resource provider '\(id)' that does not exist.").with(
+                        PlacementFault.noRoom)
                 }
                 usedBefore[id] = usedBefore[id] ?? provider.used
                 for (name, amount) in resources {
@@ -107,14 +109,14 @@ extension Claim {
             for (name, amount) in resources {
                 let prefix = "Unable to allocate inventory: \(amount) \(name) on resource provider '\(id)'"
                 guard let inventory = providers[id]?.inventories[name], let used = providers[id]?.used[name] else {
-                    throw Fault.conflict("\(prefix) has no inventory.")
+                    throw Fault.conflict("\(prefix) has no inventory.").with(PlacementFault.noRoom)
                 }
                 // What is held already may change hands even if the inventory has shrunk: this is how a host is drained.
                 guard inventory.allows(amount) || held.contains([id, name, "\(amount)"]) else {
-                    throw Fault.conflict("\(prefix) would violate inventory constraints.")
+                    throw Fault.conflict("\(prefix) would violate inventory constraints.").with(PlacementFault.noRoom)
                 }
                 guard used <= max(inventory.capacity, usedBefore[id]?[name] ?? 0) else {
-                    throw Fault.conflict("\(prefix) would exceed the capacity.")
+                    throw Fault.conflict("\(prefix) would exceed the capacity.").with(PlacementFault.noRoom)
                 }
             }
         }
@@ -130,7 +132,7 @@ extension Claim {
         let current: JSONValue = old.map { .integer($0.generation) } ?? .null
         if let generation, generation != current {
             throw Fault.conflict("consumer generation conflict - expected \(current.text) but got \(generation.text)")
-                .coded("concurrent_update")
+                .coded("concurrent_update").with(PlacementFault.generationConflict)
         }
         try rows.run("DELETE FROM allocation WHERE consumer_id = ?", [.text(consumer)])
         try old?.delete(in: rows)

@@ -2,6 +2,7 @@ import Daemon
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A resource provider with all that scheduling needs to know about it, in one row.
 struct Provider: Sendable {
@@ -29,7 +30,7 @@ struct Provider: Sendable {
     func checkGeneration(in body: Input) throws {
         guard try body.required("resource_provider_generation").integer(in: .min ... .max) == generation else {
             throw Fault.conflict("resource provider generation conflict: \(id) is at generation \(generation).")
-                .coded("concurrent_update")
+                .coded("concurrent_update").with(PlacementFault.generationConflict)
         }
     }
 

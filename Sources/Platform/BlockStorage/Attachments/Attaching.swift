@@ -2,6 +2,7 @@ import JSON
 import PlatformKit
 import SQL
 import VirtualDisk
+import ServiceAPI
 
 /// The attachments API, and the older volume actions that do the same.
 struct Attaching: Sendable {

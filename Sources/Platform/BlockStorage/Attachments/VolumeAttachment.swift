@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The use of a volume by a server or a host.
 struct VolumeAttachment: Owned {

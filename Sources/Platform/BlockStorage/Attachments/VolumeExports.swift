@@ -1,5 +1,6 @@
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Attaches volumes to this machine for `ringfort volume export`. It works on the tables directly, so an export starts
 /// and ends whether or not an API node is running.

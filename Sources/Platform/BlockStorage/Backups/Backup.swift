@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct Backup: Resource {
     enum Status: String, StoredValue {

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct BackupHandlers: Sendable {
     let context: Context

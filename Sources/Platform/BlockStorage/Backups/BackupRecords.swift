@@ -3,6 +3,7 @@ import JSON
 import PlatformKit
 import SQL
 import VolumeBackups
+import ServiceAPI
 
 /// Exports and imports the records by which another cloud finds a backup. A record holds no credentials.
 struct BackupRecords: Sendable {

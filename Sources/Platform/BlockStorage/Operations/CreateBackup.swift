@@ -1,5 +1,6 @@
 import PlatformKit
 import VolumeBackups
+import ServiceAPI
 
 /// Copies a volume, or one of its snapshots, to a backup target.
 struct CreateBackup: VolumeOperation {

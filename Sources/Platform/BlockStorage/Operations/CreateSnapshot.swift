@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Takes a snapshot of a volume.
 struct CreateSnapshot: VolumeOperation {

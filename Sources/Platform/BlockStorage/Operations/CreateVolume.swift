@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -114,17 +114,19 @@ enum VolumeSource: StoredValue {
         }
     }
 
-    var stored: JSONValue {
+    func encode(to encoder: any Encoder) throws { try members.encode(to: encoder) }
+
+    private var members: Members {
         switch self {
-        case .blank: Members().stored
-        case .snapshot(let snapshot): Members(snapshot: snapshot).stored
-        case .volume(let disk, let snapshot): Members(disk: disk, snapshot: snapshot).stored
-        case .backup(let id, let archive): Members(backupID: id, archive: archive).stored
+        case .blank: Members()
+        case .snapshot(let snapshot): Members(snapshot: snapshot)
+        case .volume(let disk, let snapshot): Members(disk: disk, snapshot: snapshot)
+        case .backup(let id, let archive): Members(backupID: id, archive: archive)
         case .image(let image):
             Members(
                 imageID: image.id, imageFormat: image.format, imageChecksum: image.checksum, ovaFile: image.ovaFile,
                 ovaDisk: image.ovaDisk, hasImageBase: image.hasBase
-            ).stored
+            )
         }
     }
 }

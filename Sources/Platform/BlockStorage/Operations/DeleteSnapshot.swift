@@ -1,3 +1,4 @@
+import ServiceAPI
 import PlatformKit
 
 /// Deletes a snapshot. Volumes that were made of it keep their data.

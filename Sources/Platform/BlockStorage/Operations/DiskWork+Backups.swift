@@ -2,6 +2,7 @@ import DiskImages
 import PlatformKit
 import SQL
 import VolumeBackups
+import ServiceAPI
 
 extension DiskWork {
     /// Makes a new disk of a backup.

@@ -1,7 +1,7 @@
 import Daemon
 import DiskImages
 import Glibc
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 import VirtualDisk

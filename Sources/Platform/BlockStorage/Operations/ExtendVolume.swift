@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Makes a volume larger, and then notifies its server.
 struct ExtendVolume: VolumeOperation {
@@ -35,16 +36,12 @@ struct ExtendVolume: VolumeOperation {
         let attachments = try context.read { try Volume.find(header.resourceID, in: $0)?.attachments(in: $0) ?? [] }
         // Any other attachment names a server that its user has chosen, which may be another project's.
         guard let server = attachments.first(where: \.isManaged)?.instanceID else { return }
-        let event: JSONValue = [
-            "name": "volume-extended", "server_uuid": .string(server), "tag": .string(header.resourceID),
-        ]
         do {
             guard let compute = context.configuration.compute() else {
                 throw Fault(503, "The compute service is not running.")
             }
-            _ = try compute.send(
-                "POST", ["v2.1", "os-server-external-events"], version: Microversion(2, 51), body: ["events": [event]],
-                as: .service("cinder", in: header.projectID), requestID: header.requestID)
+            try ComputeClient(compute, as: .service("cinder", in: header.projectID), requestID: header.requestID)
+                .report(extended: header.resourceID, of: server)
         } catch let fault as Fault where fault != .ending {
             throw Fault(
                 fault.status, "The volume has its new size, but its server sees that only after a hard reboot.",

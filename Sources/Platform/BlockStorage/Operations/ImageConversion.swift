@@ -1,7 +1,7 @@
 import DiskImages
 import JSON
 import NIOCore
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 

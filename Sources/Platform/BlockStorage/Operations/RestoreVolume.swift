@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Replaces the disk of an existing volume with a backup.
 struct RestoreVolume: VolumeOperation {

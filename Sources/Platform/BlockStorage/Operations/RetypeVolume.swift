@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Copies a volume to the backend of its new type.
 struct RetypeVolume: VolumeOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Gives a volume the contents of its latest snapshot.
 struct RevertVolume: VolumeOperation {

@@ -1,6 +1,6 @@
 import DiskImages
 import NIOCore
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// Copies a volume into an image that waits for its bytes.
@@ -21,10 +21,10 @@ struct UploadVolume: VolumeOperation {
     func perform(_ work: DiskWork) throws -> Commit {
         try work.take(snapshot, of: disk)
         switch try work.images.find(imageID)?.status {
-        case "queued": try send(contents(work), work)
+        case .queued?: try send(contents(work), work)
         // An earlier attempt was cut off, and the image service has not noticed yet.
-        case "saving": throw Fault(503, "The image is still being written.")
-        case "active": break
+        case .saving?: throw Fault(503, "The image is still being written.")
+        case .active?: break
         default: throw Fault.conflict("Image \(imageID) has been deleted or changed.")
         }
         return { change in

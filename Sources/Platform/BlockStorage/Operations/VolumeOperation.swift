@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Long work on a volume, a snapshot or a backup: one step that is safe to repeat, and one transaction that records it.
 ///

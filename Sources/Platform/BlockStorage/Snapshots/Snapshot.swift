@@ -1,13 +1,10 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct Snapshot: Resource {
-    enum Status: String, StoredValue {
-        case creating, available, deleting, restoring, error
-        case backingUp = "backing-up"
-        case errorDeleting = "error_deleting"
-    }
+    typealias Status = SnapshotStatus
 
     static let (table, kind) = ("snapshot", "Snapshot")
 

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct SnapshotHandlers: Sendable {
     let context: Context

@@ -3,6 +3,7 @@ import Encoding
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// An offer to hand a volume to another project. Only a hash of its key is stored.
 struct VolumeTransfer: Owned {

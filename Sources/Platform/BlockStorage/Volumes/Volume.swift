@@ -1,19 +1,10 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct Volume: Resource {
-    enum Status: String, StoredValue {
-        case creating, available, reserved, attaching, detaching, maintenance, deleting, extending, retyping
-        case uploading, downloading, reverting, error
-        case inUse = "in-use"
-        case backingUp = "backing-up"
-        case restoringBackup = "restoring-backup"
-        case awaitingTransfer = "awaiting-transfer"
-        case errorDeleting = "error_deleting"
-        case errorExtending = "error_extending"
-        case errorRestoring = "error_restoring"
-    }
+    typealias Status = VolumeStatus
 
     static let (table, kind) = ("volume", "Volume")
 

@@ -1,6 +1,6 @@
 import DiskImages
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 

@@ -1,6 +1,6 @@
 import DiskImages
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -173,7 +173,7 @@ struct VolumeCreation {
     }
 
     private func use(_ image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
-        guard image.status == "active" else {
+        guard image.status == .active else {
             throw Fault.invalid("Invalid input received: Image \(image.id) is not active.")
         }
         guard !image.isEmpty else { return try useSnapshot(of: image, &volume) }

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Volumes as the newest microversion shows them.
 struct VolumeViews {

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Servers that are kept on one host, or apart.
 struct ServerGroup: Record {

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -76,7 +76,7 @@ struct AggregateHandlers: Sendable {
     private func cacheImages(_ call: Call) throws -> Reply {
         struct Item: Decodable { let id: String }
         _ = try context.read { try find(call, $0) }
-        let items = call.body.items("cache")
+        let items = call.body["cache"]?.array ?? []
         try Validation.number(items.count, "number of images in cache", min: 1, max: Validation.maxItems)
         let ids = try items.map { try Validation.uuid((call.request($0, named: "cache", [:]) as Item).id, "id") }
         guard Set(ids).count == ids.count else { throw Fault.invalid("cache", "An image is named twice.") }
@@ -105,7 +105,7 @@ struct AggregateHandlers: Sendable {
             guard !adds || !aggregate.hosts.contains(host.name) else {
                 throw Fault.conflict("The aggregate already has host \(host.name).")
             }
-            aggregate.hosts = StoredList(aggregate.hosts.filter { $0 != host.name } + (adds ? [host.name] : []))
+            aggregate.hosts = aggregate.hosts.filter { $0 != host.name } + (adds ? [host.name] : [])
             (provider, id) = (host.id, aggregate.id)
         }
         try context.placement(call.id).changeAggregates(of: provider) {

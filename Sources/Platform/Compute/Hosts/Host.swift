@@ -28,6 +28,10 @@ struct Host: Record {
 
     func isUp(at now: Int64) -> Bool { !isForcedDown && now - updatedAt < Self.timeout }
 
+    /// MiB that are left for the host: 1 GiB for the system, the node, OVN and libvirt, and a tenth for what grows with
+    /// the guests: their QEMU processes and exports, and the store's buffers.
+    static func reservedMemory(of total: Int) -> Int { min(1024 + total / 10, total / 2) }
+
     static func find(named name: String?, in rows: SQLConnection) throws -> Host? {
         try all(where: "name = ?", [.text(name ?? "")], in: rows).first
     }
@@ -51,7 +55,7 @@ struct Aggregate: Record {
     let id: String
     let number: Int
     var name: String
-    var hosts = StoredList<String>()
+    var hosts: [String] = []
     var metadata: [String: String] = [:]
     let createdAt: Int64
     var updatedAt: Int64?

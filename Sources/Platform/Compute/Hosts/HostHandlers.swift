@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -183,7 +183,7 @@ struct HostHandlers: Sendable {
             SELECT count(*) AS n, count(task_state) AS busy, sum(cores) AS cores, sum(ram) AS ram FROM server
             WHERE host = ? AND deleted_at IS NULL
             """, [.text(host.name)])
-        let ram = (used?.number("ram") ?? 0) + Agent.reservedMemory(of: host.ram)
+        let ram = (used?.number("ram") ?? 0) + Host.reservedMemory(of: host.ram)
         return [
             "vcpus": host.vcpus, "vcpus_used": used?.number("cores") ?? 0, "memory_mb": host.ram, "memory_mb_used": ram,
             "free_ram_mb": host.ram - ram, "running_vms": used?.number("n") ?? 0,

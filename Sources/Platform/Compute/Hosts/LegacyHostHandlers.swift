@@ -42,7 +42,7 @@ struct LegacyHostHandlers: Sendable {
         let projects = rows.map { ($0.text("project_id") ?? "", $0.number("cores"), $0.number("ram")) }
         let (cores, ram) = (projects.reduce(0) { $0 + $1.1 }, projects.reduce(0) { $0 + $1.2 })
         let totals: [(String, Int, Int)] = [
-            ("(total)", host.vcpus, host.ram), ("(used_now)", cores, ram + Agent.reservedMemory(of: host.ram)),
+            ("(total)", host.vcpus, host.ram), ("(used_now)", cores, ram + Host.reservedMemory(of: host.ram)),
             ("(used_max)", cores, ram),
         ]
         let views = (totals + projects).map { project, cores, ram -> JSONValue in

@@ -1,4 +1,4 @@
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -9,6 +9,9 @@ struct Scheduler {
         let name: String
         let provider: String
     }
+
+    /// Hosts that placement is asked for at first.
+    static let shortList = 32
 
     let context: Context
     let placement: PlacementClient
@@ -35,6 +38,24 @@ struct Scheduler {
             if use == "forbidden" { request.forbiddenTraits.insert(trait) }
         }
         if allowed.count == 1 { request.provider = allowed[0].provider }
+        // Most servers can go anywhere, so the emptiest hosts are enough.
+        var scored = try preference.isEmpty ? score(allowed, [:], request, among: Self.shortList) : []
+        if scored.isEmpty { scored = try score(allowed, preference, request, among: nil) }
+        guard !scored.isEmpty else {
+            throw Self.noValidHost(
+                try placement.explainEmpty(request)
+                    ?? "no host that meets the other constraints has the capacity and traits")
+        }
+        return scored.sorted { ($0.1, $0.2) > ($1.1, $1.2) }.map(\.0)
+    }
+
+    /// The allowed ones among the hosts with the most free memory, with their preference and that amount.
+    private func score(
+        _ allowed: [Choice], _ preference: [String: Int], _ request: PlacementClient.Request, among limit: Int?
+    ) throws -> [(Choice, Int, Int)] {
+        var request = request
+        request.limit = limit
+        request.mostFree = "MEMORY_MB"
         var free: [String: Int] = [:]
         do {
             for host in try placement.candidates(request) {
@@ -43,13 +64,7 @@ struct Scheduler {
         } catch let fault as Fault where fault.status == 400 {
             throw Self.noValidHost("the flavor or image asks for something unknown (\(fault.message))")
         }
-        let scored = allowed.compactMap { host in free[host.provider].map { (host, preference[host.name] ?? 0, $0) } }
-        guard !scored.isEmpty else {
-            throw Self.noValidHost(
-                try placement.explainEmpty(request)
-                    ?? "no host that meets the other constraints has the capacity and traits")
-        }
-        return scored.sorted { ($0.1, $0.2) > ($1.1, $1.2) }.map(\.0)
+        return allowed.compactMap { host in free[host.provider].map { (host, preference[host.name] ?? 0, $0) } }
     }
 
     /// Throws unless a host suits the traits that the server's image names.
@@ -111,7 +126,7 @@ struct Scheduler {
     }
 
     /// The hosts of those of the servers that are in the same project.
-    private func hosts(of servers: StoredList<String>, _ rows: SQLConnection) throws -> Set<String> {
+    private func hosts(of servers: [String], _ rows: SQLConnection) throws -> Set<String> {
         let select = "SELECT host FROM server WHERE id = ? AND project_id = ?"
         return Set(try servers.compactMap { try rows.row(select, [.text($0), .text(server.projectID)])?.text("host") })
     }

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A user's public key. The private key is never stored.
 struct KeyPair: Record {

@@ -1,6 +1,6 @@
 import Encoding
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// What a guest learns about its server, from the metadata service or its config drive.
@@ -70,19 +70,16 @@ struct MetadataDocuments {
 
     /// The tree below `VERSION/meta-data`.
     func ec2() throws -> JSONValue {
-        let addresses = (server.addresses.members ?? []).flatMap { $0.value.array ?? [] }.filter {
-            $0["version"]?.integer == 4
+        func address(_ kind: ServerAddress.Kind) -> JSONValue {
+            (server.addresses.all.first { $0.version == 4 && $0.kind == kind }?.address ?? "").stored
         }
-        func address(_ type: String) -> JSONValue {
-            (addresses.first { $0.field("OS-EXT-IPS:type") == type }?.field("addr") ?? "").stored
-        }
-        let groups = (server.securityGroups.array ?? []).map { $0.field("name") }.joined(separator: "\n")
+        let groups = server.securityGroups.map(\.name).joined(separator: "\n")
         let tree: JSONValue = [
             "ami-launch-index": .string("\(server.launchIndex)"), "instance-type": server.flavor.name.stored,
             "instance-id": .string("i-\(Server.instanceName(server.number).suffix(8))"), "instance-action": "none",
             "hostname": server.hostname.stored, "local-hostname": server.hostname.stored,
-            "public-hostname": server.hostname.stored, "local-ipv4": address("fixed"),
-            "public-ipv4": address("floating"),
+            "public-hostname": server.hostname.stored, "local-ipv4": address(.fixed),
+            "public-ipv4": address(.floating),
             "reservation-id": server.reservationID.stored, "security-groups": groups.stored,
             "placement": ["availability-zone": try zone().stored],
             "block-device-mapping": ["ami": "vda", "root": DiskPlan.rootDevice.stored],
@@ -92,40 +89,39 @@ struct MetadataDocuments {
 
     private func networkData() throws -> JSONValue {
         let client = context.networks("")
-        let ports = try client.list(.port, where: "id", in: server.portIDs)
-        let subnets = try client.list(
-            .subnet, where: "id", in: ports.flatMap { $0.items("fixed_ips") }.map { $0.field("subnet_id") })
+        let ports = try client.list(PortView.self, where: "id", in: server.portIDs)
+        let subnets = try client.list(SubnetView.self, where: "id", in: ports.flatMap(\.fixedIPs).map(\.subnetID))
         var (links, networks, services) = ([JSONValue](), [JSONValue](), [JSONValue]())
         for interface in server.interfaces {
-            guard let port = ports.first(where: { $0.field("id") == interface.portID }) else { continue }
-            let link = "tap\(port.field("id").prefix(11))"
+            guard let port = ports.first(where: { $0.id == interface.portID }) else { continue }
+            let link = "tap\(port.id.prefix(11))"
             links.append([
                 "id": link.stored, "vif_id": interface.portID.stored, "type": "ovs", "mtu": interface.mtu.stored,
                 "ethernet_mac_address": interface.macAddress.stored,
             ])
-            for fixed in port.items("fixed_ips") {
-                guard let subnet = subnets.first(where: { $0.field("id") == fixed.field("subnet_id") }) else {
+            for fixed in port.fixedIPs {
+                guard let subnet = subnets.first(where: { $0.id == fixed.subnetID }) else {
                     continue
                 }
-                let servers: [JSONValue] = subnet.items("dns_nameservers").map { ["type": "dns", "address": $0] }
+                let servers: [JSONValue] = subnet.dnsNameservers.map { ["type": "dns", "address": $0.stored] }
                 services += servers.filter { !services.contains($0) }
                 let names: JSONValue = [
                     "id": .string("network\(networks.count)"), "link": link.stored,
                     "network_id": interface.networkID.stored,
                 ]
-                networks.append(names + Self.configuration(fixed.field("ip_address"), in: subnet, servers: servers))
+                networks.append(names + Self.configuration(fixed.ipAddress, in: subnet, servers: servers))
             }
         }
         return ["links": .array(links), "networks": .array(networks), "services": .array(services)]
     }
 
-    private static func configuration(_ address: String, in subnet: JSONValue, servers: [JSONValue]) -> JSONValue {
+    private static func configuration(_ address: String, in subnet: SubnetView, servers: [JSONValue]) -> JSONValue {
         let isV6 = address.contains(":")
-        if subnet["enable_dhcp"]?.bool == true {
-            return ["type": .string(isV6 ? "ipv6_\(subnet["ipv6_address_mode"]?.string ?? "dhcp")" : "ipv4_dhcp")]
+        if subnet.enableDHCP {
+            return ["type": .string(isV6 ? "ipv6_\(subnet.ipv6AddressMode ?? "dhcp")" : "ipv4_dhcp")]
         }
-        let gateway = subnet["gateway_ip"]?.string.map { [(isV6 ? "::/0" : "0.0.0.0/0", $0)] } ?? []
-        let routes = (gateway + subnet.items("host_routes").map { ($0.field("destination"), $0.field("nexthop")) })
+        let gateway = subnet.gatewayIP.map { [(isV6 ? "::/0" : "0.0.0.0/0", $0)] } ?? []
+        let routes = (gateway + subnet.hostRoutes.map { ($0.destination, $0.nexthop) })
             .map { range, hop -> JSONValue in
                 [
                     "network": String(range.prefix { $0 != "/" }).stored, "netmask": netmask(range).stored,
@@ -134,7 +130,7 @@ struct MetadataDocuments {
             }
         return [
             "type": .string(isV6 ? "ipv6" : "ipv4"), "ip_address": address.stored,
-            "netmask": netmask(subnet.field("cidr")).stored, "routes": .array(routes), "services": .array(servers),
+            "netmask": netmask(subnet.cidr).stored, "routes": .array(routes), "services": .array(servers),
         ]
     }
 

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A move of a server to another host or flavor. In placement it holds the claim on the source until the move is final.
 struct Migration: Record {

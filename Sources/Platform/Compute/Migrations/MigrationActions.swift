@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The actions that move a server to another flavor or host. A named host must pass the scheduler, even with `force`.
 struct MigrationActions: Sendable {

@@ -1,5 +1,6 @@
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Gives a server a port while the request waits. If that stops waiting, the operation is undone.
 struct AttachPort: ServerOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Gives a server one of the user's volumes.
 struct AttachVolume: ServerOperation {

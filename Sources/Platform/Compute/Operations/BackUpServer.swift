@@ -1,4 +1,4 @@
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// Makes an image of a server, and then deletes the oldest of its kind.

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Gives up the old host and the old disks of a resize or a cold migration.
 struct ConfirmResize: MoveOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Builds a server: its host, ports, disks and guest. A failure releases them all.
 struct CreateServer: ServerOperation {
@@ -45,7 +46,7 @@ struct CreateServer: ServerOperation {
             let forgetDisks = try common.drop(server.disks(among: staged))
             return { server, change in
                 server.host = nil
-                server.interfaces = StoredList()
+                server.interfaces = []
                 try forgetDisks?(&server, change)
             }
         }
@@ -54,7 +55,7 @@ struct CreateServer: ServerOperation {
     private func createPorts(_ common: ServerSteps) -> ServerStep {
         ServerStep("create ports") { server in
             let interfaces = try common.resources.createPorts(of: server)
-            return { server, _ in server.interfaces = StoredList(interfaces) }
+            return { server, _ in server.interfaces = interfaces }
         } undo: { server in
             try common.resources.releasePorts(of: server)
             return nil

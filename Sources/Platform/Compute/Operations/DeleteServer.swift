@@ -1,7 +1,10 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Removes the guest, and releases all that the server's row records.
+///
+/// The request is its point of no return, because it cancels the server's other operations. So every step is retried.
 struct DeleteServer: ServerOperation {
     static let kind = "delete"
     static let names = OperationNames(
@@ -18,7 +21,9 @@ struct DeleteServer: ServerOperation {
             server.adminPass = nil
             server.encryptedAdminPass = nil
         }
-        return [common.leaveHost, common.leaveOtherHost, release(common), common.releaseClaim, end]
+        return [common.leaveHost, common.leaveOtherHost, release(common), common.releaseClaim, end].map {
+            $0.failing(.retry)
+        }
     }
 
     func fail(_ problem: String, _ server: inout Server, _ change: Change) {
@@ -32,12 +37,12 @@ struct DeleteServer: ServerOperation {
             disks.update(where: { $0.state == .detaching || $0.state == .staged && $0.source == .existing }) {
                 $0.deletesWithServer = false
             }
-            try common.resources.release(Array(disks))
+            try common.resources.release(disks)
             try common.resources.releasePorts(of: server)
             return { server, _ in
-                server.disks = StoredList()
-                server.interfaces = StoredList()
-                server.addresses = [:]
+                server.disks = []
+                server.interfaces = []
+                server.addresses = AddressList()
                 server.securityGroups = []
             }
         }

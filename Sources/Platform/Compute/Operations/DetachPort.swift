@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Takes a port away from a server.
 struct DetachPort: ServerOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Takes a volume or a CD away from a server.
 struct DetachVolume: ServerOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a server whose host is down on another one, with the same disks.
 struct EvacuateServer: MoveOperation {
@@ -15,7 +16,7 @@ struct EvacuateServer: MoveOperation {
         let move = moving(common)
         // Deletes the attachments that a failed move has left, so that the next host gets new ones.
         let fence = ServerStep("fence earlier hosts") { server in
-            try common.resources.dropStaleAttachments(of: Array(server.disks))
+            try common.resources.dropStaleAttachments(of: server.disks)
             return { server, _ in server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil } }
         }
         return [

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Makes a guest see that one of its volumes has grown.
 struct ExtendVolume: ServerOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Cuts a guest's power, connects it anew and boots it. This repairs a server in `ERROR`.
 struct HardRebootServer: PlainOperation {

@@ -1,5 +1,5 @@
 import Hypervisor
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// Moves a running guest to another host.
@@ -38,7 +38,7 @@ struct LiveMigrateServer: MoveOperation {
                 ($0.attachmentID, $0.staleAttachmentID) = ($0.staleAttachmentID ?? "", $0.attachmentID)
             }
             // The source's export is still served, so this fences nobody.
-            try common.resources.dropStaleAttachments(of: Array(disks))
+            try common.resources.dropStaleAttachments(of: disks)
             return { server, _ in
                 server.disks.update(where: { $0.staleAttachmentID != nil }) {
                     ($0.attachmentID, $0.staleAttachmentID) = ($0.staleAttachmentID ?? "", nil)

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a server on another host. That is then confirmed or reverted like a resize.
 struct MigrateServer: MoveOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Stops a guest's processors.
 struct PauseServer: PlainOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Shuts a guest down and boots it again.
 struct RebootServer: PlainOperation {

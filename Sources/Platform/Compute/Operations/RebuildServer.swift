@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a server from new disks. The old ones are kept until that has succeeded.
 struct RebuildServer: ServerOperation {

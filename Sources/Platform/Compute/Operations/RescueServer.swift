@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a server from a further disk, beside its own.
 struct RescueServer: ServerOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a server with another flavor, on any host. Its user then confirms or reverts that.
 struct ResizeServer: MoveOperation {

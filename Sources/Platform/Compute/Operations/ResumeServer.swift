@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Restores a suspended guest.
 struct ResumeServer: PlainOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Takes a server back to its old host, flavor and disks.
 struct RevertResize: MoveOperation {

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Long work on a server. The operations of one server run one after the other.
 ///
@@ -36,7 +37,9 @@ extension ServerOperation {
             try common.complete(attempt, with: cleanUp(context.read(common.load), common))
         }
         queue.skipsFailedUndo = true
-        let all = [queue] + steps(common).map { common.bind($0) }
+        let own = steps(common)
+        if own.allSatisfy({ $0.onFailure == .retry }) { queue.onFailure = .retry }
+        let all = [queue] + own.map { common.bind($0) }
         var plan = OperationPlan(id: header.id, queue: header.queue, input: input, steps: all) { problem, attempt in
             try common.complete(attempt) { server, change in
                 try common.isCancelled(server) ? abandon(change) : fail(problem, &server, change)
@@ -44,6 +47,8 @@ extension ServerOperation {
             }
         }
         plan.hasHappened = { try common.hasHappened($0) }
+        plan.locks = [Lock.server(header.serverID).name]
+        plan.endSignals = [Signal(.server, header.serverID)]
         return plan
     }
 }

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Takes a server off its host. It keeps its disks and ports.
 struct ShelveServer: PlainOperation {

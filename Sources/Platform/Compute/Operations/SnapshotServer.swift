@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Makes an image of a server.
 struct SnapshotServer: ImageOperation {

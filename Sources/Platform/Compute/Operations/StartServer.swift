@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a stopped server.
 struct StartServer: PlainOperation {

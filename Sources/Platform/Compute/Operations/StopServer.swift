@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Shuts a guest down, and cuts its power if it does not react.
 struct StopServer: PlainOperation {

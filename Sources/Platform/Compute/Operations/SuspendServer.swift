@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Saves a guest's memory on its host, and ends its process.
 struct SuspendServer: PlainOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Lets a paused guest run again.
 struct UnpauseServer: PlainOperation {

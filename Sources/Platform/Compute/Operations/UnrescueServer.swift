@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a rescued server from its own disk again.
 struct UnrescueServer: PlainOperation {

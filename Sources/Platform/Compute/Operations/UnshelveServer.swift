@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// Boots a shelved server on whichever host has room.
 struct UnshelveServer: ServerOperation {
@@ -10,7 +11,7 @@ struct UnshelveServer: ServerOperation {
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let schedule = common.schedule { server in
             // The next host must not get the attachments of this one, which may only be cut off.
-            try common.resources.dropStaleAttachments(of: Array(server.disks))
+            try common.resources.dropStaleAttachments(of: server.disks)
             _ = try common.resources.bind(server.portIDs, to: nil)
             return { server, change in
                 server.host = nil

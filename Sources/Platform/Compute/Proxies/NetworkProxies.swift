@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// The deprecated routes through which old clients reach security groups, floating IPs and networks. They end with
@@ -33,34 +33,34 @@ struct NetworkProxies: Sendable {
     /// Nova has other codes than Neutron for a full quota and a conflict.
     private static func translatingFaults(_ call: Call, _ handler: Route.Handler) throws -> Reply {
         do { return try handler(call) } catch let fault as Fault where fault.status == 409 {
-            throw Fault(fault.name == "OverQuota" ? 403 : 400, fault.message)
+            throw Fault(fault.code == NetworkFault.overQuota ? 403 : 400, fault.message)
         }
     }
 
-    private func find(_ kind: NetworkClient.Kind, _ id: String, _ call: Call) throws -> JSONValue {
-        guard let found = try client(call).find(kind, Validation.uuid(id, "id")) else {
-            throw Fault.notFound(kind.rawValue, id)
+    private func find<View: NetworkResource>(_ type: View.Type, _ id: String, _ call: Call) throws -> View {
+        guard let found = try client(call).find(type, Validation.uuid(id, "id")) else {
+            throw Fault.notFound(View.name, id)
         }
         return found
     }
 
-    private func deletion(_ path: String, _ kind: NetworkClient.Kind) -> Route {
+    private func deletion<View: NetworkResource>(_ path: String, _ type: View.Type) -> Route {
         route("DELETE", path + "/{id}") { call in
-            try client(call).delete(kind, find(kind, call["id"], call).field("id"))
+            try client(call).delete(View.self, find(View.self, call["id"], call).id)
             return .accepted
         }
     }
 
-    private func own(_ kind: NetworkClient.Kind, _ call: Call) throws -> [JSONValue] {
+    private func own<View: NetworkResource>(_ type: View.Type, _ call: Call) throws -> [View] {
         let isAll = try call.isAdmin && call.flag("all_tenants") ?? false
-        return try client(call).list(kind, isAll ? [] : [("project_id", call.projectID)])
+        return try client(call).list(type, isAll ? [] : [("project_id", call.projectID)])
     }
 
     // MARK: Security groups
 
     private var securityGroups: [Route] {
         let path = "/os-security-groups"
-        @Sendable func reply(_ group: JSONValue, _ call: Call) throws -> Reply {
+        @Sendable func reply(_ group: SecurityGroupView, _ call: Call) throws -> Reply {
             Reply(200, ["security_group": try SecurityGroupViews(client: client(call)).group(group)])
         }
         @Sendable func fields(_ call: Call) throws -> JSONValue {
@@ -70,13 +70,15 @@ struct NetworkProxies: Sendable {
         return [
             route("GET", path) { call in
                 let views = SecurityGroupViews(client: try client(call))
-                return call.list("security_groups", try call.slice(own(.securityGroup, call)).map(views.group))
+                return call.list("security_groups", try call.slice(own(SecurityGroupView.self, call).map(views.group)))
             },
-            route("POST", path) { try reply(client($0).create(.securityGroup, fields($0)), $0) },
-            route("GET", path + "/{id}") { try reply(find(.securityGroup, $0["id"], $0), $0) },
-            route("PUT", path + "/{id}") { try reply(client($0).update(.securityGroup, $0["id"], fields($0)), $0) },
-            deletion(path, .securityGroup), route("POST", "/os-security-group-rules", createRule),
-            deletion("/os-security-group-rules", .securityGroupRule),
+            route("POST", path) { try reply(client($0).create(SecurityGroupView.self, passing: fields($0)), $0) },
+            route("GET", path + "/{id}") { try reply(find(SecurityGroupView.self, $0["id"], $0), $0) },
+            route("PUT", path + "/{id}") {
+                try reply(client($0).update(SecurityGroupView.self, $0["id"], passing: fields($0)), $0)
+            },
+            deletion(path, SecurityGroupView.self), route("POST", "/os-security-group-rules", createRule),
+            deletion("/os-security-group-rules", SecurityGroupRuleView.self),
         ]
     }
 
@@ -88,36 +90,29 @@ struct NetworkProxies: Sendable {
         }
         let request: Request = try call.request("security_group_rule")
         let cidr = request.groupID == nil ? request.cidr ?? "0.0.0.0/0" : nil
-        let fields: JSONValue = [
-            "security_group_id": try find(.securityGroup, request.parentGroupID, call).field("id").stored,
-            "direction": "ingress", "ethertype": .string(cidr?.contains(":") == true ? "IPv6" : "IPv4"),
-            "protocol": request.ipProtocol.stored, "remote_ip_prefix": cidr.stored,
-            "remote_group_id": request.groupID.stored,
-            "port_range_min": (request.fromPort == -1 ? nil : request.fromPort).stored,
-            "port_range_max": (request.toPort == -1 ? nil : request.toPort).stored,
-        ]
+        var fields = IngressRuleFields(
+            groupID: try find(SecurityGroupView.self, request.parentGroupID, call).id, remotePrefix: cidr)
+        fields.protocol = request.ipProtocol
+        fields.remoteGroupID = request.groupID
+        fields.portRangeMin = request.fromPort == -1 ? nil : request.fromPort
+        fields.portRangeMax = request.toPort == -1 ? nil : request.toPort
         let client = try client(call)
-        return Reply(
-            200,
-            [
-                "security_group_rule": try SecurityGroupViews(client: client).rule(
-                    client.create(.securityGroupRule, fields))
-            ])
+        return Reply(200, ["security_group_rule": try SecurityGroupViews(client: client).rule(client.create(fields))])
     }
 
     // MARK: Addresses
 
-    private func pools(_ call: Call) throws -> [JSONValue] {
-        try client(call).list(.network, [("router:external", "true")])
+    private func pools(_ call: Call) throws -> [NetworkView] {
+        try client(call).list(NetworkView.self, [("router:external", "true")])
     }
 
-    private func view(_ address: JSONValue, _ call: Call) throws -> JSONValue {
+    private func view(_ address: FloatingIPView, _ call: Call) throws -> JSONValue {
         let client = try client(call)
+        let pool = try client.find(NetworkView.self, address.floatingNetworkID)?.name
+        let server = try address.portID.flatMap { try client.find(PortView.self, $0) }?.deviceID
         return [
-            "id": address.field("id").stored, "ip": address.field("floating_ip_address").stored,
-            "fixed_ip": address["fixed_ip_address"] ?? .null,
-            "pool": try client.find(.network, address.field("floating_network_id"))?["name"] ?? .null,
-            "instance_id": try client.find(.port, address.field("port_id"))?["device_id"] ?? .null,
+            "id": address.id.stored, "ip": address.address.stored, "fixed_ip": address.fixedAddress.stored,
+            "pool": pool.stored, "instance_id": server.stored,
         ]
     }
 
@@ -125,41 +120,37 @@ struct NetworkProxies: Sendable {
         let path = "/os-floating-ips"
         return [
             route("GET", path) { call in
-                call.list("floating_ips", try own(.floatingip, call).map { try view($0, call) })
+                call.list("floating_ips", try own(FloatingIPView.self, call).map { try view($0, call) })
             },
             route("POST", path) { call in
                 let name = call.body["pool"]?.string ?? "public"
-                guard let pool = try pools(call).first(where: { [$0.field("name"), $0.field("id")].contains(name) })
+                guard let pool = try pools(call).first(where: { [$0.name, $0.id].contains(name) })
                 else {
                     throw Fault.notFound("Floating IP pool", name)
                 }
-                let made = try client(call).create(.floatingip, ["floating_network_id": pool.field("id").stored])
+                let made = try client(call).create(FloatingIPFields(networkID: pool.id))
                 return Reply(200, ["floating_ip": try view(made, call)])
             },
-            route("GET", path + "/{id}") { Reply(200, ["floating_ip": try view(find(.floatingip, $0["id"], $0), $0)]) },
-            deletion(path, .floatingip),
+            route("GET", path + "/{id}") {
+                Reply(200, ["floating_ip": try view(find(FloatingIPView.self, $0["id"], $0), $0)])
+            },
+            deletion(path, FloatingIPView.self),
             route("GET", "/os-floating-ip-pools") {
-                $0.list("floating_ip_pools", try pools($0).map { ["name": $0.field("name").stored] })
+                $0.list("floating_ip_pools", try pools($0).map { ["name": $0.name.stored] })
             },
         ]
     }
 
     /// The ports of the server in the path, in the order of its interfaces.
-    private func ports(_ call: Call) throws -> [JSONValue] {
+    private func ports(_ call: Call) throws -> [PortView] {
         let server = try context.server(call)
         try server.requireUnlocked(call)
-        return try server.portIDs.compactMap { try client(call).find(.port, $0) }
+        return try server.portIDs.compactMap { try client(call).find(PortView.self, $0) }
     }
 
-    private static func has(_ address: String?, _ port: JSONValue) -> Bool {
-        port.items("fixed_ips").contains { $0.field("ip_address") == address }
-    }
-
-    private func update(_ kind: NetworkClient.Kind, _ item: JSONValue, _ fields: JSONValue, _ call: Call) throws
-        -> Reply
-    {
+    private func update(_ id: String, _ fields: some NetworkFields, _ call: Call) throws -> Reply {
         try Self.translatingFaults(call) { [self] call in
-            try client(call).update(kind, item.field("id"), fields)
+            try client(call).update(id, fields)
             try NetworkCache(context: context).refresh(id: call["id"])
             return .accepted
         }
@@ -174,53 +165,54 @@ struct NetworkProxies: Sendable {
             try call.request(adds ? "addFloatingIp" : "removeFloatingIp"), try ports(call)
         )
         _ = try Validation.address(request.address, "address")
-        guard let address = try client(call).list(.floatingip, [("floating_ip_address", request.address)]).first else {
+        guard let address = try client(call).list(FloatingIPView.self, [("floating_ip_address", request.address)]).first
+        else {
             throw Fault.notFound("Floating IP", request.address)
         }
         guard adds else {
-            guard ports.contains(where: { $0.field("id") == address.field("port_id") }) else {
+            guard ports.contains(where: { $0.id == address.portID }) else {
                 throw Fault.conflict("The floating IP is not associated with the server.")
             }
-            return try update(.floatingip, address, ["port_id": .null], call)
+            return try update(address.id, FloatingIPFields(portID: nil), call)
         }
-        let first = ports.flatMap { $0.items("fixed_ips") }.map { $0.field("ip_address") }.first { !$0.contains(":") }
-        let fixed = request.fixedAddress ?? first
-        guard let port = ports.first(where: { Self.has(fixed, $0) }) else {
-            throw Fault.invalid("The server has no such fixed IP.")
-        }
-        return try update(
-            .floatingip, address, ["port_id": port.field("id").stored, "fixed_ip_address": fixed.stored], call)
+        guard let fixed = request.fixedAddress ?? ports.flatMap(\.addresses).first(where: { !$0.contains(":") }),
+            let port = ports.first(where: { $0.addresses.contains(fixed) })
+        else { throw Fault.invalid("The server has no such fixed IP.") }
+        return try update(address.id, FloatingIPFields(portID: port.id, fixedAddress: fixed), call)
     }
 
     private func addFixedIP(_ call: Call) throws -> Reply {
         struct Request: Decodable { let networkId: String }
         let request: Request = try call.request("addFixedIp")
-        guard let port = try ports(call).first(where: { $0.field("network_id") == request.networkId }),
-            let subnet = port.items("fixed_ips").first?["subnet_id"]
+        guard let port = try ports(call).first(where: { $0.networkID == request.networkId }),
+            let subnet = port.fixedIPs.first?.subnetID
         else { throw Fault.invalid("The server has no address on that network.") }
-        return try update(.port, port, ["fixed_ips": .array(port.items("fixed_ips") + [["subnet_id": subnet]])], call)
+        let all = port.fixedIPs.map { PortFields.FixedIP($0) } + [PortFields.FixedIP(subnetID: subnet)]
+        return try update(port.id, PortFields(fixedIPs: all), call)
     }
 
     private func removeFixedIP(_ call: Call) throws -> Reply {
         struct Request: Decodable { let address: String }
         let request: Request = try call.request("removeFixedIp")
-        guard let port = try ports(call).first(where: { Self.has(request.address, $0) }) else {
+        guard let port = try ports(call).first(where: { $0.addresses.contains(request.address) }) else {
             throw Fault.invalid("The server has no such fixed IP.")
         }
-        let others = port.items("fixed_ips").filter { $0.field("ip_address") != request.address }
-        return try update(.port, port, ["fixed_ips": .array(others)], call)
+        let others = port.fixedIPs.filter { $0.ipAddress != request.address }
+        return try update(port.id, PortFields(fixedIPs: others.map { PortFields.FixedIP($0) }), call)
     }
 
     // MARK: Networks
 
     private var networks: [Route] {
-        @Sendable func view(_ network: JSONValue) -> JSONValue {
-            ["id": network.field("id").stored, "label": network.field("name").stored, "cidr": .null]
+        @Sendable func view(_ network: NetworkView) -> JSONValue {
+            ["id": network.id.stored, "label": network.name.stored, "cidr": .null]
         }
         return ["/os-networks", "/os-tenant-networks"].flatMap { path in
             [
-                route("GET", path) { $0.list("networks", try client($0).list(.network).map(view)) },
-                route("GET", path + "/{id}") { Reply(200, ["network": view(try find(.network, $0["id"], $0))]) },
+                route("GET", path) { $0.list("networks", try client($0).list(NetworkView.self).map(view)) },
+                route("GET", path + "/{id}") {
+                    Reply(200, ["network": view(try find(NetworkView.self, $0["id"], $0))])
+                },
             ]
         }
     }
@@ -230,23 +222,23 @@ struct NetworkProxies: Sendable {
 struct SecurityGroupViews {
     let client: NetworkClient
 
-    func group(_ group: JSONValue) throws -> JSONValue {
-        let rules = try group.items("security_group_rules").filter { $0.field("direction") == "ingress" }.map(rule)
+    func group(_ group: SecurityGroupView) throws -> JSONValue {
+        let rules = try group.securityGroupRules.filter { $0.direction == .ingress }.map(rule)
         return [
-            "id": group.field("id").stored, "name": group.field("name").stored, "rules": .array(rules),
-            "description": group.field("description").stored, "tenant_id": group.field("project_id").stored,
+            "id": group.id.stored, "name": group.name.stored, "rules": .array(rules),
+            "description": group.description.stored, "tenant_id": group.projectID.stored,
         ]
     }
 
-    func rule(_ rule: JSONValue) throws -> JSONValue {
-        let remote = try client.find(.securityGroup, rule.field("remote_group_id"))
+    func rule(_ rule: SecurityGroupRuleView) throws -> JSONValue {
+        let remote = try rule.remoteGroupID.flatMap { try client.find(SecurityGroupView.self, $0) }
         let group: JSONValue =
-            remote.map { ["name": $0.field("name").stored, "tenant_id": $0.field("project_id").stored] } ?? [:]
-        let range: JSONValue = rule["remote_ip_prefix"]?.string.map { ["cidr": $0.stored] } ?? [:]
+            remote.map { ["name": $0.name.stored, "tenant_id": $0.projectID.stored] } ?? [:]
+        let range: JSONValue = rule.remotePrefix.map { ["cidr": $0.stored] } ?? [:]
         return [
-            "id": rule.field("id").stored, "parent_group_id": rule.field("security_group_id").stored,
-            "ip_protocol": rule["protocol"] ?? .null, "from_port": rule["port_range_min"] ?? .null,
-            "to_port": rule["port_range_max"] ?? .null, "group": group, "ip_range": range,
+            "id": rule.id.stored, "parent_group_id": rule.securityGroupID.stored,
+            "ip_protocol": rule.protocol.stored, "from_port": rule.portRangeMin.stored,
+            "to_port": rule.portRangeMax.stored, "group": group, "ip_range": range,
         ]
     }
 }

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// The deprecated routes through which old clients reach images and volumes. They end with microversion 2.35.
@@ -10,18 +10,16 @@ struct StorageProxies: Sendable {
     /// The other service decides what the caller may do.
     private static let rule = Rule.anybody("os_compute_api:proxy")
 
-    var routes: [Route] { images + metadataChanges + volumes("volume") + volumes("snapshot") }
+    var routes: [Route] {
+        images + metadataChanges + routes(VolumeView.self, Self.view) + routes(SnapshotView.self, Self.view)
+    }
 
-    @discardableResult
-    private func forward(
-        _ call: Call, _ method: String, _ path: [String], query: [(name: String, value: String)] = [],
-        body: JSONValue = .null
-    ) throws -> JSONValue {
-        let isImage = path[0] == "images"
-        return try context.service(isImage ? "image" : "volume").send(
-            method, [isImage ? "v2" : "v3"] + path, query: query, body: body, as: call.user, requestID: call.id,
-            isByService: false
-        ).body ?? .null
+    private func imageClient(_ call: Call) throws -> ImageClient {
+        try ImageClient(context.service("image"), as: call.user, requestID: call.id, isByService: false)
+    }
+
+    private func volumeClient(_ call: Call) throws -> VolumeClient {
+        try VolumeClient(context.service("volume"), as: call.user, requestID: call.id, isByService: false)
     }
 
     // MARK: Images
@@ -30,19 +28,21 @@ struct StorageProxies: Sendable {
         [
             Route("GET", "/images", Self.rule, in: Self.old) { try listImages($0, inDetail: false) },
             Route("GET", "/images/detail", Self.rule, in: Self.old) { try listImages($0, inDetail: true) },
-            Route("GET", "/images/{id}", Self.rule, in: Self.old) { Reply(200, ["image": try image($0)]) },
+            Route("GET", "/images/{id}", Self.rule, in: Self.old) {
+                Reply(200, ["image": try view(image: image($0), $0, inDetail: true)])
+            },
             Route("DELETE", "/images/{id}", Self.rule, in: Self.old) { call in
-                try forward(call, "DELETE", ["images", call["id"]])
+                try imageClient(call).remove(call["id"])
                 return .done
             },
             Route("GET", "/images/{id}/metadata", Self.rule, in: 1...38) {
-                Reply(200, ["metadata": try image($0)["metadata"] ?? [:]])
+                Reply(200, ["metadata": try image($0).properties.stored])
             },
             Route("GET", "/images/{id}/metadata/{key}", Self.rule, in: 1...38) { call in
-                guard let value = try image(call)["metadata"]?[call["key"]] else {
+                guard let value = try image(call).properties[call["key"]] else {
                     throw Fault.notFound("Metadata item", call["key"])
                 }
-                return Reply(200, ["meta": [call["key"]: value]])
+                return Reply(200, ["meta": [call["key"]: value.stored]])
             },
         ]
     }
@@ -54,11 +54,9 @@ struct StorageProxies: Sendable {
                 Reply(200, ["metadata": try patch($0, set: $0.decode("metadata"))])
             },
             Route("PUT", path, Self.rule, in: 1...38) { call in
-                let (items, old): ([String: String], _) = (
-                    try call.decode("metadata"), try image(call)["metadata"]?.members ?? []
-                )
-                return Reply(
-                    200, ["metadata": try patch(call, set: items, remove: old.map(\.name).filter { items[$0] == nil })])
+                let items: [String: String] = try call.decode("metadata")
+                let others = try image(call).properties.keys.filter { items[$0] == nil }
+                return Reply(200, ["metadata": try patch(call, set: items, remove: others)])
             },
             Route("PUT", path + "/{key}", Self.rule, in: 1...38) { call in
                 let item: [String: String] = try call.decode("meta")
@@ -67,7 +65,7 @@ struct StorageProxies: Sendable {
                 return Reply(200, ["meta": item.stored])
             },
             Route("DELETE", path + "/{key}", Self.rule, in: 1...38) { call in
-                guard try image(call)["metadata"]?.has(call["key"]) == true else {
+                guard try image(call).properties[call["key"]] != nil else {
                     throw Fault.notFound("Metadata item", call["key"])
                 }
                 _ = try patch(call, remove: [call["key"]])
@@ -82,21 +80,11 @@ struct StorageProxies: Sendable {
         guard try ImageClient.managedFields.isDisjoint(with: Validation.metadata(items).keys) else {
             throw Fault.invalid("metadata", "It names a field of the image.")
         }
-        let additions: [JSONValue] = items.map {
-            ["op": "add", "path": .string("/\($0.key)"), "value": $0.value.stored]
-        }
-        let removals: [JSONValue] = names.map {
-            ["op": "remove", "path": .string("/" + $0.replacing("~", with: "~0").replacing("/", with: "~1"))]
-        }
-        _ = try context.service("image").send(
-            "PATCH", ["v2", "images", call["id"]], body: .array(additions + removals), as: call.user, requestID: call.id
-        )
-        return try image(call)["metadata"] ?? [:]
+        try context.images(as: call.user, call.id).change(call["id"], setting: items, removing: names)
+        return try image(call).properties.stored
     }
 
-    private func image(_ call: Call) throws -> JSONValue {
-        view(image: try forward(call, "GET", ["images", call["id"]]), call, inDetail: true)
-    }
+    private func image(_ call: Call) throws -> ImageClient.Image { try imageClient(call).show(call["id"]) }
 
     private func listImages(_ call: Call, inDetail: Bool) throws -> Reply {
         let names = ["name": "name", "type": "image_type", "marker": "marker"]
@@ -109,37 +97,40 @@ struct StorageProxies: Sendable {
             default: names[name].map { ($0, value) }
             }
         }
-        let found = try forward(call, "GET", ["images"], query: query + [("limit", "\(limit)")]).items("images")
+        let found = try imageClient(call).list(query, limit: limit)
         let (ram, disk) = (try call.number("minRam") ?? 0, try call.number("minDisk") ?? 0)
-        let chosen = found.filter { $0["min_ram"]?.integer ?? 0 >= ram && $0["min_disk"]?.integer ?? 0 >= disk }
-        let next = found.count == limit ? found.last?.field("id") : nil
+        let chosen = found.filter { $0.minRAM >= ram && $0.minDisk >= disk }
+        let next = found.count == limit ? found.last?.id : nil
         return call.list("images", chosen.map { view(image: $0, call, inDetail: inDetail) }, next: next)
     }
 
-    private func view(image: JSONValue, _ call: Call, inDetail: Bool) -> JSONValue {
-        let id = image.field("id")
-        let summary: JSONValue = ["id": id.stored, "name": image["name"] ?? .null, "links": call.links("images", id)]
-        guard inDetail else { return summary }
-        let statuses = ["active": "ACTIVE", "queued": "SAVING", "saving": "SAVING", "killed": "ERROR"]
-        let properties = (image.members ?? []).filter { !ImageClient.managedFields.contains($0.name) }
-        let details: JSONValue = [
-            "status": (statuses[image.field("status")] ?? "UNKNOWN").stored, "metadata": .object(properties),
-            "progress": .integer(image.field("status") == "active" ? 100 : 0), "minRam": image["min_ram"] ?? 0,
-            "minDisk": image["min_disk"] ?? 0, "created": image.field("created_at").stored,
-            "updated": image.field("updated_at").stored, "OS-EXT-IMG-SIZE:size": image["size"] ?? .null,
+    private func view(image: ImageClient.Image, _ call: Call, inDetail: Bool) -> JSONValue {
+        let summary: JSONValue = [
+            "id": image.id.stored, "name": image.name.stored, "links": call.links("images", image.id),
         ]
-        guard UUIDText.isOne(image.field("instance_uuid")) else { return summary + details }
-        let server = image.field("instance_uuid")
+        guard inDetail else { return summary }
+        let statuses: [ImageClient.Image.Status: String] = [
+            .active: "ACTIVE", .queued: "SAVING", .saving: "SAVING", .killed: "ERROR",
+        ]
+        let details: JSONValue = [
+            "status": (statuses[image.status] ?? "UNKNOWN").stored, "metadata": image.properties.stored,
+            "progress": .integer(image.status == .active ? 100 : 0), "minRam": image.minRAM.stored,
+            "minDisk": image.minDisk.stored, "created": image.createdAt.stored, "updated": image.updatedAt.stored,
+            "OS-EXT-IMG-SIZE:size": image.size.stored,
+        ]
+        guard let server = image.fields["instance_uuid"], UUIDText.isOne(server) else { return summary + details }
         return summary + details + ["server": ["id": server.stored, "links": call.links("servers", server)]]
     }
 
     // MARK: Volumes and snapshots
 
-    private func volumes(_ kind: String) -> [Route] {
-        let (collection, path) = (kind + "s", "/os-\(kind)s")
+    private func routes<View: VolumeResource>(_ type: View.Type, _ view: @escaping @Sendable (View) -> JSONValue)
+        -> [Route]
+    {
+        let kind = View.name
+        let path = "/os-\(kind)s"
         let list: Route.Handler = { call in
-            let all = try forward(call, "GET", [collection, "detail"]).items(collection)
-            return call.list(collection, try call.slice(all).map { view(kind, $0) })
+            call.list(kind + "s", try call.slice(volumeClient(call).list(View.self).map(view)))
         }
         return [
             Route("GET", path, Self.rule, in: Self.old, list),
@@ -148,39 +139,40 @@ struct StorageProxies: Sendable {
                 let fields = (try call.object(kind).members ?? []).map {
                     JSONMember($0.name.replacing("display_", with: ""), $0.value)
                 }
-                let made = try forward(call, "POST", [collection], body: [kind: .object(fields)])
-                return Reply(200, [kind: view(kind, made[kind] ?? .null)])
+                return Reply(200, [kind: view(try volumeClient(call).create(View.self, passing: .object(fields)))])
             },
             Route("GET", path + "/{id}", Self.rule, in: Self.old) { call in
-                Reply(200, [kind: view(kind, try forward(call, "GET", [collection, call["id"]])[kind] ?? .null)])
+                Reply(200, [kind: view(try volumeClient(call).show(View.self, call["id"]))])
             },
             Route("DELETE", path + "/{id}", Self.rule, in: Self.old) { call in
-                try forward(call, "DELETE", [collection, call["id"]])
+                _ = try volumeClient(call).show(View.self, call["id"])
+                try volumeClient(call).delete(View.self, call["id"])
                 return .accepted
             },
         ]
     }
 
-    private func view(_ kind: String, _ item: JSONValue) -> JSONValue {
-        func pick(_ names: KeyValuePairs<String, String>, from item: JSONValue) -> JSONValue {
-            .object(names.map { JSONMember($0.key, item[$0.value] ?? .null) })
-        }
-        let common = pick(
+    @Sendable private static func view(_ snapshot: SnapshotView) -> JSONValue {
+        [
+            "id": snapshot.id.stored, "status": snapshot.status.stored, "size": snapshot.size.stored,
+            "createdAt": snapshot.createdAt.stored, "displayName": snapshot.name.stored,
+            "displayDescription": snapshot.description.stored, "volumeId": snapshot.volumeID.stored,
+        ]
+    }
+
+    @Sendable private static func view(_ volume: VolumeView) -> JSONValue {
+        let attachments: [JSONValue] = volume.attachments.filter { $0.serverID != nil }.map {
             [
-                "id": "id", "status": "status", "size": "size", "createdAt": "created_at", "displayName": "name",
-                "displayDescription": "description",
-            ],
-            from: item)
-        guard kind == "volume" else { return common + pick(["volumeId": "volume_id"], from: item) }
-        let attachments = item.items("attachments").filter { $0["server_id"]?.string != nil }.map {
-            pick(["id": "volume_id", "volumeId": "volume_id", "serverId": "server_id", "device": "device"], from: $0)
+                "id": volume.id.stored, "volumeId": volume.id.stored, "serverId": $0.serverID.stored,
+                "device": $0.device.stored,
+            ]
         }
-        let own = pick(
-            [
-                "availabilityZone": "availability_zone", "volumeType": "volume_type", "snapshotId": "snapshot_id",
-                "metadata": "metadata",
-            ],
-            from: item)
-        return common + own + ["attachments": .array(attachments)]
+        return [
+            "id": volume.id.stored, "status": volume.status.stored, "size": volume.size.stored,
+            "createdAt": volume.createdAt.stored, "displayName": volume.name.stored,
+            "displayDescription": volume.description.stored, "availabilityZone": volume.availabilityZone.stored,
+            "volumeType": volume.volumeType.stored, "snapshotId": volume.snapshotID.stored,
+            "metadata": volume.metadata.stored, "attachments": .array(attachments),
+        ]
     }
 }

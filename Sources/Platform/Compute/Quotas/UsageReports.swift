@@ -39,33 +39,41 @@ struct UsageReports: Sendable {
         let columns = "id, name, project_id, flavor, vm_state, launched_at, deleted_at"
         let rows = try context.read { try page.rows(columns, where: filter, in: $0) }
         let usages = try rows.map { try usage(of: $0, from: start, to: stop, now: now) }
-        let reports = Dictionary(grouping: usages) { $0.field("tenant_id") }.sorted { $0.key < $1.key }.map {
+        let reports = Dictionary(grouping: usages) { $0.tenantID }.sorted { $0.key < $1.key }.map {
             project, servers -> JSONValue in
-            func total(_ name: String) -> JSONValue {
-                .number(servers.map { ($0["hours"]?.double ?? 0) * ($0[name]?.double ?? 1) }.reduce(0, +))
+            func total(_ amount: (ServerUsage) -> Int) -> JSONValue {
+                .number(servers.map { $0.hours * Double(amount($0)) }.reduce(0, +))
             }
             let report: JSONValue = [
                 "tenant_id": project.stored, "start": Timestamp.view(start), "stop": Timestamp.view(stop),
-                "total_hours": total(""), "total_vcpus_usage": total("vcpus"),
-                "total_memory_mb_usage": total("memory_mb"), "total_local_gb_usage": total("local_gb"),
+                "total_hours": total { _ in 1 }, "total_vcpus_usage": total(\.vcpus),
+                "total_memory_mb_usage": total(\.memoryMB), "total_local_gb_usage": total(\.localGB),
             ]
-            return inDetail ? report + ["server_usages": .array(servers)] : report
+            return inDetail ? report + ["server_usages": servers.stored] : report
         }
         return (reports, call.minor >= 40 ? page.marker(after: rows) : nil)
     }
 
-    private func usage(of row: SQLRow, from start: Int64, to stop: Int64, now: Int64) throws -> JSONValue {
-        let flavor = try ValueDecoder.decode(Flavor.self, from: row.json("flavor"), named: "flavor")
+    private func usage(of row: SQLRow, from start: Int64, to stop: Int64, now: Int64) throws -> ServerUsage {
+        let flavor: Flavor = try row.value("flavor")
         let (launched, ended) = (row.integer("launched_at") ?? start, row.integer("deleted_at"))
         let duration = max(0, min(stop, ended ?? stop) - max(start, launched))
-        return [
-            "instance_id": row.text("id").stored, "name": row.text("name").stored,
-            "tenant_id": row.text("project_id").stored, "flavor": flavor.name.stored, "vcpus": flavor.vcpus.stored,
-            "memory_mb": flavor.ram.stored, "local_gb": .integer(flavor.disk + flavor.ephemeral),
-            "hours": .number(Double(duration) / 3.6e9), "started_at": Timestamp.view(launched),
-            "ended_at": Timestamp.view(ended),
-            "state": ended == nil ? row.text("vm_state").stored : .string("terminated"),
-            "uptime": (((ended ?? now) - launched) / Timestamp.second).stored,
-        ]
+        return try ServerUsage(
+            instanceID: row.value("id"), name: row.value("name"), tenantID: row.value("project_id"),
+            flavor: flavor.name,
+            vcpus: flavor.vcpus, memoryMB: flavor.ram, localGB: flavor.disk + flavor.ephemeral,
+            hours: Double(duration) / 3.6e9, startedAt: Timestamp.view(launched), endedAt: Timestamp.view(ended),
+            state: ended == nil ? row.value("vm_state") : "terminated",
+            uptime: ((ended ?? now) - launched) / Timestamp.second)
     }
+}
+
+/// One server in a report.
+private struct ServerUsage: StoredValue {
+    let instanceID, name, tenantID, flavor: String
+    let vcpus, memoryMB, localGB: Int
+    let hours: Double
+    let startedAt, endedAt: JSONValue
+    let state: String
+    let uptime: Int64
 }

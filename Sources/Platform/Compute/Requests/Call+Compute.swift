@@ -146,12 +146,6 @@ extension JSONValue {
     static func + (left: JSONValue, right: JSONValue) -> JSONValue {
         .object((left.members ?? []) + (right.members ?? []))
     }
-
-    /// A member that is a string, or the empty string.
-    func field(_ name: String) -> String { self[name]?.string ?? "" }
-
-    /// A member that is an array, or the empty array.
-    func items(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 }
 
 extension SQLRow {

@@ -52,9 +52,9 @@ enum Validation {
         return items ?? [:]
     }
 
-    static func tags(_ tags: [String]) throws -> StoredList<String> {
+    static func tags(_ tags: [String]) throws -> [String] {
         guard tags.count <= maxTags else { throw Fault.invalid("tags", "There can be at most \(maxTags).") }
-        return StoredList(try Set(tags).sorted().compactMap { try tag($0) })
+        return try Set(tags).sorted().compactMap { try tag($0) }
     }
 
     static func tag(_ tag: String?) throws -> String? {

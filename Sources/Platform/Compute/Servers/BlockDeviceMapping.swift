@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// One disk that a request or an image asks for, in either of Nova's syntaxes.

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Lists and ejects a server's CDs. Nova has no such routes.
 struct CDROMHandlers: Sendable {

@@ -2,6 +2,7 @@ import Hypervisor
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Opens one console of one server for a while. Only the token's hash is stored.
 struct ConsoleToken: Record {
@@ -63,7 +64,7 @@ struct ConsoleHandlers: Sendable {
         return [Action("os-getConsoleOutput", .writer("os-console-output"), output)]
             + legacy.map { name, kind in
                 Action(name, Self.rule, in: 1...5) { call in
-                    Reply(200, ["console": try open(kind, type: call.body[name]?.field("type") ?? "", call)])
+                    Reply(200, ["console": try open(kind, type: call.body[name]?["type"]?.string ?? "", call)])
                 }
             }
     }
@@ -95,7 +96,7 @@ struct ConsoleHandlers: Sendable {
         guard ["vnc": "novnc", "serial": "serial"][kind] == type else {
             throw Fault.invalid("Unavailable console type \(type.prefix(100)). There are novnc and serial.")
         }
-        guard [Server.Power.running, Server.Power.paused].contains(server.powerState) else {
+        guard [ServerPower.running, ServerPower.paused].contains(server.powerState) else {
             throw Fault.conflict("Instance \(server.id) is not running")
         }
         let token = UUIDText.make()
@@ -117,9 +118,10 @@ struct ConsoleHandlers: Sendable {
         let server = try launched(call)
         let counters = try context.ask(server.host, AgentCommand(.statistics, server: server.id))
         guard call.minor >= 48 else {
-            let memory = counters["memory_details"]?["maximum"]?.integer ?? 0
-            return Reply(
-                200, ["cpu0_time": counters.items("cpu_details").first?["time"] ?? 0, "memory": .integer(memory << 10)])
+            let known = try ValueDecoder.decode(
+                GuestDiagnostics.self, from: counters, named: "diagnostics", source: .lenientRequest)
+            let time = known.cpuDetails.first?.time ?? 0
+            return Reply(200, ["cpu0_time": time.stored, "memory": .integer(known.memoryDetails.maximum << 10)])
         }
         let general: JSONValue = [
             "state": .string(server.vmState == .paused ? "paused" : "running"), "driver": "libvirt",

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -78,7 +78,7 @@ struct DeviceHandlers: Sendable {
         var disk = ServerDisk(
             volumeID: id, role: .data, source: .existing, isLocal: false,
             deletesWithServer: request.deleteOnTermination ?? false, tag: try Validation.tag(request.tag),
-            isReadOnly: volume["metadata"]?.field("readonly") == "True")
+            isReadOnly: volume.isReadOnly)
         try context.start(call) { server, header, change in
             try server.require(states, to: "attach_volume", call)
             try Server.requireUnused(id, column: "disks", in: server.projectID, change.rows)
@@ -156,22 +156,22 @@ struct DeviceHandlers: Sendable {
 
     // MARK: Ports
 
-    private func portViews(_ call: Call) throws -> [JSONValue] {
+    private func portViews(_ call: Call, only id: String? = nil) throws -> [JSONValue] {
         let server = try context.server(call)
-        let ports = try context.networks(call.id).list(.port, where: "id", in: server.portIDs)
-        return server.interfaces.compactMap { interface -> JSONValue? in
-            guard let port = ports.first(where: { $0.field("id") == interface.portID }) else { return .none }
+        let ports = try context.networks(call.id).list(PortView.self, where: "id", in: server.portIDs)
+        return server.interfaces.filter { id == nil || $0.portID == id }.compactMap { interface -> JSONValue? in
+            guard let port = ports.first(where: { $0.id == interface.portID }) else { return .none }
             let view: JSONValue = [
                 "port_id": interface.portID.stored, "net_id": interface.networkID.stored, "tag": interface.tag.stored,
-                "mac_addr": port.field("mac_address").stored, "port_state": port.field("status").stored,
-                "fixed_ips": .array(port.items("fixed_ips")),
+                "mac_addr": port.macAddress.stored, "port_state": port.status.stored,
+                "fixed_ips": port.fixedIPs.stored,
             ]
             return call.versioned(view, ["tag": 70...latest])
         }
     }
 
     private func showPort(_ id: String, _ call: Call) throws -> Reply {
-        guard let view = try portViews(call).first(where: { $0.field("port_id") == id }) else {
+        guard let view = try portViews(call, only: id).first else {
             throw Fault.notFound("Port", id)
         }
         return Reply(200, ["interfaceAttachment": view])
@@ -200,7 +200,7 @@ struct DeviceHandlers: Sendable {
         let client = context.networks(as: try call.user, call.id)
         let port =
             try interface.portID
-            ?? client.create(.port, NetworkPlan.port(for: interface, of: known, groups: [])).field("id")
+            ?? client.create(NetworkPlan.port(for: interface, of: known, groups: [])).id
         (interface.portID, interface.isInGuest) = (port, false)
         let id: String
         var predecessor: String?
@@ -215,7 +215,7 @@ struct DeviceHandlers: Sendable {
                 return AttachPort(header: header, portID: port)
             }
         } catch let fault as Fault {
-            if !interface.isPreexisting { try? client.delete(.port, port) }
+            if !interface.isPreexisting { try? client.delete(PortView.self, port) }
             throw fault
         }
         try awaitAttachment(id, behind: predecessor)

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// Turns an image, a flavor and block device mappings into a server's disks. Looks everything up as the caller.
@@ -47,11 +47,11 @@ struct DiskPlan {
             guard !disk.isLocal else { throw BlockDeviceMapping.invalid("A blank disk cannot boot.") }
             (disk.role, disk.device, disk.bootIndex) = (disk.role == .cdrom ? .cdrom : .root, Self.rootDevice, 0)
             server.image = try bootImage(properties, server.flavor)
-            server.disks = StoredList([disk])
+            server.disks = [disk]
         } else {
             guard let image else { throw Fault.invalid("Missing imageRef attribute") }
             (server.imageID, server.image) = (image.id, try bootImage(image.fields, server.flavor))
-            server.disks = StoredList(try bootDisks(image, for: server))
+            server.disks = try bootDisks(image, for: server)
         }
         try BlockDeviceMapping.applyBuses(of: local + entries.map(\.mapping), to: &server.image)
         var others = try entries.filter { !$0.mapping.isRoot }.map { try disk(for: $0, server).0 }
@@ -91,7 +91,7 @@ struct DiskPlan {
         guard UUIDText.isOne(id), let image = try context.images(as: call.user, call.id).find(id) else {
             throw Fault.invalid("Image \(id.prefix(100)) could not be found.")
         }
-        guard image.status == "active" else { throw Fault.invalid("Image \(id) is not active.") }
+        guard image.status == .active else { throw Fault.invalid("Image \(id) is not active.") }
         return image
     }
 
@@ -163,13 +163,13 @@ struct DiskPlan {
     }
 
     /// A volume of the project that can be attached.
-    func find(volume id: String, for server: Server, missing status: UInt16) throws -> JSONValue {
-        guard let volume = try context.volumes(as: call.user, call.id).find(.volume, id),
-            volume.field("os-vol-tenant-attr:tenant_id") == server.projectID
+    func find(volume id: String, for server: Server, missing status: UInt16) throws -> VolumeView {
+        guard let volume = try context.volumes(as: call.user, call.id).find(VolumeView.self, id),
+            volume.projectID == server.projectID
         else { throw Fault(status, "Volume \(id.prefix(100)) could not be found.") }
-        guard volume.field("status") == "available" else {
+        guard volume.status == .available else {
             throw Fault.invalid(
-                "Invalid volume: Volume \(id) status must be available, but is \(volume.field("status")).")
+                "Invalid volume: Volume \(id) status must be available, but is \(volume.status.rawValue).")
         }
         return volume
     }
@@ -223,10 +223,10 @@ struct DiskPlan {
         case .volume:
             let id = try sourceID()
             let volume = try find(volume: id, for: server, missing: 400)
-            guard !mustBeBootable || volume.field("bootable") == "true" else { throw invalid("\(id) is not bootable.") }
+            guard !mustBeBootable || volume.bootable else { throw invalid("\(id) is not bootable.") }
             (disk.source, disk.volumeID) = (.existing, id)
-            disk.isReadOnly = volume["metadata"]?.field("readonly") == "True"
-            return (disk, Self.imageFields(of: volume))
+            disk.isReadOnly = volume.isReadOnly
+            return (disk, volume.volumeImageMetadata ?? [:])
         case .snapshot: fields = try use(snapshot: sourceID(), namedBy: entry.origin, for: &disk)
         case .image:
             let image = try find(image: sourceID())
@@ -249,19 +249,13 @@ struct DiskPlan {
         -> [String: String]
     {
         let volumes = try context.volumes(as: call.user, call.id)
-        guard let snapshot = try volumes.find(.snapshot, id), snapshot.field("status") == "available" else {
+        guard let snapshot = try volumes.find(SnapshotView.self, id), snapshot.status == .available else {
             let origin = image.map { ", which image \($0.id) needs" } ?? ""
             throw BlockDeviceMapping.invalid("The project has no available snapshot \(id.prefix(100))\(origin).")
         }
-        (disk.source, disk.sourceID, disk.size) = (.snapshot, snapshot.field("id"), snapshot["size"]?.integer ?? 1)
-        let fields = Self.imageFields(of: try volumes.find(.volume, snapshot.field("volume_id")))
+        (disk.source, disk.sourceID, disk.size) = (.snapshot, snapshot.id, snapshot.size)
+        let fields = try volumes.find(VolumeView.self, snapshot.volumeID)?.volumeImageMetadata ?? [:]
         return fields.merging(image?.fields ?? [:]) { $1 }
-    }
-
-    private static func imageFields(of volume: JSONValue?) -> [String: String] {
-        var fields: [String: String] = [:]
-        for member in volume?["volume_image_metadata"]?.members ?? [] { fields[member.name] = member.value.string }
-        return fields
     }
 
     /// An ephemeral or swap disk.

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// `os-server-external-events`: other services report changes to a server's ports and volumes.
 struct ExternalEvents: Sendable {
@@ -31,7 +32,7 @@ struct ExternalEvents: Sendable {
     }
 
     private func receive(_ call: Call) throws -> Reply {
-        let items = call.body.items("events")
+        let items = call.body["events"]?.array ?? []
         try Validation.number(items.count, "number of events", min: 1, max: Validation.maxItems)
         let events: [Request] = try items.map { try call.request($0, named: "events", [:]) }
         guard events.allSatisfy({ Self.names[$0.name, default: latest] <= call.minor }) else {

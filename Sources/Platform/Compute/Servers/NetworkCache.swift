@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -24,30 +24,32 @@ struct NetworkCache {
     func refresh(_ servers: [SQLRow]) throws -> Bool {
         let client = context.networks("")
         guard client.isAvailable else { return false }
-        let portIDs = try servers.map { try ($0.json("interfaces").array ?? []).compactMap { $0["port_id"]?.string } }
-        func index(_ kind: NetworkClient.Kind, _ field: String, _ values: [String]) throws -> [String: [JSONValue]] {
-            Dictionary(grouping: try client.list(kind, where: field, in: values)) { $0.field(field) }
+        let portIDs = try servers.map { try $0.value("interfaces", as: [ServerInterface].self).compactMap(\.portID) }
+        func index<View: NetworkResource>(_ type: View.Type, _ ids: [String]) throws -> [String: View] {
+            Dictionary(try client.list(type, where: "id", in: ids).map { ($0.id, $0) }) { $1 }
         }
-        let ports = try index(.port, "id", portIDs.flatMap { $0 }).compactMapValues(\.first)
-        let networks = try index(.network, "id", ports.values.map { $0.field("network_id") })
-        let groups = try index(.securityGroup, "id", ports.values.flatMap(Self.groupIDs))
-        let floating = try index(.floatingip, "port_id", Array(ports.keys))
+        let ports = try index(PortView.self, portIDs.flatMap { $0 })
+        let networks = try index(NetworkView.self, ports.values.map(\.networkID))
+        let groups = try index(SecurityGroupView.self, ports.values.flatMap(\.securityGroups))
+        let floating = Dictionary(
+            grouping: try client.list(FloatingIPView.self, where: "port_id", in: ports.keys), by: \.portID)
         var hasChanged = false
         for (row, ids) in zip(servers, portIDs) {
             // A server that is being built shows the groups that were requested.
             guard !ids.isEmpty || row.text("last_job_id") == nil || row.text("addresses") != "{}" else { continue }
             let own = ids.compactMap { ports[$0] }
             let addresses = Self.addresses(of: own, networks: networks, floating: floating)
-            let names = Set(own.flatMap(Self.groupIDs).compactMap { groups[$0]?.first?.field("name") })
-            let securityGroups = JSONValue.array(names.sorted().map { ["name": $0.stored] })
+            let names = Set(own.flatMap(\.securityGroups).compactMap { groups[$0]?.name })
+            let securityGroups = names.sorted().map { GroupName(name: $0) }
             let dropsPorts = own.count < ids.count && row.text("last_job_id") == nil
             guard
-                dropsPorts || addresses.text != row.text("addresses")
-                    || securityGroups.text != row.text("security_groups")
+                dropsPorts || addresses.stored.text != row.text("addresses")
+                    || securityGroups.stored.text != row.text("security_groups")
             else { continue }
             hasChanged = true
-            try context.write { change in
-                guard var server = try Server.find(row.text("id") ?? "", in: change.rows),
+            let id: String = try row.value("id")
+            try context.write(locking: [.server(id)]) { change in
+                guard var server = try Server.find(id, in: change.rows),
                     server.updatedAt == row.integer("updated_at")
                 else { return }
                 (server.addresses, server.securityGroups) = (addresses, securityGroups)
@@ -58,25 +60,19 @@ struct NetworkCache {
         return hasChanged
     }
 
-    static func groupIDs(of port: JSONValue) -> [String] { port.items("security_groups").compactMap(\.string) }
-
     private static func addresses(
-        of ports: [JSONValue], networks: [String: [JSONValue]], floating: [String: [JSONValue]]
-    ) -> JSONValue {
-        var (order, lists) = ([String](), [String: [JSONValue]]())
+        of ports: [PortView], networks: [String: NetworkView], floating: [String?: [FloatingIPView]]
+    ) -> AddressList {
+        var list = AddressList()
         for port in ports {
-            let id = port.field("network_id")
-            let name = (networks[id]?.first?["name"]?.string).nonEmpty ?? id
-            let fixed = port.items("fixed_ips").map { ($0.field("ip_address"), "fixed") }
-            let others = (floating[port.field("id")] ?? []).map { ($0.field("floating_ip_address"), "floating") }
-            for (address, type) in fixed + others {
-                if lists[name] == nil { order.append(name) }
-                lists[name, default: []].append([
-                    "addr": address.stored, "version": .integer(address.contains(":") ? 6 : 4),
-                    "OS-EXT-IPS:type": type.stored, "OS-EXT-IPS-MAC:mac_addr": port.field("mac_address").stored,
-                ])
+            let name = (networks[port.networkID]?.name).nonEmpty ?? port.networkID
+            for address in port.addresses {
+                list.append(ServerAddress(address, kind: .fixed, macAddress: port.macAddress), on: name)
+            }
+            for other in floating[port.id] ?? [] {
+                list.append(ServerAddress(other.address, kind: .floating, macAddress: port.macAddress), on: name)
             }
         }
-        return .object(order.map { JSONMember($0, .array(lists[$0] ?? [])) })
+        return list
     }
 }

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// Turns requested networks, ports and security groups into a server's interfaces. Looks everything up as the caller.
@@ -41,18 +41,20 @@ struct NetworkPlan {
         let names = try items.map { try (call.request($0, named: "security_groups", [:]) as Group).name }
         // Ports get the default group by themselves, unless their network has no port security.
         if names != ["default"] {
-            server.securityGroupIDs = StoredList(Set(try names.map { try securityGroup($0, missing: 400) }))
+            server.securityGroupIDs = Array(Set(try names.map { try securityGroup($0, missing: 400) }))
         }
-        server.securityGroups = .array((names.isEmpty ? ["default"] : names).map { ["name": $0.stored] })
+        server.securityGroups = (names.isEmpty ? ["default"] : names).map { GroupName(name: $0) }
     }
 
     /// The project's only network, if it has one. An external network that is not shared is for routers, and is only the
     /// last resort of a request that allocates none.
     func defaultNetwork(allocates: Bool) throws -> String? {
-        let usable = try client.list(.network, [("project_id", project)]) + client.list(.network, [("shared", "true")])
-        let enabled = usable.filter { $0["admin_state_up"]?.bool != false }
-        let forServers = enabled.filter { $0["router:external"]?.bool != true || $0["shared"]?.bool == true }
-        let ids = Set((forServers.isEmpty && !allocates ? enabled : forServers).map { $0.field("id") })
+        let usable =
+            try client.list(NetworkView.self, [("project_id", project)])
+            + client.list(NetworkView.self, [("shared", "true")])
+        let enabled = usable.filter(\.adminStateUp)
+        let forServers = enabled.filter { !$0.isExternal || $0.shared }
+        let ids = Set((forServers.isEmpty && !allocates ? enabled : forServers).map { $0.id })
         guard ids.count <= 1 else {
             throw Fault.conflict("Multiple possible networks found, use a Network ID to be more specific.")
         }
@@ -72,22 +74,22 @@ struct NetworkPlan {
             tag: try Validation.tag(tag))
         if let id = port.nonEmpty {
             guard address == nil else { throw Fault.invalid("A fixed address cannot be combined with a port.") }
-            guard let port = try client.find(.port, id), port.field("project_id") == project else {
+            guard let port = try client.find(PortView.self, id), port.projectID == project else {
                 throw Fault(status, "Port id \(id.prefix(100)) could not be found.")
             }
-            guard port.field("device_id").isEmpty else { throw Fault.conflict("Port \(id) is still in use.") }
+            guard port.deviceID.isEmpty else { throw Fault.conflict("Port \(id) is still in use.") }
             (interface.portID, interface.networkID, interface.isPreexisting) = (
-                port.field("id"), port.field("network_id"), true
+                port.id, port.networkID, true
             )
             return interface
         }
-        guard let found = try client.find(.network, interface.networkID) else {
+        guard let found = try client.find(NetworkView.self, interface.networkID) else {
             throw Fault(status, "Network \(interface.networkID.prefix(100)) could not be found.")
         }
-        guard call.isAdmin || found["router:external"]?.bool != true || found["shared"]?.bool == true else {
+        guard call.isAdmin || !found.isExternal || found.shared else {
             throw Fault(403, "It is not allowed to create an interface on external network \(interface.networkID).")
         }
-        guard !found.items("subnets").isEmpty || found["port_security_enabled"]?.bool == false else {
+        guard !found.subnets.isEmpty || !found.portSecurityEnabled else {
             throw Fault.invalid("Network \(interface.networkID) requires a subnet in order to boot instances on.")
         }
         return interface
@@ -95,22 +97,20 @@ struct NetworkPlan {
 
     /// The id of the project's security group with this name or id.
     func securityGroup(_ name: String, missing status: UInt16) throws -> String {
-        if let group = try client.find(.securityGroup, name) { return group.field("id") }
-        let found = try client.list(.securityGroup, [("project_id", project), ("name", name)])
+        if let group = try client.find(SecurityGroupView.self, name) { return group.id }
+        let found = try client.list(SecurityGroupView.self, [("project_id", project), ("name", name)])
         guard found.count <= 1 else { throw Fault.conflict("Several security groups have that name. Use the id.") }
         guard let group = found.first else { throw Fault(status, "Security group \(name.prefix(255)) not found.") }
-        return group.field("id")
+        return group.id
     }
 
     /// The request that creates the port of an interface.
-    static func port(for interface: ServerInterface, of server: Server, groups: [String]) -> JSONValue {
-        var fields: JSONValue = [
-            "network_id": interface.networkID.stored, "project_id": server.projectID.stored,
-            "device_id": server.id.stored, "device_owner": "compute:nova",
-        ]
-        if let address = interface.requestedAddress {
-            fields = fields + ["fixed_ips": [["ip_address": address.stored]]]
-        }
-        return groups.isEmpty ? fields : fields + ["security_groups": .array(groups.map(\.stored))]
+    static func port(for interface: ServerInterface, of server: Server, groups: [String]) -> PortFields {
+        var fields = PortFields(deviceID: server.id, deviceOwner: "compute:nova")
+        fields.networkID = interface.networkID
+        fields.projectID = server.projectID
+        fields.fixedIPs = interface.requestedAddress.map { [PortFields.FixedIP(ipAddress: $0)] }
+        fields.securityGroups = groups.isEmpty ? nil : groups
+        return fields
     }
 }

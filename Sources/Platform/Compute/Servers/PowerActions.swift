@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The actions that start, stop and put away a server.
 struct PowerActions: Sendable {

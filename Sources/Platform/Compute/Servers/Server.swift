@@ -1,33 +1,13 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A server. Everything that it holds in other services is recorded here before it is created, so that deleting it
 /// at any moment leaves nothing behind.
 struct Server: Record {
-    enum State: String, StoredValue {
-        case building, active, stopped, paused, suspended, rescued, resized, error, deleted
-        case shelved = "shelved_offloaded"
-    }
-
-    enum Task: String, StoredValue {
-        case scheduling, networking, spawning, deleting, rebooting, pausing, unpausing, suspending, resuming
-        case rescuing, unrescuing, rebuilding, migrating, shelving, unshelving
-        case blockDeviceMapping = "block_device_mapping"
-        case poweringOff = "powering-off"
-        case poweringOn = "powering-on"
-        case rebootingHard = "rebooting_hard"
-        case imageSnapshot = "image_snapshot"
-        case imageBackup = "image_backup"
-        case resizePrep = "resize_prep"
-        case resizeConfirming = "resize_confirming"
-        case resizeReverting = "resize_reverting"
-    }
-
-    /// Nova's numbers for `powerState`.
-    enum Power {
-        static let (none, running, paused, shutDown, crashed, suspended) = (0, 1, 3, 4, 6, 7)
-    }
+    typealias State = ServerState
+    typealias Task = ServerTask
 
     static let table = "server"
 
@@ -53,22 +33,22 @@ struct Server: Record {
     /// What the guest has sent to the metadata service, encrypted with its key pair.
     var postedPassword: String?
     var metadata: [String: String] = [:]
-    var tags = StoredList<String>()
+    var tags: [String] = []
     var accessV4 = ""
     var accessV6 = ""
     var diskConfig = "MANUAL"
     var reservationID = ""
     var launchIndex = 0
     var requestedZone, groupID: String?
-    var sameHost = StoredList<String>()
-    var differentHost = StoredList<String>()
-    var disks = StoredList<ServerDisk>()
-    var interfaces = StoredList<ServerInterface>()
+    var sameHost: [String] = []
+    var differentHost: [String] = []
+    var disks: [ServerDisk] = []
+    var interfaces: [ServerInterface] = []
     /// For the ports that are made with the server.
-    var securityGroupIDs = StoredList<String>()
+    var securityGroupIDs: [String] = []
     /// These two are copies of what the networking service says; see `NetworkCache`.
-    var addresses: JSONValue = [:]
-    var securityGroups: JSONValue = []
+    var addresses = AddressList()
+    var securityGroups: [GroupName] = []
     var host: String?
     /// During a migration, the destination until the server is switched over, and then the source.
     var otherHost, migrationID: String?
@@ -76,7 +56,7 @@ struct Server: Record {
     var taskState: Task?
     /// `impliedStatus`, for lists to filter by.
     var status = "BUILD"
-    var powerState = Power.none
+    var powerState = ServerPower.unknown
     /// The operation that has set `taskState`, and the last of all unfinished ones.
     var jobID, lastJobID: String?
     /// `owner` or `admin`.
@@ -131,11 +111,12 @@ struct Server: Record {
 
     /// Records the state that an operation has brought the guest to.
     mutating func settle(as state: State) {
-        let power: [State: Int] = [
-            .stopped: Power.shutDown, .shelved: Power.shutDown, .paused: Power.paused, .suspended: Power.suspended,
-            .deleted: Power.none, .error: powerState,
+        let power: [State: ServerPower] = [
+            .stopped: .shutDown, .shelved: .shutDown, .paused: .paused, .suspended: .suspended, .deleted: .unknown,
+            .error: powerState,
         ]
-        (vmState, powerState) = (state, power[state] ?? Power.running)
+        vmState = state
+        powerState = power[state] ?? .running
         if state != .error { (fault, faultAt) = (nil, nil) }
     }
 

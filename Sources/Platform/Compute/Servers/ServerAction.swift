@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// An entry in a server's history. That of an operation has the same id, and shows how far that has come.
 struct ServerAction: Record {

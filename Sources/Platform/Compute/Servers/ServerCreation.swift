@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -56,7 +56,7 @@ struct ServerCreation {
         if request.returnReservationID == true { return Reply(202, ["reservation_id": server.reservationID.stored]) }
         let view: JSONValue = [
             "id": id.stored, "links": call.links("servers", id), "adminPass": password.stored,
-            "OS-DCF:diskConfig": server.diskConfig.stored, "security_groups": server.securityGroups,
+            "OS-DCF:diskConfig": server.diskConfig.stored, "security_groups": server.securityGroups.stored,
         ]
         return Reply(202, ["server": view], headers: [("Location", call.location("servers", id))])
     }
@@ -79,8 +79,8 @@ struct ServerCreation {
                 return ids
             }
             switch hint.name {
-            case "same_host": server.sameHost = StoredList(try ids())
-            case "different_host": server.differentHost = StoredList(try ids())
+            case "same_host": server.sameHost = try ids()
+            case "different_host": server.differentHost = try ids()
             case "group":
                 server.groupID = try ids().first
                 guard try ServerGroup.find(server.groupID ?? "", in: rows)?.projectID == server.projectID else {
@@ -103,7 +103,7 @@ struct ServerCreation {
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
     private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> String {
         var ids: [String] = []
-        try context.operations.beginAll { rows in
+        try context.operations.beginAll(locking: [Lock.project(template.projectID).name]) { rows in
             let change = context.change(in: rows)
             let count = try admit(template, counts: counts, rows)
             return try (0..<count).map { index in
@@ -112,7 +112,7 @@ struct ServerCreation {
                 (server.launchIndex, server.createdAt) = (index, change.now + Int64(index))
                 if count > 1 { server.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(index + 1)" }
                 server.hostname = Self.hostname(of: server)
-                server.disks = StoredList()
+                server.disks = []
                 let staged = server.stage(Array(template.disks), change)
                 try server.encryptPassword(with: change.passwords)
                 try server.insert(in: rows)

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -23,7 +23,7 @@ struct ServerDetails: Sendable {
     private func change(_ call: Call, event: String = "update", _ body: (inout Server, Change) throws -> Void) throws
         -> Server
     {
-        try context.write { change in
+        try context.write(locking: [.server(call["id"])]) { change in
             var server = try call.server(in: change.rows)
             try body(&server, change)
             try change.save(&server, event: event)
@@ -149,7 +149,7 @@ struct ServerDetails: Sendable {
 
     private func addresses(_ call: Call) throws -> [JSONMember] {
         try? NetworkCache(context: context).refresh(id: context.server(call).id)
-        return ServerViews.brief(addresses: try context.server(call).addresses)
+        return ServerViews.brief(addresses: try context.server(call).addresses.stored)
     }
 
     // MARK: Actions
@@ -200,15 +200,15 @@ struct ServerDetails: Sendable {
         try server.requireUnlocked(call)
         let plan = NetworkPlan(context: context, call: call, project: server.projectID)
         let group = try plan.securityGroup(Validation.name(request.name), missing: 404)
-        let ports = try client.list(.port, where: "id", in: server.portIDs)
-        let changed = ports.filter { NetworkCache.groupIDs(of: $0).contains(group) != adds }
+        let ports = try client.list(PortView.self, where: "id", in: server.portIDs)
+        let changed = ports.filter { $0.securityGroups.contains(group) != adds }
         guard adds || !changed.isEmpty else { throw Fault(404, "The server does not have that security group.") }
-        guard !ports.isEmpty, changed.allSatisfy({ $0["port_security_enabled"]?.bool != false }) else {
+        guard !ports.isEmpty, changed.allSatisfy(\.portSecurityEnabled) else {
             throw Fault.invalid("Security groups need ports with port security.")
         }
         for port in changed {
-            let groups = NetworkCache.groupIDs(of: port).filter { $0 != group } + (adds ? [group] : [])
-            try client.update(.port, port.field("id"), ["security_groups": .array(groups.map(\.stored))])
+            let groups = port.securityGroups.filter { $0 != group } + (adds ? [group] : [])
+            try client.update(port.id, PortFields(securityGroups: groups))
         }
         try NetworkCache(context: context).refresh(id: server.id)
         return .accepted
@@ -216,8 +216,8 @@ struct ServerDetails: Sendable {
 
     private func listGroups(_ call: Call) throws -> Reply {
         let client = context.networks(as: try call.user, call.id)
-        let ports = try client.list(.port, where: "id", in: context.server(call).portIDs)
-        let groups = try client.list(.securityGroup, where: "id", in: ports.flatMap(NetworkCache.groupIDs))
+        let ports = try client.list(PortView.self, where: "id", in: context.server(call).portIDs)
+        let groups = try client.list(SecurityGroupView.self, where: "id", in: ports.flatMap(\.securityGroups))
         return call.list("security_groups", try groups.map { try SecurityGroupViews(client: client).group($0) })
     }
 }

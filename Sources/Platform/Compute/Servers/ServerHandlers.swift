@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct ServerHandlers: Sendable {
     let context: Context

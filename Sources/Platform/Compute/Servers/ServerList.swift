@@ -1,3 +1,4 @@
+import ServiceAPI
 import JSON
 import Patterns
 import PlatformKit
@@ -200,7 +201,7 @@ struct ServerList {
 
     private static func subjects(of filter: String, _ row: SQLRow) throws -> [String] {
         guard filter.hasPrefix("ip") else { return [row.text("name") ?? ""] }
-        return try (row.json("addresses").members ?? []).flatMap { $0.value.array ?? [] }
-            .filter { $0["version"]?.integer == (filter == "ip" ? 4 : 6) }.map { $0.field("addr") }
+        return try row.value("addresses", as: AddressList.self).all.filter { $0.version == (filter == "ip" ? 4 : 6) }
+            .map(\.address)
     }
 }

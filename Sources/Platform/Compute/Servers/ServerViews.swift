@@ -1,12 +1,23 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Servers as the client's microversion shows them. Works on rows, because decoding a `Server` takes several times
 /// as long as its whole view.
 final class ServerViews {
     /// The response that a view is for. Before 2.75, those to changes have fewer members.
     enum Purpose { case list, show, update, rebuild }
+
+    /// The parts of `BootImage` and `ServerDisk` that are shown.
+    private struct BootFiles: Decodable {
+        let kernelID, ramdiskID: String?
+    }
+
+    private struct Disk: Decodable {
+        let volumeID: String
+        let isLocal, deletesWithServer: Bool
+    }
 
     private let call: Call
     private let minor: Int
@@ -70,7 +81,7 @@ final class ServerViews {
         try add("metadata", row.json("metadata"))
         add("hostId", cached(&hostIDs, project + (host ?? "")) { Self.hostID(host, in: project).stored })
         add("image", row.text("image_id").map { reference("images", $0) } ?? .string(""))
-        try add("flavor", cached(&flavors, row.text("flavor") ?? "") { flavor(try row.json("flavor")) })
+        try add("flavor", cached(&flavors, row.text("flavor") ?? "") { flavor(try row.value("flavor")) })
         add("created", Timestamp.brief(row.integer("created_at")))
         add("updated", Timestamp.brief(row.integer("updated_at")))
         let isFull = purpose == .list || purpose == .show || minor >= 75
@@ -107,7 +118,8 @@ final class ServerViews {
         if groups.array?.isEmpty == false { add("security_groups", groups) }
         try add("os-extended-volumes:volumes_attached", volumes(row))
         guard isAdmin else { return .object(members) }
-        let (image, prefix) = (try row.json("image"), "OS-EXT-SRV-ATTR:")
+        let image: BootFiles = try row.value("image")
+        let prefix = "OS-EXT-SRV-ATTR:"
         copy(prefix + "host", "host")
         copy(prefix + "hypervisor_hostname", "host")
         add(prefix + "instance_name", Server.instanceName(row.number("number")).stored)
@@ -115,8 +127,8 @@ final class ServerViews {
         copy(prefix + "reservation_id", "reservation_id", since: 3)
         if purpose != .rebuild { copy(prefix + "user_data", "user_data", since: 3) }
         add(prefix + "launch_index", since: 3, row.number("launch_index").stored)
-        add(prefix + "kernel_id", since: 3, image.field("kernel_id").stored)
-        add(prefix + "ramdisk_id", since: 3, image.field("ramdisk_id").stored)
+        add(prefix + "kernel_id", since: 3, (image.kernelID ?? "").stored)
+        add(prefix + "ramdisk_id", since: 3, (image.ramdiskID ?? "").stored)
         add(prefix + "root_device_name", since: 3, DiskPlan.rootDevice.stored)
         try add(
             "host_status", since: 16,
@@ -139,17 +151,18 @@ final class ServerViews {
         ["id": id.stored, "links": [call.bookmark(collection, RequestTarget.encoded(id))]]
     }
 
-    private func flavor(_ stored: JSONValue) -> JSONValue {
-        guard minor >= 47 else { return reference("flavors", stored.field("id")) }
-        let sizes = ["vcpus", "ram", "disk", "ephemeral", "swap"].map { JSONMember($0, stored[$0] ?? 0) }
-        return .object(sizes) + ["original_name": stored.field("name").stored, "extra_specs": stored["specs"] ?? [:]]
+    private func flavor(_ flavor: Flavor) -> JSONValue {
+        guard minor >= 47 else { return reference("flavors", flavor.id) }
+        return [
+            "vcpus": flavor.vcpus.stored, "ram": flavor.ram.stored, "disk": flavor.disk.stored,
+            "ephemeral": flavor.ephemeral.stored, "swap": flavor.swap.stored, "original_name": flavor.name.stored,
+            "extra_specs": flavor.specs.stored,
+        ]
     }
 
     private func volumes(_ row: SQLRow) throws -> JSONValue {
-        let views = try (row.json("disks").array ?? []).filter { $0["is_local"]?.bool == false }.map { disk in
-            let view: JSONValue = [
-                "id": disk.field("volume_id").stored, "delete_on_termination": disk["deletes_with_server"] ?? false,
-            ]
+        let views = try row.value("disks", as: [Disk].self).filter { !$0.isLocal }.map { disk in
+            let view: JSONValue = ["id": disk.volumeID.stored, "delete_on_termination": disk.deletesWithServer.stored]
             return call.versioned(view, ["delete_on_termination": 3...latest])
         }
         return .array(views)

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -70,7 +70,7 @@ struct DatastoreVersion: Record {
             let filters = tags.strings.map { (name: "tag", value: $0) }
             found = try cloud.images.list(filters + [("status", "active"), ("visibility", "public")]).first
         }
-        guard let found, found.status == "active" else {
+        guard let found, found.status == .active else {
             throw Fault.invalid(id == nil ? "No public image has the tags." : "The image is missing or not active.")
         }
         return found

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// What an image declares about its engine; see Documentation/formats/database-agent.md.
@@ -29,6 +29,7 @@ struct Engine: StoredValue {
     private let declaration: Declaration
 
     init(from decoder: any Decoder) throws { try self.init(JSONValue(from: decoder)) }
+    func encode(to encoder: any Encoder) throws { try stored.encode(to: encoder) }
 
     private init(_ json: JSONValue) throws {
         stored = json

@@ -2,7 +2,7 @@ import Addressing
 import Cryptography
 import Encoding
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 

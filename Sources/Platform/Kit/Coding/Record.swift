@@ -7,6 +7,19 @@ package protocol Record: StoredValue {
     var id: String { get }
 }
 
+extension SQLRow {
+    /// One column as the property of a `Record` has it, for queries that do not read whole records.
+    package func value<Value: Decodable>(_ column: String, as type: Value.Type = Value.self) throws -> Value {
+        var json = integer(column).map { .integer(Int($0)) } ?? JSONValue(text(column))
+        if type != String.self, let text = json.string, text.hasPrefix("{") || text.hasPrefix("[") {
+            json = try JSONValue(parsing: Array(text.utf8))
+        }
+        do { return try ValueDecoder.decode(type, from: json, named: column, source: .lenientRequest) } catch {
+            throw Fault(500, "A stored record is not readable.", detail: (error as? Fault)?.message)
+        }
+    }
+}
+
 extension Record {
     /// Throws if a column is missing or has another type.
     package init(_ row: SQLRow) throws {

@@ -1,24 +1,13 @@
 package import JSON
 
-/// A value that is kept in a column or in an operation's input. `ValueDecoder` reads it back.
-///
-/// Structs and enums with string values get the conformance for free: a struct becomes an object of its stored
-/// properties, in snake case. Each of them must be a `StoredValue` too, which unoptimized builds check.
-package protocol StoredValue: Decodable, Sendable {
+/// A `Codable` value that is kept in a column or in an operation's input, or is part of a response.
+package protocol StoredValue: Codable, Sendable {
+    /// What `ValueEncoder` makes of it. Simple types take a shorter way.
     var stored: JSONValue { get }
 }
 
 extension StoredValue {
-    package var stored: JSONValue {
-        .object(
-            Mirror(reflecting: self).children.compactMap { label, value in
-                guard let label, let value = value as? any StoredValue else {
-                    assertionFailure("\(Self.self).\(label ?? "?") is not a StoredValue and would be lost")
-                    return nil
-                }
-                return JSONMember(ValueDecoder.snakeCase(label), value.stored)
-            })
-    }
+    package var stored: JSONValue { ValueEncoder.encode(self) }
 }
 
 extension StoredValue where Self: RawRepresentable<String> {
@@ -41,7 +30,7 @@ extension Double: StoredValue {
     package var stored: JSONValue { .number(self) }
 }
 
-extension [String]: StoredValue {
+extension Array: StoredValue where Element: StoredValue {
     package var stored: JSONValue { .array(map(\.stored)) }
 }
 
@@ -57,6 +46,6 @@ extension Optional: StoredValue where Wrapped: StoredValue {
     package var stored: JSONValue { self?.stored ?? .null }
 }
 
-extension [String: String]: StoredValue {
-    package var stored: JSONValue { .object(sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) }) }
+extension Dictionary: StoredValue where Key == String, Value: StoredValue {
+    package var stored: JSONValue { .object(sorted { $0.key < $1.key }.map { JSONMember($0.key, $0.value.stored) }) }
 }

@@ -21,18 +21,6 @@ package enum ValueDecoder {
         try Node(value: value, path: name, source: source).decode(type)
     }
 
-    /// `volumeID` becomes `volume_id`.
-    static func snakeCase(_ name: String) -> String {
-        var result = ""
-        var followsLowercase = false
-        for character in name {
-            if character.isUppercase, followsLowercase { result += "_" }
-            result += character.lowercased()
-            followsLowercase = character.isLowercase
-        }
-        return result
-    }
-
     /// The boolean that OpenStack's services read from a string.
     package static func boolean(_ text: String) -> Bool? {
         if ["1", "t", "true", "on", "y", "yes"].contains(text.lowercased()) { return true }
@@ -57,10 +45,12 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         self.source = source
     }
 
-    func invalid(_ reason: String) -> Fault { .invalid("Invalid input for field/attribute \(path). \(reason)") }
+    func invalid(_ reason: String) -> Fault {
+        .invalid("Invalid input for field/attribute \(path.prefix(100)). \(reason)")
+    }
 
     func child(_ value: JSONValue, _ name: String) -> Node {
-        Node(value: value, path: String(name.prefix(100)), source: source == .row ? .lenientRequest : source)
+        Node(value: value, path: name, source: source == .row ? .lenientRequest : source)
     }
 
     func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
@@ -69,7 +59,8 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         return KeyedDecodingContainer(Members(node: self))
     }
 
-    func unkeyedContainer() throws -> any UnkeyedDecodingContainer { throw invalid("Only lists of strings are read.") }
+    /// Arrays do not come this way; see `DecodableCollection`.
+    func unkeyedContainer() throws -> any UnkeyedDecodingContainer { throw invalid("A list is not expected here.") }
     func singleValueContainer() -> any SingleValueDecodingContainer { self }
     func decodeNil() -> Bool { value == .null }
 
@@ -85,11 +76,12 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         return result
     }
 
+    func required<Value>(_ result: Value?, _ kind: String) throws -> Value {
+        guard let result else { throw invalid("\(value.text.prefix(100)) is not of type '\(kind)'.") }
+        return result
+    }
+
     private func builtIn(_ type: Any.Type) throws -> Any? {
-        func required<Value>(_ result: Value?, _ kind: String) throws -> Value {
-            guard let result else { throw invalid("\(value.text.prefix(100)) is not of type '\(kind)'.") }
-            return result
-        }
         if type == JSONValue.self { return value }
         if type == String.self { return try required(value.string, "string") }
         if type == Int.self || type == Int64.self {
@@ -103,12 +95,25 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         if type == Bool.self {
             return try required(value.bool ?? ValueDecoder.boolean(value.string ?? value.text), "boolean")
         }
-        if type == [String].self {
-            return try required(value.array, "array").map { try child($0, path).decode(String.self) }
-        }
-        guard type == [String: String].self else { return nil }
-        let pairs = try required(value.members, "object").map {
-            ($0.name, try child($0.value, $0.name).decode(String.self))
+        return try (type as? any DecodableCollection.Type)?.decode(from: self)
+    }
+}
+
+/// Each element is read by itself, so that an error names the right field.
+private protocol DecodableCollection {
+    static func decode(from node: Node) throws -> Self
+}
+
+extension Array: DecodableCollection where Element: Decodable {
+    fileprivate static func decode(from node: Node) throws -> Self {
+        try node.required(node.value.array, "array").map { try node.child($0, node.path).decode(Element.self) }
+    }
+}
+
+extension Dictionary: DecodableCollection where Key == String, Value: Decodable {
+    fileprivate static func decode(from node: Node) throws -> Self {
+        let pairs = try node.required(node.value.members, "object").map {
+            ($0.name, try node.child($0.value, $0.name).decode(Value.self))
         }
         return Dictionary(pairs) { $1 }
     }
@@ -122,9 +127,10 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
 
     /// The member under the key's own spelling (`imageRef`), or else in snake case.
     private func member(_ key: Key) -> (name: String, value: JSONValue?) {
-        let name = node.value[key.stringValue] != nil ? key.stringValue : ValueDecoder.snakeCase(key.stringValue)
-        node.used.insert(name)
-        return (name, node.value[name])
+        let own = node.source == .row ? Optional.none : node.value[key.stringValue]
+        let name = own != .none || key is any ExactKey ? key.stringValue : MemberName.snakeCase(key.stringValue)
+        if node.source == .request { node.used.insert(name) }
+        return (name, own ?? node.value[name])
     }
 
     private func child(_ key: Key) throws -> Node {
@@ -133,7 +139,7 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
         return node.child(value, name)
     }
 
-    func contains(_ key: Key) -> Bool { member(key).value != nil || node.source == .row }
+    func contains(_ key: Key) -> Bool { node.source == .row || member(key).value != nil }
     func decodeNil(forKey key: Key) throws -> Bool { try child(key).decodeNil() }
 
     func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
@@ -165,6 +171,18 @@ extension JSONValue: Decodable {
             throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: "not a ValueDecoder"))
         }
         self = node.value
+    }
+}
+
+extension Reply {
+    /// Another service's response, or the member of it with this name, as a typed value.
+    package func read<View: Decodable>(_ type: View.Type = View.self, _ name: String? = nil) throws -> View {
+        let value = name.map { body?[$0] ?? .null } ?? body ?? .null
+        do {
+            return try ValueDecoder.decode(type, from: value, named: name ?? "body", source: .lenientRequest)
+        } catch let fault as Fault {
+            throw Fault(500, "Another service has sent an unexpected response.", detail: "\(type): \(fault.message)")
+        }
     }
 }
 

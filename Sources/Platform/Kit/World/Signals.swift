@@ -8,6 +8,8 @@ package struct Signal: Hashable, Sendable {
         case operation
         /// An operation on a volume, a snapshot or a backup has ended.
         case volume
+        /// An operation on a server has ended.
+        case server
         /// The status of a port has changed.
         case port
         /// A host has finished a command on a guest.

@@ -1,6 +1,6 @@
 import JSON
 import NIOCore
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 

@@ -1,6 +1,7 @@
 import Addressing
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// What an attribute may hold. `convert` returns its canonical form.
 indirect enum ValueType: Sendable {
@@ -151,6 +152,7 @@ extension Fault {
     static func named(_ status: UInt16, _ name: String, _ message: String) -> Fault {
         var fault = Fault(status, message)
         fault.name = name
+        fault.code = NetworkFault.code(of: name)
         return fault
     }
 

@@ -1,5 +1,5 @@
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// An operation that makes an image of a server.
@@ -13,9 +13,9 @@ extension ImageOperation {
     /// An image that is complete stays, even if the server is deleted before the operation has ended.
     func cleanUp(_ server: Server, _ common: ServerSteps) throws -> ServerStep.Commit? {
         let images = try common.context.images(as: .nova, header.requestID)
-        guard try images.find(copy.imageID)?.status != "active" else { return nil }
+        guard try images.find(copy.imageID)?.status != .active else { return nil }
         let volumes = try common.context.volumes(as: header.caller, header.requestID)
-        for snapshot in copy.snapshots.values { try? volumes.delete(.snapshot, snapshot) }
+        for snapshot in copy.snapshots.values { _ = try? volumes.delete(SnapshotView.self, snapshot) }
         try images.delete(copy.imageID)
         return nil
     }
@@ -26,7 +26,7 @@ extension ImageOperation {
         let discard: ServerStep.Work = { try common.drop($0.disks(among: copy.staged)) }
         let copyDisks = ServerStep("copy disks", common.ordering(.copyDisks, input.text)) { server in
             let volumes = try common.context.volumes(as: header.caller, header.requestID)
-            for snapshot in copy.snapshots.values { try volumes.delete(.snapshot, snapshot) }
+            for snapshot in copy.snapshots.values { try volumes.delete(SnapshotView.self, snapshot) }
             return try discard(server)
         }
         let upload = ServerStep("upload") { _ in
@@ -55,10 +55,10 @@ struct ImageCopy: StoredValue {
         let images = try common.context.images(as: .nova, common.header.requestID)
         let volumes = try common.context.volumes(as: .nova, common.header.requestID)
         // The volume is read first: an upload changes the image before it lets go of the volume.
-        let isUploading = try staged.contains { try volumes.find(.volume, $0)?.field("status") == "uploading" }
-        guard let status = try images.find(imageID)?.status, ["queued", "active"].contains(status) || isUploading
+        let isUploading = try staged.contains { try volumes.find(VolumeView.self, $0)?.status == .uploading }
+        guard let status = try images.find(imageID)?.status, [.queued, .active].contains(status) || isUploading
         else { throw Fault.conflict("The image was not saved.") }
-        guard isUploading || status == "queued" else { return }
+        guard isUploading || status == .queued else { return }
         guard let volume = staged.first else { return try images.upload(imageID) { nil } }
         if !isUploading {
             if let problem = try volumes.problem(of: volume) { throw Fault.conflict(problem) }

@@ -1,4 +1,4 @@
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 

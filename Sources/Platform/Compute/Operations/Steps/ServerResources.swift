@@ -1,5 +1,4 @@
-import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// Creates and releases a server's volumes and ports in the other services. Every call is safe to repeat.
@@ -29,35 +28,34 @@ struct ServerResources: Sendable {
     // MARK: Volumes
 
     func create(_ disks: [ServerDisk]) throws {
-        let sources: [ServerDisk.Source: String] = [
-            .image: "imageRef", .snapshot: "snapshot_id", .clone: "source_volid",
-        ]
         for disk in disks where disk.source != .existing {
-            var fields: JSONValue = [
-                "size": disk.size.stored, "volume_type": disk.volumeType.stored,
-                "name": .string(disk.isLocal ? "\(serverID) \(disk.role.rawValue)" : ""),
-            ]
-            if let number = disk.ovaDisk {
-                fields = fields + ["metadata": [ImageClient.ovaDiskKey: "\(number)"].stored]
+            var volume = NewVolume(
+                id: disk.volumeID, name: disk.isLocal ? "\(serverID) \(disk.role.rawValue)" : "", size: disk.size,
+                volumeType: disk.volumeType)
+            volume.metadata = disk.ovaDisk.map { [ImageClient.ovaDiskKey: "\($0)"] }
+            switch disk.source {
+            case .image: volume.imageID = disk.sourceID
+            case .snapshot: volume.snapshotID = disk.sourceID
+            case .clone: volume.sourceVolumeID = disk.sourceID
+            case .blank, .existing: break
             }
-            try client(disk).ensure(
-                .volume, disk.volumeID, sources[disk.source].map { fields + [$0: disk.sourceID.stored] } ?? fields)
+            try client(disk).ensure(volume)
         }
     }
 
     /// Whether an operation of the block storage service is filling or reading a volume.
     func isBusy(volume id: String) throws -> Bool {
-        ["creating", "uploading"].contains(try context.volumes(as: .nova, requestID).find(.volume, id)?.field("status"))
+        [.creating, .uploading].contains(try context.volumes(as: .nova, requestID).find(VolumeView.self, id)?.status)
     }
 
     /// A volume that is still being created. Throws if that has failed.
     func firstUnready(of disks: [ServerDisk]) throws -> String? {
         try disks.first { disk in
             let client = try client(disk)
-            guard let status = try client.find(.volume, disk.volumeID)?.field("status") else {
+            guard let status = try client.find(VolumeView.self, disk.volumeID)?.status else {
                 throw Fault.notFound("Volume", disk.volumeID)
             }
-            guard status == "error" else { return status == "creating" }
+            guard status == .error else { return status == .creating }
             throw Fault.conflict("A disk could not be created: \(try client.problem(of: disk.volumeID) ?? "")")
         }?.volumeID
     }
@@ -65,8 +63,7 @@ struct ServerResources: Sendable {
     func attach(_ disks: [ServerDisk], to host: String?) throws {
         for disk in disks {
             let client = try client(disk)
-            try client.ensure(
-                .attachment, disk.attachmentID, ["volume_uuid": disk.volumeID.stored, "instance_uuid": serverID.stored])
+            try client.ensure(NewAttachment(id: disk.attachmentID, volumeID: disk.volumeID, serverID: serverID))
             try client.connect(attachment: disk.attachmentID, host: host, device: disk.device)
         }
     }
@@ -76,14 +73,14 @@ struct ServerResources: Sendable {
     }
 
     func restoreAttachments(of disks: [ServerDisk], on host: String?) throws {
-        let missing = try disks.filter { try client($0).find(.attachment, $0.attachmentID) == .none }
+        let missing = try disks.filter { try client($0).find(AttachmentView.self, $0.attachmentID) == nil }
         try attach(missing, to: host)
         try complete(missing)
     }
 
     func dropStaleAttachments(of disks: [ServerDisk]) throws {
         let client = try context.volumes(as: .nova, requestID)
-        for id in disks.compactMap(\.staleAttachmentID) { try client.delete(.attachment, id) }
+        for id in disks.compactMap(\.staleAttachmentID) { try client.delete(AttachmentView.self, id) }
     }
 
     /// Detaches volumes, and deletes those that go with the server. A user's volume with snapshots stays.
@@ -91,14 +88,13 @@ struct ServerResources: Sendable {
         try dropStaleAttachments(of: disks)
         let client = try context.volumes(as: .nova, requestID)
         for disk in disks {
-            try client.delete(.attachment, disk.attachmentID)
-            guard disk.deletesWithServer, let volume = try client.find(.volume, disk.volumeID),
-                volume.field("status") != "deleting",
-                disk.isLocal || volume.field("os-vol-tenant-attr:tenant_id") == projectID
+            try client.delete(AttachmentView.self, disk.attachmentID)
+            guard disk.deletesWithServer, let volume = try client.find(VolumeView.self, disk.volumeID),
+                volume.status != .deleting,
+                disk.isLocal || volume.projectID == projectID
             else { continue }
             do {
-                try client.delete(
-                    .volume, disk.volumeID, isForced: disk.isLocal || volume.field("status") == "creating")
+                try client.delete(VolumeView.self, disk.volumeID, isForced: disk.isLocal || volume.status == .creating)
             } catch let fault as Fault where fault.status == 400 && !disk.isLocal {}
         }
     }
@@ -110,7 +106,7 @@ struct ServerResources: Sendable {
         guard !server.interfaces.isEmpty else { return [] }
         let client = context.networks(as: owner, requestID)
         // What an interrupted attempt has made.
-        var spare = try ownPorts().filter { !server.portIDs.contains($0.field("id")) }
+        var spare = try ownPorts().filter { !server.portIDs.contains($0.id) }
         var interfaces = Array(server.interfaces)
         // Fixed addresses come first, so that no other port is given one of them.
         let order = interfaces.indices.sorted {
@@ -119,14 +115,11 @@ struct ServerResources: Sendable {
         for index in order where interfaces[index].portID == nil {
             let interface = interfaces[index]
             let found = spare.firstIndex { port in
-                port.field("network_id") == interface.networkID
-                    && port.items("fixed_ips").contains {
-                        interface.requestedAddress ?? $0.field("ip_address") == $0.field("ip_address")
-                    }
+                port.networkID == interface.networkID
+                    && port.addresses.contains { interface.requestedAddress ?? $0 == $0 }
             }
             let request = NetworkPlan.port(for: interface, of: server, groups: Array(server.securityGroupIDs))
-            interfaces[index].portID = try (found.map { spare.remove(at: $0) } ?? client.create(.port, request)).field(
-                "id")
+            interfaces[index].portID = try (found.map { spare.remove(at: $0) } ?? client.create(request)).id
         }
         let bound = try bind(interfaces.compactMap(\.portID), to: server.host, as: server.hostname)
         guard bound.count == interfaces.count else {
@@ -143,48 +136,44 @@ struct ServerResources: Sendable {
         let client = context.networks(requestID)
         let zone = try context.read { try Zones(in: $0)[host ?? ""] }
         return try ports.compactMap { id in
-            guard let port = try client.find(.port, id) else { return nil }
-            guard ["", serverID].contains(port.field("device_id")) else {
+            guard let port = try client.find(PortView.self, id) else { return nil }
+            guard ["", serverID].contains(port.deviceID) else {
                 throw Fault.conflict("Port \(id) is in use.")
             }
-            let fields: JSONValue = [
-                "device_id": serverID.stored, "device_owner": .string("compute:\(zone)"),
-                "binding:host_id": (host ?? "").stored,
-            ]
-            if fields.members?.contains(where: { port[$0.name] != $0.value }) == true {
-                let name = port.field("dns_name").isEmpty ? hostname : nil
+            let fields = PortFields(deviceID: serverID, deviceOwner: "compute:\(zone)", host: host ?? "")
+            if port.deviceID != fields.deviceID || port.deviceOwner != fields.deviceOwner || port.host != fields.host {
+                var named = fields
+                named.dnsName = port.dnsName.isEmpty ? hostname : nil
                 do {
-                    try client.update(.port, id, name.map { fields + ["dns_name": $0.stored] } ?? fields)
-                } catch let fault as Fault where name != nil && [400, 409].contains(fault.status) {
+                    try client.update(id, named)
+                } catch let fault as Fault where named.dnsName != nil && [400, 409].contains(fault.status) {
                     // Another project has the name on this network, or it is too long for the network's domain.
-                    try client.update(.port, id, fields)
+                    try client.update(id, fields)
                 }
             }
-            return (
-                port.field("mac_address"), try client.find(.network, port.field("network_id"))?["mtu"]?.integer ?? 1500
-            )
+            return (port.macAddress, try client.find(NetworkView.self, port.networkID)?.mtu ?? 1500)
         }
     }
 
     /// Deletes the ports that were made for the server, and gives the user's own back.
     func releasePorts(of server: Server, only chosen: String? = nil) throws {
         let client = context.networks(requestID)
-        for port in try ownPorts() where chosen == nil || chosen == port.field("id") {
-            let id = port.field("id")
+        for port in try ownPorts() where chosen == nil || chosen == port.id {
+            let id = port.id
             // The parent port of a trunk cannot be deleted, which must not keep its server from going.
-            let outlivesServer = chosen == nil && port["trunk_details"]?.members != nil
+            let outlivesServer = chosen == nil && port.trunkDetails != nil
             if outlivesServer || server.interfaces.contains(where: { $0.portID == id && $0.isPreexisting }) {
-                let fields: JSONValue = ["device_id": "", "device_owner": "", "binding:host_id": ""]
-                let hasServersName = port.field("dns_name") == server.hostname
-                try client.update(.port, id, hasServersName ? fields + ["dns_name": ""] : fields)
+                var fields = PortFields(deviceID: "", deviceOwner: "", host: "")
+                if port.dnsName == server.hostname { fields.dnsName = "" }
+                try client.update(id, fields)
             } else {
-                try client.delete(.port, id)
+                try client.delete(PortView.self, id)
             }
         }
     }
 
-    private func ownPorts() throws -> [JSONValue] {
-        try context.networks(requestID).list(.port, [("device_id", serverID), ("project_id", projectID)])
-            .filter { $0.field("device_owner").hasPrefix("compute:") }
+    private func ownPorts() throws -> [PortView] {
+        try context.networks(requestID).list(PortView.self, [("device_id", serverID), ("project_id", projectID)])
+            .filter { $0.deviceOwner.hasPrefix("compute:") }
     }
 }

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// The steps that work on volumes. `staged` names those that an operation gives the server.
 extension ServerSteps {

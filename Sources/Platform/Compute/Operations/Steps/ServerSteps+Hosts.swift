@@ -1,4 +1,4 @@
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -43,6 +43,7 @@ extension ServerSteps {
 
     /// Another member of the server's group may have been placed since the search.
     static func requireAllowed(_ host: String, _ scheduler: Scheduler, _ change: Change) throws {
+        if let group = scheduler.server.groupID { try change.rows.lock(Lock.group(group).name) }
         guard try scheduler.groupAllows(host, in: change.rows) else { throw Wait(for: "a host") }
     }
 

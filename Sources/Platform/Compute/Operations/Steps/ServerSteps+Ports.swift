@@ -1,12 +1,12 @@
 import Hypervisor
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// The steps that work on ports. With `only`, they leave the server's other ports alone.
 extension ServerSteps {
-    /// The name of the fault for a port that has not come up.
-    static let portDown = "PortDown"
+    /// A port has not come up.
+    static let portDown = FaultCode("compute.portDown")
     /// For ports to come up: Nova's `vif_plugging_timeout`.
     static let portSeconds = 300
 
@@ -31,7 +31,7 @@ extension ServerSteps {
         -> ServerStep
     {
         ServerStep("await ports") { server in
-            if let port, try context.networks(header.requestID).find(.port, port) == .none {
+            if let port, try context.networks(header.requestID).find(PortView.self, port) == nil {
                 throw Fault.notFound("Port", port)
             }
             try requireUp(ports(of: server, only: port), of: server, seconds: seconds)
@@ -49,8 +49,7 @@ extension ServerSteps {
 
     private func requireUp(_ ports: [String], of server: Server, seconds: Int) throws {
         guard let down = try firstPortDown(among: ports, of: server) else { return }
-        var fault = Fault.conflict("Port \(down) did not become ACTIVE within \(seconds) seconds.")
-        fault.name = Self.portDown
+        let fault = Fault.conflict("Port \(down) did not become ACTIVE within \(seconds) seconds.").with(Self.portDown)
         throw Wait(for: "port \(down)", until: Signal(.port, down)).limited(to: .seconds(seconds), else: fault)
     }
 
@@ -61,10 +60,10 @@ extension ServerSteps {
         // by the reconciler, which waits for this operation to end.
         guard let state = try powerState(on: host), state != .shutOff, state != .crashed else { return nil }
         let client = context.networks(header.requestID)
-        return try client.list(.port, where: "id", in: ports).first { port in
-            try port.field("status") != "ACTIVE" && port["admin_state_up"]?.bool != false
-                && client.find(.network, port.field("network_id"))?["admin_state_up"]?.bool != false
-        }?.field("id")
+        return try client.list(PortView.self, where: "id", in: ports).first { port in
+            try port.status != .active && port.adminStateUp
+                && client.find(NetworkView.self, port.networkID)?.adminStateUp != false
+        }?.id
     }
 
     private func ports(of server: Server, only port: String?) -> [String] {

@@ -1,6 +1,6 @@
 import Hypervisor
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 import SQL
 
@@ -90,7 +90,7 @@ struct ServerSteps: Sendable {
         step.recover = { fault in
             { server, change in
                 try commit(&server, change)
-                if fault.name == Self.portDown, server.vmState != .resized {
+                if fault.code == Self.portDown, server.vmState != .resized {
                     server.fail(with: fault.message, at: change.now)
                 }
                 try onFailure(change)
@@ -167,7 +167,7 @@ struct ServerSteps: Sendable {
             let isWithdrawn = try context.read { try ServerAction.find(header.id, in: $0)?.problem != nil }
             return try isWithdrawn || firstPortDown(among: [signal.id], of: server) == nil
         case .command: return try !context.isRunning(command: signal)
-        case .operation, .lease, .node: return true
+        case .operation, .server, .lease, .node: return true
         }
     }
 

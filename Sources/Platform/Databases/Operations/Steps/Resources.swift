@@ -1,6 +1,6 @@
 import Addressing
 import JSON
-import PlatformClients
+import ServiceAPI
 import PlatformKit
 
 /// What an instance has in the other services. Every call is safe to repeat, and throws `Wait` until it is done.

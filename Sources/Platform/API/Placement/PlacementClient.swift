@@ -30,6 +30,8 @@ package struct PlacementClient: Sendable {
         /// Only this provider.
         package var provider: String?
         package var limit: Int?
+        /// A resource class. With a limit, the candidates are then those that have the most of it free.
+        package var mostFree: String?
 
         package init(resources: Resources) { self.resources = resources }
     }
@@ -56,6 +58,9 @@ package struct PlacementClient: Sendable {
             (self.type, self.resources) = (type, resources)
         }
     }
+
+    /// A parameter of `GET /allocation_candidates` that only services may use.
+    package static let mostFreeParameter = "ringfort_most_free"
 
     /// How often a change is repeated when someone else has changed the same provider or consumer.
     private static let maxAttempts = 20
@@ -228,7 +233,7 @@ package struct PlacementClient: Sendable {
                 if !members.isEmpty { try send("POST", ["allocations"], body: .object(members)) }
             }
             return true
-        } catch let fault as Fault where fault.message.hasPrefix("Unable to allocate") {
+        } catch PlacementFault.noRoom {
             return false
         }
     }
@@ -254,7 +259,7 @@ package struct PlacementClient: Sendable {
 
     private func retryingConflicts(_ body: () throws -> Void) throws {
         for _ in 1..<Self.maxAttempts {
-            do { return try body() } catch let fault as Fault where fault.message.contains("generation conflict") {}
+            do { return try body() } catch PlacementFault.generationConflict {}
         }
         try body()
     }
@@ -317,6 +322,7 @@ extension PlacementClient.Request {
             query.append(("member_of", "!in:" + forbiddenAggregates.joined(separator: ",")))
         }
         if let provider { query.append(("in_tree", provider)) }
+        if let mostFree { query.append((PlacementClient.mostFreeParameter, mostFree)) }
         if let limit { query.append(("limit", "\(limit)")) }
         return query
     }

@@ -5,9 +5,23 @@ package import PlatformKit
 /// The image API, as other services use it. Calls block.
 package struct ImageClient: Sendable {
     /// What other services need to know about an image.
-    package struct Image: Sendable {
+    package struct Image: Decodable, Sendable {
+        package enum Status: String, Decodable, Sendable {
+            case queued, saving, uploading, importing, active, deactivated, killed, deleted
+            case pendingDelete = "pending_delete"
+        }
+
+        private struct Managed: Decodable {
+            let id, createdAt, updatedAt: String
+            let status: Status
+            let name, diskFormat, containerFormat, osHashValue, checksum: String?
+            let size, virtualSize, minDisk, minRAM: Int?
+        }
+
         package let id: String
-        package let status: String
+        package let name: String?
+        package let status: Status
+        package let createdAt, updatedAt: String
         package let diskFormat: String?
         package let containerFormat: String?
         /// Of the stored bytes.
@@ -15,9 +29,14 @@ package struct ImageClient: Sendable {
         package let virtualSize: Int?
         /// In GiB.
         package let minDisk: Int
+        /// In MiB.
+        package let minRAM: Int
         package let checksum: String?
         /// All fields and properties that are a string or a number.
         package let fields: [String: String]
+
+        /// What users have set.
+        package var properties: [String: String] { fields.filter { !ImageClient.managedFields.contains($0.key) } }
 
         /// Whether the image has no bytes. A disk made of it would hold only zeros.
         package var isEmpty: Bool { size == 0 }
@@ -39,12 +58,21 @@ package struct ImageClient: Sendable {
             return disks.compactMap { try? ValueDecoder.decode(OVADisk.self, from: $0, named: "disk") }
         }
 
-        fileprivate init(_ json: JSONValue) {
-            (id, status) = (json["id"]?.string ?? "", json["status"]?.string ?? "")
-            (diskFormat, containerFormat) = (json["disk_format"]?.string, json["container_format"]?.string)
-            (size, virtualSize) = (json["size"]?.integer, json["virtual_size"]?.integer)
-            minDisk = json["min_disk"]?.integer ?? 0
-            checksum = json["os_hash_value"]?.string ?? json["checksum"]?.string
+        package init(from decoder: any Decoder) throws {
+            let managed = try Managed(from: decoder)
+            id = managed.id
+            name = managed.name
+            status = managed.status
+            createdAt = managed.createdAt
+            updatedAt = managed.updatedAt
+            diskFormat = managed.diskFormat
+            containerFormat = managed.containerFormat
+            size = managed.size
+            virtualSize = managed.virtualSize
+            minDisk = managed.minDisk ?? 0
+            minRAM = managed.minRAM ?? 0
+            checksum = managed.osHashValue ?? managed.checksum
+            let json = try JSONValue(from: decoder)
             let pairs = (json.members ?? []).compactMap { member in
                 (member.value.string ?? member.value.integer.map { "\($0)" }).map { (member.name, $0) }
             }
@@ -86,25 +114,35 @@ package struct ImageClient: Sendable {
     private let service: LocalService
     private let caller: Caller
     private let requestID: String
+    private let isByService: Bool
 
-    package init(_ service: LocalService, as caller: Caller, requestID: String) {
+    /// Without `isByService`, a request may do no more than one from the caller's own client.
+    package init(_ service: LocalService, as caller: Caller, requestID: String, isByService: Bool = true) {
         self.service = service
         self.caller = caller
         self.requestID = requestID
+        self.isByService = isByService
     }
+
+    /// Throws a 404 `Fault` if there is no such image, or the caller may not see it.
+    package func show(_ id: String) throws -> Image { try send("GET", [id]).read() }
 
     /// `nil` if there is no such image, or the caller may not see it.
-    package func find(_ id: String) throws -> Image? {
-        do { return Image(try send("GET", [id]).body ?? .null) } catch let fault as Fault where fault.status == 404 {
-            return nil
-        }
+    package func find(_ id: String) throws -> Image? { try unlessMissing { try show(id) } }
+
+    /// The images with these values of fields or properties, newest first.
+    package func list(_ filters: [(name: String, value: String)], limit: Int = 1000) throws -> [Image] {
+        try send("GET", [], query: filters + [("limit", "\(limit)")]).read([Image].self, "images")
     }
 
-    /// The images with these values of fields or properties, newest first, and at most 1,000.
-    package func list(_ filters: [(name: String, value: String)]) throws -> [Image] {
-        let query = filters + [("limit", "1000")]
-        let body = try service.send("GET", ["v2", "images"], query: query, as: caller, requestID: requestID).body
-        return (body?["images"]?.array ?? []).map(Image.init)
+    /// Sets some of an image's properties, and removes others.
+    package func change(_ id: String, setting properties: [String: String], removing names: [String]) throws {
+        func path(_ name: String) -> JSONValue {
+            .string("/" + name.replacing("~", with: "~0").replacing("/", with: "~1"))
+        }
+        let additions: [JSONValue] = properties.map { ["op": "add", "path": path($0.key), "value": .string($0.value)] }
+        let removals: [JSONValue] = names.map { ["op": "remove", "path": path($0)] }
+        _ = try send("PATCH", [id], body: .array(additions + removals))
     }
 
     /// Creates an image that waits for its bytes.
@@ -118,7 +156,7 @@ package struct ImageClient: Sendable {
             "min_ram": .integer(minRAM),
         ]
         let body = fields.with(properties.sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) })
-        return Image(try send("POST", [], body: body).body ?? .null)
+        return try send("POST", [], body: body).read()
     }
 
     /// Lets a project use an image whose visibility is `shared`.
@@ -146,10 +184,17 @@ package struct ImageClient: Sendable {
 
     /// Deletes an image, unless it is gone or protected.
     package func delete(_ id: String) throws {
-        do { _ = try send("DELETE", [id]) } catch let fault as Fault where [403, 404].contains(fault.status) {}
+        do { try remove(id) } catch let fault as Fault where [403, 404].contains(fault.status) {}
     }
 
-    private func send(_ method: String, _ path: [String], body: JSONValue = .null) throws -> Reply {
-        try service.send(method, ["v2", "images"] + path, body: body, as: caller, requestID: requestID)
+    /// Deletes an image, or throws why not.
+    package func remove(_ id: String) throws { _ = try send("DELETE", [id]) }
+
+    private func send(
+        _ method: String, _ path: [String], query: [(name: String, value: String)] = [], body: JSONValue = .null
+    ) throws -> Reply {
+        try service.send(
+            method, ["v2", "images"] + path, query: query, body: body, as: caller, requestID: requestID,
+            isByService: isByService)
     }
 }

@@ -1,0 +1,78 @@
+import PlatformKit
+
+/// What a volume is doing.
+package enum VolumeStatus: String, StoredValue {
+    case creating, available, reserved, attaching, detaching, maintenance, deleting, extending, retyping
+    case uploading, downloading, reverting, error
+    case inUse = "in-use"
+    case backingUp = "backing-up"
+    case restoringBackup = "restoring-backup"
+    case awaitingTransfer = "awaiting-transfer"
+    case errorDeleting = "error_deleting"
+    case errorExtending = "error_extending"
+    case errorRestoring = "error_restoring"
+}
+
+/// What a snapshot is doing.
+package enum SnapshotStatus: String, StoredValue {
+    case creating, available, deleting, restoring, error
+    case backingUp = "backing-up"
+    case errorDeleting = "error_deleting"
+}
+
+/// A resource of the block storage service.
+package protocol VolumeResource: Decodable, Sendable {
+    /// Its member in requests and responses. The plural is its path.
+    static var name: String { get }
+}
+
+/// A volume, as other services see it.
+package struct VolumeView: VolumeResource {
+    /// An attachment that is complete.
+    package struct Attachment: Decodable, Sendable {
+        package let attachmentID: String
+        package let serverID, device: String?
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case id, name, description, status, size, bootable, metadata, attachments, createdAt, availabilityZone
+        case volumeType, snapshotID, volumeImageMetadata
+        case projectID = "os-vol-tenant-attr:tenant_id"
+    }
+
+    package static let name = "volume"
+
+    package let id: String
+    package let name, description: String?
+    package let status: VolumeStatus
+    /// In GiB.
+    package let size: Int
+    package let bootable: Bool
+    package let metadata: [String: String]
+    package let attachments: [Attachment]
+    package let createdAt, availabilityZone: String
+    package let volumeType, snapshotID: String?
+    /// The response to its creation has neither of these.
+    package let projectID: String?
+    package let volumeImageMetadata: [String: String]?
+
+    package var isReadOnly: Bool { metadata["readonly"] == "True" }
+}
+
+/// A snapshot, as other services see it.
+package struct SnapshotView: VolumeResource {
+    package static let name = "snapshot"
+
+    package let id, volumeID, createdAt: String
+    package let name, description: String?
+    package let status: SnapshotStatus
+    /// In GiB.
+    package let size: Int
+}
+
+/// An attachment, as other services see it.
+package struct AttachmentView: VolumeResource {
+    package static let name = "attachment"
+
+    package let id: String
+}

@@ -1,0 +1,6 @@
+import PlatformKit
+
+/// `nil` if a call is refused with 404.
+func unlessMissing<Value>(_ call: () throws -> Value) throws -> Value? {
+    do { return try call() } catch let fault as Fault where fault.status == 404 { return nil }
+}

@@ -1,0 +1,50 @@
+import JSON
+import Messaging
+import PlatformKit
+import ServiceAPI
+
+extension Context {
+    static let hostDown = Fault.conflict("The server's compute host is down.")
+
+    /// Gives the agent of a host a command, and returns its result.
+    ///
+    /// - Throws: `Wait` while an operation's command is running; repeating it then gets its result. A 503 `Fault`
+    ///   while the host is unreachable, and `hostDown` once its heartbeat has stopped.
+    @discardableResult
+    func ask(_ host: String?, _ command: AgentCommand) throws -> JSONValue {
+        guard let host, try read({ try Host.find(named: host, in: $0)?.isUp(at: world.now) ?? false }) else {
+            throw Self.hostDown
+        }
+        switch try send(command, to: host) {
+        case .done(let result): return result
+        case .failed(let fault): throw fault
+        case .running: throw Wait(for: "host \(host)", until: .command(on: command.server, host: host))
+        }
+    }
+
+    private func send(_ command: AgentCommand, to host: String) throws -> AgentResponse {
+        if host == configuration.hostName, let agent { return agent(command) }
+        let call = MethodCall("run", [JSONMember("command", command.stored)])
+        do {
+            return AgentResponse(
+                json: try configuration.bus().call(ComputeService.topic, server: host, call, within: .seconds(10)))
+        } catch {
+            throw Fault(503, "The server's compute host does not respond.", detail: "\(host): \(error)")
+        }
+    }
+
+    /// Gives this host's agent a command that has come from another node.
+    func receive(_ call: MethodCall) -> AgentResponse {
+        guard let command = try? ValueDecoder.decode(AgentCommand.self, from: call["command"], named: "command") else {
+            return .failed(Fault(501, "The compute host runs another version of Ringfort."))
+        }
+        return agent?(command) ?? .failed(Fault(503, "The server's compute host does not respond."))
+    }
+
+    /// Whether the host that a signal names is still working on its guest.
+    func isRunning(command signal: Signal) throws -> Bool {
+        let server = signal.id.prefix { $0 != " " }
+        let host = String(signal.id.dropFirst(server.count + 1))
+        return try ask(host, AgentCommand(.isBusy, server: String(server))) == true
+    }
+}

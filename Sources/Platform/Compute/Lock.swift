@@ -1,0 +1,23 @@
+import SQL
+
+/// What a write locks, so that on PostgreSQL it holds up only those that touch the same rows. Locks are taken in the order
+/// of these cases. Rare writes, such as those of flavors, quotas and aggregates, lock the whole service instead.
+enum Lock {
+    /// A host's heartbeat.
+    case host(String)
+    /// A server with its actions, migrations and operations.
+    case server(String)
+    /// What counts against a project's quota, and which of its servers has a volume or a port.
+    case project(String)
+    /// The hosts of a server group's members.
+    case group(String)
+
+    var name: String {
+        switch self {
+        case .host(let name): "host \(name)"
+        case .server(let id): "server \(id)"
+        case .project(let id): "project \(id)"
+        case .group(let id): "group \(id)"
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package import Hypervisor
+import JSON
+package import Logging
+package import PlatformKit
+package import ServiceAPI
+import Synchronization
+
+/// The compute agent of a host: registers it, reports that it is alive, and runs commands on its guests.
+package final class HostAgent: Sendable {
+    /// A command that is running, or whose response nobody has fetched yet.
+    private struct Running {
+        let command: AgentCommand
+        var response: AgentResponse?
+    }
+
+    /// Commands that can run at once. Most of the time they wait for a guest.
+    private static let threads = 24
+
+    let name: String
+    let driver: any HypervisorDriver
+    let control: any ControlPlane
+    let world: World
+    let logger: Logger
+    private let pool: any TaskPool
+    /// By server.
+    private let commands = Mutex<[String: Running]>([:])
+    /// Whether the driver has reported a change that the reconciler has not looked at.
+    let hasNews = Mutex(true)
+
+    package init(name: String, driver: any HypervisorDriver, control: any ControlPlane, world: World, logger: Logger) {
+        self.name = name
+        self.driver = driver
+        self.control = control
+        self.world = world
+        self.logger = logger
+        pool = world.executor.makePool(named: "compute agent", threads: Self.threads)
+    }
+
+    /// A new reconciler's, and the heartbeat.
+    package var chores: [Chore] {
+        let reconciler = Reconciler(agent: self)
+        return [
+            Chore("compute-heartbeat", everySeconds: 5) { [self] _ in
+                if try !control.heartbeat() { try control.register(driver.resources()) }
+            },
+            Chore("compute-reconciler", everySeconds: 1) { _ in try reconciler.runIfDue() },
+        ]
+    }
+
+    /// Registers the host. Call `close` even if it throws.
+    package func open() throws {
+        try pool.start()
+        driver.observe { [weak self] _ in self?.hasNews.withLock { $0 = true } }
+        try control.register(driver.resources())
+    }
+
+    /// Ends the agent's work and closes its driver. Guests keep running.
+    package func close() {
+        pool.close()
+        driver.close()
+    }
+
+    /// Runs a command, or for an operation starts it. Each response of a started command is given out once.
+    package func handle(_ command: AgentCommand) -> AgentResponse {
+        guard command.job != nil else { return respond(to: command) }
+        begin(command)
+        return commands.withLock { commands in
+            guard let last = commands[command.server], last.command == command, let response = last.response else {
+                return .running
+            }
+            commands[command.server] = nil
+            return response
+        }
+    }
+
+    func isBusy(with server: String) -> Bool { commands.withLock { $0[server].map { $0.response == nil } ?? false } }
+
+    /// Starts a command, unless another one is running on the guest or the same one has a response waiting.
+    func begin(_ command: AgentCommand) {
+        let isFree = commands.withLock { commands in
+            if let last = commands[command.server], last.response == nil || last.command == command { return false }
+            commands[command.server] = Running(command: command)
+            return true
+        }
+        guard isFree else { return }
+        pool.submit { [self] in
+            let response = respond(to: command)
+            commands.withLock {
+                $0[command.server] = command.job == nil ? nil : Running(command: command, response: response)
+            }
+            world.signals.raise(.command(on: command.server, host: name))
+        }
+    }
+
+    /// Forgets responses that no operation is going to fetch.
+    func dropResponses(keeping busy: Set<String>) {
+        commands.withLock { $0 = $0.filter { $0.value.response == nil || busy.contains($0.key) } }
+    }
+
+    private func respond(to command: AgentCommand) -> AgentResponse {
+        do { return .done(try GuestOperation(agent: self, command: command).run()) } catch {
+            let fault = Self.fault(error)
+            if fault.status == 500 || command.method == .reconcile {
+                logger.warning(
+                    "A command on a guest has failed",
+                    metadata: ["server": "\(command.server)", "command": "\(command.method)", "reason": "\(error)"])
+            }
+            return .failed(Fault(fault.status, fault.message))
+        }
+    }
+
+    private static func fault(_ error: any Error) -> Fault {
+        if error.isInterruption {
+            return Fault(503, "The compute host is busy or cannot reach the database.")
+        }
+        guard let failure = error as? HypervisorError else {
+            return error as? Fault ?? Fault(500, "An unexpected error occurred.")
+        }
+        switch failure {
+        case .noSuchGuest, .wrongState, .refused: return Fault(409, failure.description)
+        case .invalid: return Fault(400, failure.description)
+        case .unsupported: return Fault(501, failure.description)
+        case .unavailable:
+            return Fault(503, HostDetail.added(failure.description, to: "The hypervisor is unavailable."))
+        case .failed: return Fault(500, HostDetail.added(failure.description, to: "The hypervisor has failed."))
+        }
+    }
+}

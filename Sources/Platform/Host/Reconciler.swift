@@ -1,0 +1,111 @@
+import Hypervisor
+import Logging
+import PlatformKit
+import ServiceAPI
+import Synchronization
+
+/// Compares this host's guests with the servers that should be here, and changes whichever is wrong.
+final class Reconciler: Sendable {
+    /// Between passes when the driver reports nothing, and between attempts to start one guest.
+    private static let interval = Duration.seconds(15).microseconds
+
+    private struct State {
+        var lastPass: Int64 = 0
+        /// When each guest was last handed to the agent.
+        var attempts: [String: Int64] = [:]
+    }
+
+    private let agent: HostAgent
+    private let state = Mutex(State())
+
+    init(agent: HostAgent) { self.agent = agent }
+
+    func runIfDue() throws {
+        guard !agent.driver.isHostStopping else { return }
+        let now = agent.world.now
+        let hasNews = agent.hasNews.withLock { exchange(&$0, with: false) }
+        guard hasNews || state.withLock({ abs(now - $0.lastPass) >= Self.interval }) else { return }
+        state.withLock { state in
+            state.lastPass = now
+            state.attempts = state.attempts.filter { abs(now - $0.value) < Self.interval }
+        }
+        let servers = try agent.control.summaries()
+        var guests = try agent.driver.guests()
+        let differing = servers.filter { Self.differs(guests.removeValue(forKey: $0.id), from: $0) }
+        for id in differing.map(\.id) + guests.keys.sorted() where state.withLock({ $0.attempts[id] == nil }) {
+            state.withLock { $0.attempts[id] = now }
+            agent.begin(AgentCommand(.reconcile, server: id))
+        }
+        agent.dropResponses(keeping: Set(servers.filter(\.hasOperation).map(\.id)))
+    }
+
+    private static func differs(_ guest: GuestStatus?, from server: GuestSummary) -> Bool {
+        guard !server.hasOperation else { return false }
+        guard server.isHere else { return guest != nil }
+        let power = power(guest?.state)
+        guard power == server.power, power != .crashed else { return true }
+        guard let guest, guest.state == .running else { return server.state == .active }
+        return Set(server.portIDs) != Set(guest.interfaces.map(\.portID)) || !guest.ejectedPorts.isEmpty
+            || !Set(server.volumeIDs).isSubset(of: guest.disks.map(\.volumeID))
+    }
+
+    private static func power(_ state: PowerState?) -> ServerPower {
+        switch state {
+        case .running?: .running
+        case .paused?: .paused
+        case .suspended?: .suspended
+        case .crashed?: .crashed
+        case .shutOff?, .incoming?, .migrated?, nil: .shutDown
+        }
+    }
+
+    /// Brings one guest in line with its server, or the other way round. No other command runs on it meanwhile.
+    static func reconcile(_ id: String, _ agent: HostAgent) throws {
+        let driver = agent.driver
+        let found = try agent.control.assignment(of: id, for: nil)
+        guard found?.place != .busy else { return }
+        guard let server = found, server.place == .here else {
+            guard try driver.status(of: id) != nil else { return }
+            agent.logger.notice("Removing a guest that no longer belongs on this host", metadata: ["server": "\(id)"])
+            return try driver.remove(id)
+        }
+        // The last step of a live migration to this host was skipped. If the guest has not survived, it boots below.
+        if try driver.status(of: id)?.state == .incoming {
+            do { try driver.finishIncoming(id) } catch HypervisorError.wrongState, HypervisorError.failed {
+                try driver.remove(id)
+            }
+        }
+        let guest = try driver.status(of: id)
+        let wasOn = [.running, .paused, .crashed].contains(server.power)
+        let shouldRun = [.active, .paused, .rescued].contains(server.state) || server.state == .resized && wasOn
+        let wasNotRestarted = server.power == .crashed && guest?.state == .shutOff
+        var failure, deviceFailure: (any Error)?
+        if shouldRun, guest?.state ?? .crashed == .crashed || wasNotRestarted {
+            agent.logger.notice(
+                "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
+            do { try driver.start(agent.control.specification(of: server)) } catch { failure = error }
+        } else if server.state == .stopped, guest?.state ?? .shutOff != .shutOff {
+            try driver.stop(id, grace: .zero)
+        } else if let guest, guest.state == .running {
+            do { try restoreDevices(of: server, in: guest, driver) } catch { deviceFailure = error }
+        }
+        // A start that has failed can leave the guest shut off, which must not pass for the guest's own decision.
+        try agent.control.report(failure != nil ? .crashed : power(driver.status(of: id)?.state), of: server)
+        if let error = failure ?? deviceFailure { throw error }
+    }
+
+    /// Gives a running guest exactly its server's ports, and all of its disks. Attaching what it has does nothing.
+    private static func restoreDevices(
+        of server: GuestAssignment, in guest: GuestStatus, _ driver: any HypervisorDriver
+    )
+        throws
+    {
+        for port in guest.interfaces.map(\.portID) where !server.interfaces.contains(where: { $0.portID == port }) {
+            try driver.detach(port: port, from: server.id)
+        }
+        for port in server.interfaces where server.plugged.contains(port.portID) {
+            try driver.attach(port, to: server.id)
+        }
+        for disk in server.disks where server.plugged.contains(disk.volumeID) { try driver.attach(disk, to: server.id) }
+    }
+}
