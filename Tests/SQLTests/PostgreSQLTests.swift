@@ -33,6 +33,40 @@ final class PostgreSQLTests {
         #expect(one.revision == after)
     }
 
+    @Test func aLockedWriteHoldsUpOnlyThoseWithItsLock() throws {
+        let (one, other) = (try open(), try open())
+        try one.write(locking: ["x"]) { rows in
+            try rows.run("INSERT INTO a VALUES ('x', 1)")
+            try other.write(locking: ["y"]) { try $0.run("INSERT INTO a VALUES ('y', 1)") }
+            try one.write(locking: ["z"]) { try $0.run("INSERT INTO a VALUES ('z', 1)") }
+        }
+        #expect(try other.read { try $0.rows("SELECT id FROM a").count } == 3)
+    }
+
+    @Test func writesWithOneLockAndPlainWritesTakeTurns() async throws {
+        let database = try open()
+        try database.write { try $0.run("INSERT INTO a VALUES ('x', 0)") }
+        @Sendable func increase(_ rows: SQLConnection) throws {
+            let n = try rows.row("SELECT n FROM a")?.integer("n") ?? 0
+            usleep(1000)
+            try rows.run("UPDATE a SET n = ?", [.integer(n + 1)])
+        }
+        let early: @Sendable (Database) throws -> Void = { try $0.write(locking: ["x"], increase) }
+        let late: @Sendable (Database) throws -> Void = {
+            try $0.write(locking: ["y"]) { rows in
+                try rows.lock("x")
+                try increase(rows)
+            }
+        }
+        let other = try open()
+        for second in [late, { try $0.write(increase) }] {
+            async let first: Void = { for _ in 0..<25 { try early(database) } }()
+            for _ in 0..<25 { try second(other) }
+            try await first
+        }
+        #expect(try database.read { try $0.row("SELECT n FROM a")?.integer("n") } == 100)
+    }
+
     @Test func writersOfSeveralProcessesTakeTurns() async throws {
         let databases = [try open(), try open()]
         try databases[0].write { try $0.run("INSERT INTO a VALUES ('x', 0)") }

@@ -6,19 +6,20 @@ enum MemberName {
     /// `volumeID` becomes `volume_id`.
     static func snakeCase(_ name: String) -> String {
         var name = name
+        // Every column of every row comes this way, and a plain loop is fast in unoptimized builds too.
         return name.withUTF8 { bytes in
-            func isLowercase(_ index: Int) -> Bool { index >= 0 && bytes[index] &- UInt8(ascii: "a") < 26 }
-            func isUppercase(_ index: Int) -> Bool { bytes[index] &- UInt8(ascii: "A") < 26 }
-            let length = bytes.count + bytes.indices.count { isUppercase($0) && isLowercase($0 - 1) }
-            return String(unsafeUninitializedCapacity: length) { result in
+            String(unsafeUninitializedCapacity: 2 * bytes.count) { result in
+                var index = 0
                 var count = 0
-                for index in bytes.indices {
-                    if isUppercase(index), isLowercase(index - 1) {
-                        result[count] = UInt8(ascii: "_")
+                while index < bytes.count {
+                    let isUppercase = bytes[index] &- 0x41 < 26
+                    if isUppercase, index > 0, bytes[index - 1] &- 0x61 < 26 {
+                        result[count] = 0x5F
                         count += 1
                     }
-                    result[count] = isUppercase(index) ? bytes[index] | 0x20 : bytes[index]
+                    result[count] = isUppercase ? bytes[index] | 0x20 : bytes[index]
                     count += 1
+                    index += 1
                 }
                 return count
             }

@@ -35,6 +35,8 @@ private final class Node: Decoder, SingleValueDecodingContainer {
     /// The members that the type has asked for.
     var used: Set<String> = []
     var isObject = false
+    /// Where the last column was found.
+    private var position = 0
 
     var codingPath: [any CodingKey] { [] }
     var userInfo: [CodingUserInfoKey: Any] { [:] }
@@ -43,6 +45,18 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         self.value = value
         self.path = path
         self.source = source
+    }
+
+    /// Columns are mostly in the order of their properties, so the search starts where the last one ended.
+    func column(_ name: String) -> JSONValue? {
+        guard case .object(let members) = value else { return .none }
+        var remaining = members.count
+        while remaining > 0 {
+            if members[position].name == name { return members[position].value }
+            position = (position + 1) % members.count
+            remaining -= 1
+        }
+        return .none
     }
 
     func invalid(_ reason: String) -> Fault {
@@ -127,7 +141,11 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
 
     /// The member under the key's own spelling (`imageRef`), or else in snake case.
     private func member(_ key: Key) -> (name: String, value: JSONValue?) {
-        let own = node.source == .row ? Optional.none : node.value[key.stringValue]
+        guard node.source != .row else {
+            let name = MemberName.snakeCase(key.stringValue)
+            return (name, node.column(name))
+        }
+        let own = node.value[key.stringValue]
         let name = own != .none || key is any ExactKey ? key.stringValue : MemberName.snakeCase(key.stringValue)
         if node.source == .request { node.used.insert(name) }
         return (name, own ?? node.value[name])
