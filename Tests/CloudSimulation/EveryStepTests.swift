@@ -1,3 +1,4 @@
+import JSON
 import PlatformKit
 import TestRun
 import Testing
@@ -64,6 +65,24 @@ struct EveryStepTests {
         }
         let objects = try tenant.cloud.leakedObjects(deleting: tenant.image)
         #expect(objects == [])
+    }
+
+    /// The request has cancelled the server's other operations, so a deletion that gave up would leave their remains.
+    @Test func aDeletionGoesOnAfterAFailure() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer()
+        var failed: Set<String?> = []
+        cloud.inject = { point, _ in
+            if point.kind == DeleteServer.kind, failed.insert(point.step).inserted { throw Fault(500, "Injected.") }
+        }
+        try cloud.act(on: server, "rebuild", ["imageRef": .string(tenant.image)])
+        try cloud.send("compute", "DELETE", "v2.1/servers/\(server)")
+        try cloud.finishOperations()
+        #expect(failed.contains("release") && !failed.contains(nil))
+        #expect(try cloud.servers().isEmpty)
+        #expect(try cloud.leaks(keeping: tenant.image) == [])
     }
 
     @Test func everyOperationHasAScenario() {

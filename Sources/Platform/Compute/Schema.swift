@@ -86,6 +86,9 @@ enum Schema {
             OR problem LIKE '% could not be opened: %' OR problem LIKE 'No valid host was found: host %';
         """,
         Operations.waitsMigration,
-        "CREATE INDEX server_by_other_host ON server (other_host);",
+        """
+        CREATE INDEX server_by_other_host ON server (other_host);
+        CREATE INDEX server_by_creation ON server (created_at, id);
+        """,
     ]
 }
