@@ -90,6 +90,16 @@ compile-tests:
 	$(CHECK_BUILD) --build-tests
 endif
 
+# One target of unit tests, in a debug build of only what it needs. `make quick ONLY=CloudSimulation FILTER=SchedulerTests`.
+ONLY ?=
+FILTER ?= $(ONLY)
+.PHONY: quick
+quick:
+	$(if $(ONLY),,$(error Name a folder of Tests, as in: make quick ONLY=BlockStorageTests))
+	scripts/install-dependencies build
+	RINGFORT_ONLY=$(ONLY) swift build --scratch-path .build/tests $(TESTING) --build-tests
+	UNIT_TESTS=.build/tests/debug/ringfortPackageTests.xctest scripts/test-units --filter '$(FILTER)'
+
 # Real processes, real clients: uploads, hostile bytes, SIGKILL. `make integration TESTS=test_durability` runs one file.
 TESTS ?=
 integration: $(INTEGRATION_BUILD)
@@ -131,6 +141,12 @@ simulate-cloud:
 planted:
 	scripts/install-dependencies build
 	python3 Tests/Simulate/planted.py $(ARGS)
+
+# The same for the cloud's simulation. `make planted-cloud ARGS="--only rebuild"`.
+.PHONY: planted-cloud
+planted-cloud:
+	scripts/install-dependencies build
+	python3 -B Tests/Simulate/planted_cloud.py $(ARGS)
 
 # OpenStack Swift's own functional tests against a store of ours, then tempest. Some of the first: `make conformance ARGS="-k symlink"`.
 conformance:
@@ -185,6 +201,8 @@ conformance-compute: release
 bench-compute: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Compute/api.py
+	.venv/bin/python benchmarks/Compute/scale.py
+	.venv/bin/python benchmarks/Compute/burst.py
 	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
 	.venv/bin/python benchmarks/Compute/idle.py
 	.venv/bin/python benchmarks/Compute/launch.py

@@ -263,7 +263,8 @@ let package = Package(
             ],
             path: "Tests/Simulation", swiftSettings: settings),
         .executableTarget(
-            name: "Simulate", dependencies: ["Simulation", arguments], path: "Tests/Simulate", exclude: ["planted.py"],
+            name: "Simulate", dependencies: ["Simulation", arguments], path: "Tests/Simulate",
+            exclude: ["planted.py", "planted_cloud.py"],
             swiftSettings: settings),
 
         // What OpenStack's own programs speak to in tests
