@@ -106,6 +106,11 @@ integration: $(INTEGRATION_BUILD)
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Integration/run.py $(TESTS)
 
+# Rewrites the OpenAPI descriptions in Documentation/api from the routes.
+.PHONY: api
+api:
+	UPDATE_API=1 $(MAKE) integration TESTS=test_cloud_api
+
 # 200 clients race for one key through two proxies while a storage server is killed: 1,000 rounds of each condition, in some ten minutes.
 races:
 	RACE_ROUNDS=1000 $(MAKE) integration TESTS=test_s3_races.ConditionTests

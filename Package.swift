@@ -217,6 +217,8 @@ let package = Package(
                 "DashboardAssets", nioCore, logging, .product(name: "Mustache", package: "swift-mustache"),
             ]),
 
+        target("OpenAPI", "Platform/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
+
         target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
 
         // Floor 4
@@ -239,6 +241,7 @@ let package = Package(
                 "Databases",
                 "Dashboard",
                 "Launch",
+                "OpenAPI",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],

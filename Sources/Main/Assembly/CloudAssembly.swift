@@ -112,6 +112,7 @@ final class CloudAssembly: Sendable {
                 started.append(assembly)
                 assembly.services.forEach(context.register)
             }
+            try APIExport.writeIfRequested([service, imagesService] + started.flatMap(\.services))
             assemblies = started
         } catch {
             for assembly in started.reversed() { assembly.close() }
@@ -169,7 +170,8 @@ final class CloudAssembly: Sendable {
             let protections = try PropertyProtections(String(decoding: SavedText.utf8(text), as: UTF8.self))
             for problem in protections.problems {
                 logger.warning(
-                    "A property protection rule may not work as intended", metadata: ["file": "\(path)", "problem": "\(problem)"])
+                    "A property protection rule may not work as intended",
+                    metadata: ["file": "\(path)", "problem": "\(problem)"])
             }
             return protections
         } catch {
@@ -229,13 +231,17 @@ final class CloudAssembly: Sendable {
         let password = String(decoding: password, as: UTF8.self)
         let store = "\(frontend.publicURL ?? origin(of: proxy.listener))/v1/AUTH_%(project_id)s"
         func place(_ type: String, _ name: String, _ path: String) -> IdentityService.Place {
-            .init(type: type, name: name, url: origin + path, isOnEveryAddress: isOnEveryAddress && frontend.cloudOrigin == nil)
+            .init(
+                type: type, name: name, url: origin + path,
+                isOnEveryAddress: isOnEveryAddress && frontend.cloudOrigin == nil)
         }
         try identity.bootstrap(
             password: password, node: try MemberFile.openOrCreate(directory).node,
             places: [
                 place("identity", "keystone", "/identity/v3"),
-                .init(type: "object-store", name: "swift", url: store, isOnEveryAddress: isOnEveryAddress && frontend.publicURL == nil),
+                .init(
+                    type: "object-store", name: "swift", url: store,
+                    isOnEveryAddress: isOnEveryAddress && frontend.publicURL == nil),
                 place("image", "glance", "/image"),
             ] + assemblies.flatMap(\.catalog).map { place($0.type, $0.name, $0.path) })
         proxy.users.trust(tokens)

@@ -48,7 +48,7 @@ struct Routes {
             Route("GET", "/volumes/{id}", .reader("volume:get"), handlers.show),
             Route("PUT", "/volumes/{id}", .member("volume:update"), handlers.update),
             Route("DELETE", "/volumes/{id}", .member("volume:delete")) { try handlers.delete($0) },
-            Route("POST", "/volumes/{id}/action", .reader("volume:get"), Action.dispatch(actions)),
+            Route("POST", "/volumes/{id}/action", .reader("volume:get"), actions: actions),
         ]
             + MetadataHandlers<Volume>(context: context).routes(
                 "/volumes/{id}", read: .reader("volume:get_volume_metadata"),
@@ -67,7 +67,7 @@ struct Routes {
             Route("DELETE", "/snapshots/{id}", .member("volume:delete_snapshot")) {
                 try handlers.delete($0, isForced: false)
             },
-            Route("POST", "/snapshots/{id}/action", .reader("volume:get_snapshot"), Action.dispatch(handlers.actions)),
+            Route("POST", "/snapshots/{id}/action", .reader("volume:get_snapshot"), actions: handlers.actions),
         ]
             + MetadataHandlers<Snapshot>(context: context).routes(
                 "/snapshots/{id}", read: .reader("volume:get_snapshot_metadata"),
@@ -84,7 +84,7 @@ struct Routes {
             Route("PUT", "/backups/{id}", .member("backup:update"), since: Microversion(3, 9), handlers.update),
             Route("DELETE", "/backups/{id}", .member("backup:delete")) { try handlers.delete($0, isForced: false) },
             Route("POST", "/backups/{id}/restore", .member("backup:restore"), handlers.restore),
-            Route("POST", "/backups/{id}/action", .reader("backup:get"), Action.dispatch(handlers.actions)),
+            Route("POST", "/backups/{id}/action", .reader("backup:get"), actions: handlers.actions),
             Route("GET", "/backups/{id}/export_record", .admin("backup:export-import"), records.export),
             Route("POST", "/backups/import_record", .admin("backup:backup-import"), records.import),
         ]
@@ -101,7 +101,7 @@ struct Routes {
             Route("GET", "/attachments/{id}", read, since: version, handlers.show),
             Route("PUT", "/attachments/{id}", .member("volume:attachment_update"), since: version, handlers.update),
             Route("DELETE", "/attachments/{id}", .member("volume:attachment_delete"), since: version, handlers.delete),
-            Route("POST", "/attachments/{id}/action", read, since: version, Action.dispatch([complete])),
+            Route("POST", "/attachments/{id}/action", read, since: version, actions: [complete]),
         ]
     }
 }

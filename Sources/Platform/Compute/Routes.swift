@@ -19,7 +19,7 @@ struct Routes {
             StorageProxies(context: context).routes, ChannelHandlers(context: context).routes,
             NetworkProxies(context: context).routes, ExternalEvents(context: context).routes,
             CDROMHandlers(context: context).routes,
-            [Route("POST", "/servers/{id}/action", .reader("servers:show"), Action.dispatch(serverActions))],
+            [Route("POST", "/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]
         let below = groups.flatMap { $0 }.map { route in
             route.prefixed("") { call in

@@ -91,7 +91,7 @@ package struct Microversions: Sendable {
 
     /// What the header calls the service: `compute`.
     private let service: String
-    private let known: ClosedRange<Microversion>
+    package let known: ClosedRange<Microversion>
     /// Oldest first.
     private let changes: [Change]
     /// A header of its own that older clients name the version in.

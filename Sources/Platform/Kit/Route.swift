@@ -19,6 +19,8 @@ package struct Route: Sendable {
     /// The first and the last microversion that have it.
     package let first, last: Microversion?
     package let handler: Handler
+    /// For the description of the API; see `offering`.
+    package internal(set) var actions: [RouteAction] = []
 
     /// - Parameters:
     ///   - isStreaming: whether the handler takes the body while it comes (`Call.pipe`), however long it is.
@@ -42,6 +44,7 @@ package struct Route: Sendable {
     /// The same route below another path, with another handler.
     package func prefixed(_ prefix: String, _ handler: @escaping Handler) -> Route {
         Route(method, prefix + path, rule, isStreaming: isStreaming, since: first, until: last, handler)
+            .offering(actions)
     }
 
     func exists(in version: Microversion) -> Bool {

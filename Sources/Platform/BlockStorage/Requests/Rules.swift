@@ -84,8 +84,10 @@ struct Action: Sendable {
         (self.name, self.rule, self.since, self.handler) = (name, rule, since, handler)
     }
 
+    fileprivate var described: RouteAction { RouteAction(name, rule, since: Microversion(3, since)) }
+
     /// A handler that picks the action and checks its rule.
-    static func dispatch(_ actions: [Action]) -> Route.Handler {
+    fileprivate static func dispatch(_ actions: [Action]) -> Route.Handler {
         { call in
             guard let members = call.body.members, members.count == 1 else {
                 throw Fault.invalid("The body must name exactly one action.")
@@ -97,6 +99,13 @@ struct Action: Sendable {
             try action.rule.authorize(caller, call)
             return try action.handler(call)
         }
+    }
+}
+
+extension Route {
+    /// A route whose body names one of several actions.
+    init(_ method: String, _ path: String, _ rule: Rule, since first: Microversion? = nil, actions: [Action]) {
+        self = Route(method, path, rule, since: first, Action.dispatch(actions)).offering(actions.map(\.described))
     }
 }
 

@@ -20,7 +20,7 @@ struct TypeHandlers: Sendable {
             Route("GET", "/types/{id}", read, show),
             Route("PUT", "/types/{id}", manage, update),
             Route("DELETE", "/types/{id}", manage, delete),
-            Route("POST", "/types/{id}/action", access, Action.dispatch(actions)),
+            Route("POST", "/types/{id}/action", access, actions: actions),
             Route("GET", "/types/{id}/os-volume-type-access", access, listAccess),
             Route("GET", "/types/{id}/extra_specs", read) { Reply(200, ["extra_specs": try specs($0).stored]) },
             Route("POST", "/types/{id}/extra_specs", manage, addSpecs),

@@ -26,7 +26,7 @@ struct FlavorHandlers: Sendable {
                 guard try !find(call).isPublic else { throw Fault(404, "Public flavors have no access list.") }
                 return try context.read { try accessList(call, $0) }
             },
-            Route("POST", "/flavors/{id}/action", access, Action.dispatch(actions)),
+            Route("POST", "/flavors/{id}/action", access, actions: actions),
             Route("GET", "/flavors/{id}/os-extra_specs", read) {
                 Reply(200, ["extra_specs": try find($0).specs.stored])
             },

@@ -32,7 +32,7 @@ struct AggregateHandlers: Sendable {
                 }
                 return Reply(200)
             },
-            Route("POST", "/os-aggregates/{id}/action", rule, Action.dispatch(actions)),
+            Route("POST", "/os-aggregates/{id}/action", rule, actions: actions),
             Route("POST", "/os-aggregates/{id}/images", rule, in: 81...latest, cacheImages),
             Route("GET", "/os-availability-zone", .anybody("os_compute_api:os-availability-zone:list")) {
                 try zones($0, inDetail: false)

@@ -66,7 +66,7 @@ struct MigrationHandlers: Sendable {
             Route("GET", path + "/{number}", rule, in: 23...latest) { call in
                 Reply(200, ["migration": progress(try context.read { try find(call, status: 404, $0) }, call)])
             },
-            Route("POST", path + "/{number}/action", rule, in: 22...latest, Action.dispatch([force])),
+            Route("POST", path + "/{number}/action", rule, since: Microversion(2, 22), actions: [force]),
             Route("DELETE", path + "/{number}", rule, in: 24...latest, abort),
         ]
     }

@@ -21,10 +21,11 @@ struct InstanceActions: Sendable {
             "rebuild": rebuild, "reset-task-status": resetStatus,
         ]
         return [
-            Route("POST", "/instances/{id}/action", .member("instance:action")) { try dispatch(ofUsers, $0) },
+            Route("POST", "/instances/{id}/action", .member("instance:action")) { try dispatch(ofUsers, $0) }
+                .offering(ofUsers.keys.map { RouteAction($0) }),
             Route("POST", "/mgmt/instances/{id}/action", .admin("instance:manage")) {
                 try dispatch(ofAdministrators, $0)
-            },
+            }.offering(ofAdministrators.keys.map { RouteAction($0) }),
         ]
     }
 

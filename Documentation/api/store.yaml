@@ -1,0 +1,23 @@
+# Generated from the routes by `make api`. Do not edit.
+openapi: 3.1.0
+info: {title: Ringfort store API, version: "1"}
+servers: [{url: /store}]
+security: [{token: []}]
+paths:
+  "/v1/rebalance":
+    get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
+  "/v1/status":
+    get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
+  "/v1/traffic":
+    get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
+  "/v1/workers":
+    get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
+  "/v1/workers/{node}/{name}":
+    parameters: [{$ref: "#/components/parameters/node"}, {$ref: "#/components/parameters/name"}]
+    put: {x-rule: "store:update_worker", x-roles: [admin]}
+components:
+  securitySchemes:
+    token: {type: apiKey, in: header, name: X-Auth-Token}
+  parameters:
+    name: {name: name, in: path, required: true, schema: {type: string}}
+    node: {name: node, in: path, required: true, schema: {type: string}}

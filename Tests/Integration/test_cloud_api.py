@@ -1,0 +1,65 @@
+"""The OpenAPI descriptions in Documentation/api are those of the routes that a node serves.
+
+`make api` runs this file with UPDATE_API=1, which rewrites them.
+"""
+
+import difflib
+import os
+import pathlib
+import re
+import tempfile
+import unittest
+
+import yaml
+from test_identity import Cloud
+
+COMMITTED = pathlib.Path(__file__).resolve().parents[2] / "Documentation/api"
+
+
+def read(directory):
+    return {path.name: path.read_text() for path in pathlib.Path(directory).glob("*.yaml")}
+
+
+class DescriptionTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        with tempfile.TemporaryDirectory() as directory:
+            cloud = Cloud()
+            cls.addClassCleanup(cloud.remove)
+            cloud.prefix = ("env", f"RINGFORT_TEST_OPENAPI={directory}")
+            cloud.start()
+            cls.generated = read(directory)
+        if os.environ.get("UPDATE_API"):
+            for name in read(COMMITTED).keys() - cls.generated.keys():
+                (COMMITTED / name).unlink()
+            for name, text in cls.generated.items():
+                (COMMITTED / name).write_text(text)
+
+    def test_committed_descriptions_match_the_routes(self):
+        committed = read(COMMITTED)
+        changes = []
+        for name in sorted(committed.keys() | self.generated.keys()):
+            old, new = (texts.get(name, "").splitlines() for texts in (committed, self.generated))
+            changes += difflib.unified_diff(old, new, f"committed/{name}", f"routes/{name}", lineterm="")
+        if changes:
+            advice = "The API has changed. If that is intended, run `make api` and commit Documentation/api."
+            self.fail("\n".join([advice, *changes[:200]]))
+
+    def test_every_path_declares_its_parameters(self):
+        for name, text in self.generated.items():
+            document = yaml.safe_load(text)
+            declared = document["components"]["parameters"]
+            for path, item in document["paths"].items():
+                listed = [declared[entry["$ref"].split("/")[-1]]["name"] for entry in item.get("parameters", [])]
+                self.assertEqual(listed, re.findall(r"{(.*?)}", path), (name, path))
+                self.assertEqual(len(listed), len(set(listed)), (name, path))
+
+    def test_rules_microversions_and_actions_are_described(self):
+        paths = yaml.safe_load(self.generated["compute.yaml"])["paths"]
+        self.assertEqual(paths["/"]["get"], {"security": []})
+        self.assertEqual(paths["/v2.1/servers"]["get"]["x-roles"], ["reader"])
+        self.assertEqual(paths["/v2.1/servers"]["post"]["x-roles"], ["member"])
+        self.assertEqual(paths["/v2.1/servers/{id}/tags"]["get"]["x-since"], "2.26")
+        actions = paths["/v2.1/{project}/servers/{id}/action"]["post"]["x-actions"]
+        self.assertEqual(actions["os-migrateLive"]["x-roles"], ["admin"])
+        self.assertEqual(actions["addFloatingIp"]["x-until"], "2.43")
