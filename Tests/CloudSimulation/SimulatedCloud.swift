@@ -52,7 +52,8 @@ final class SimulatedCloud: @unchecked Sendable {
             logger: logger, limit: { _, _ in nil }, caller: { _ in nil }, now: { world.clock.seconds })
         sharedServices = [
             "image": images.service, "networking": networking.services(caller: { _ in nil })[0],
-            "placement": try PlacementService(database: "\(path)/placement.db", caller: { _ in nil }).service,
+            "placement": try PlacementService(database: "\(path)/placement.db", world: world, caller: { _ in nil })
+                .service,
         ]
         nodes = ["a", "b"].map { SimulatedNode(name: $0, cloud: self) }
         for node in nodes { try node.start() }

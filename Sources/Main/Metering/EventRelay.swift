@@ -34,7 +34,7 @@ struct EventRelay: Sendable {
     /// The caller closes `leases`.
     init(database path: String, metering: MeteringService, _ context: ServiceContext) throws {
         database = try Database(path: path, migrations: Self.migrations)
-        leases = try Leases(database: database, node: context.nodeID)
+        leases = try Leases(database: database, node: context.nodeID, world: context.world)
         (self.metering, logger) = (metering, context.logger)
         send = { [weak events = context.events] in events?.send($0) ?? false }
     }
@@ -42,7 +42,7 @@ struct EventRelay: Sendable {
     /// Returns whether every consumer has the notification or will get it.
     func offer(_ notification: JSONValue, to consumers: [Consumer]) -> Bool {
         do {
-            for consumer in consumers where consumer == .bus || MeteringService.concerns(notification) {
+            for consumer in consumers where consumer == .bus || metering.concerns(notification) {
                 if try waiting(for: consumer, limit: 1).isEmpty, (try? hand(notification, to: consumer)) != nil {
                     continue
                 }

@@ -32,7 +32,8 @@ final class MeteringAssembly: ServiceAssembly {
             database: context.database(Self.database), nodeID: context.nodeID, version: Ringfort.version,
             interval: isTest ? 1 : Self.intervalSeconds, stores: context.proxy.stores(in: "metrics"),
             caller: context.caller, service: { context.service($0) },
-            post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) })
+            post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) },
+            world: context.world)
         let metering = try MeteringService(configuration, logger: context.logger)
         (self.metering, self.pages, storeRequests) = (metering, pages, context.proxy.accountTally)
         do { relay = try EventRelay(database: context.database(Self.relayDatabase), metering: metering, context) } catch
@@ -42,28 +43,23 @@ final class MeteringAssembly: ServiceAssembly {
         }
         let intake = NotificationIntake(
             proxy: context.proxy, metering: metering, leases: relay.leases, logger: context.logger)
-        let own: [(name: String, seconds: UInt64, run: @Sendable (() -> Bool) throws -> Void)] = [
-            ("metering-backlog", 2, { [relay] in try relay.catchUp(.metering, goesOn: $0) }),
-            ("broker-backlog", 2, { [relay] in try relay.catchUp(.bus, goesOn: $0) }),
-            ("notification-intake", 2, { try intake.run(goesOn: $0) }),
-            ("store-requests", isTest ? 1 : 10, { [storeRequests] _ in try Self.record(storeRequests, in: metering) }),
+        let own = [
+            Chore("metering-backlog", everySeconds: 2) { [relay] in try relay.catchUp(.metering, goesOn: $0) },
+            Chore("broker-backlog", everySeconds: 2) { [relay] in try relay.catchUp(.bus, goesOn: $0) },
+            Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
+            Chore("store-requests", everySeconds: isTest ? 1 : 10) { [storeRequests] _ in
+                try Self.record(storeRequests, in: metering)
+            },
         ]
-        var started: [PeriodicTask] = []
         do {
             try requests.start()
-            started = try metering.startTasks()
-            for task in own {
-                started.append(
-                    try PeriodicTask(task.name, everySeconds: task.seconds, logger: context.logger, task.run))
-            }
+            tasks = try (metering.chores + own).start(logger: context.logger)
         } catch {
-            for task in started { task.stop() }
             requests.close()
             relay.leases.close()
             metering.close()
             throw error
         }
-        tasks = started
         services = metering.services.map { [requests] service in
             var service = service
             service.workers = requests

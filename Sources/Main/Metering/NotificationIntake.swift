@@ -7,6 +7,17 @@ import PlatformKit
 /// Meters the notifications that OpenStack's services send to the topic `ringfort` at the message broker. One node at a
 /// time takes them, in order, and acknowledges each once it is recorded.
 struct NotificationIntake: Sendable {
+    /// What oslo.messaging wraps a notification in.
+    private struct Envelope: Decodable {
+        enum CodingKeys: String, ExactKey {
+            case message = "oslo.message"
+            case version = "oslo.version"
+        }
+
+        let message: String
+        let version: JSONValue?
+    }
+
     /// oslo.messaging binds it to the sender's exchange.
     private static let queueName = "ringfort.info"
     private static let maxBytes = 1 << 20
@@ -41,8 +52,11 @@ struct NotificationIntake: Sendable {
     /// The notification in a message, with or without oslo.messaging's envelope.
     private static func open(_ body: [UInt8]) -> JSONValue? {
         guard let outer = try? JSONValue(parsing: body) else { return .none }
-        guard let text = outer["oslo.message"]?.string else { return .some(outer) }
-        guard outer["oslo.version"]?.string == "2.0" else { return .none }
-        return try? JSONValue(parsing: Array(text.utf8))
+        guard
+            let envelope = try? ValueDecoder.decode(
+                Envelope.self, from: outer, named: "message", source: .lenientRequest)
+        else { return .some(outer) }
+        guard envelope.version == .string("2.0") else { return .none }
+        return try? JSONValue(parsing: Array(envelope.message.utf8))
     }
 }

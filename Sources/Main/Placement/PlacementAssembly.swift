@@ -12,7 +12,8 @@ final class PlacementAssembly: ServiceAssembly {
     private let requests = WorkerPool(named: "placement", threads: 3)
 
     init(_ context: ServiceContext) throws {
-        var service = try PlacementService(database: context.database(Self.database), caller: context.caller).service
+        let path = context.database(Self.database)
+        var service = try PlacementService(database: path, world: context.world, caller: context.caller).service
         try requests.start()
         service.workers = requests
         services = [service]

@@ -112,7 +112,7 @@ extension Call {
     }
 
     func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
-    func time(_ name: String) throws -> Int? { try query(name).map { try Time.parse(.string($0)) } }
+    func time(_ name: String, now: Int) throws -> Int? { try query(name).map { try Time.parse(.string($0), now: now) } }
     func seconds(_ name: String) throws -> Int? { try query(name).map { try Time.seconds(.string($0)) } }
     func period(_ name: String) throws -> Period? { try query(name).map { try Period(.string($0)) } }
 

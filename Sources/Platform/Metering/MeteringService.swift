@@ -4,6 +4,7 @@ package import JSON
 package import Logging
 package import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What the metering service needs from its node.
 package struct MeteringConfiguration: Sendable {
@@ -19,14 +20,16 @@ package struct MeteringConfiguration: Sendable {
     let post: Post
     /// `nil` while the store cannot say.
     let storeUsage: @Sendable (_ project: String) -> StoreUsage?
+    let world: World
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.
     package init(
         database: String, nodeID: String, version: String, interval: Int, stores: any BulkStores,
         caller: @escaping @Sendable (String) throws -> Caller?, service: @escaping @Sendable (String) -> LocalService?,
-        post: @escaping Post, storeUsage: @escaping @Sendable (String) -> StoreUsage?
+        post: @escaping Post, storeUsage: @escaping @Sendable (String) -> StoreUsage?, world: World
     ) {
         self.storeUsage = storeUsage
+        self.world = world
         (self.database, self.nodeID, self.version, self.interval) = (database, nodeID, version, interval)
         (self.stores, self.caller, self.service, self.post) = (stores, caller, service, post)
     }
@@ -40,15 +43,16 @@ package struct MeteringService: Sendable {
     private let actions: Actions
     private let leases: Leases
     private let logger: Logger
+    private var world: World { configuration.world }
 
     /// Opens the database. Call `close` when done.
     package init(_ configuration: MeteringConfiguration, logger: Logger) throws {
         let database = try Database(path: configuration.database, migrations: Schema.migrations)
         (self.configuration, self.logger) = (configuration, logger)
-        archive = Archive(database: database, stores: configuration.stores)
-        collector = Collector(database: database)
+        archive = Archive(database: database, stores: configuration.stores, world: configuration.world)
+        collector = Collector(database: database, world: configuration.world)
         actions = Actions(database: database, configuration: configuration, logger: logger)
-        leases = try Leases(database: database, node: configuration.nodeID)
+        leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
     }
 
     /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
@@ -60,15 +64,15 @@ package struct MeteringService: Sendable {
     package var services: [Service] { [metric, alarming] }
 
     /// Whether a notification is about a project, so that `record` may have a use for it.
-    package static func concerns(_ notification: JSONValue) -> Bool { Notification(notification) != nil }
+    package func concerns(_ notification: JSONValue) -> Bool { Notification(notification, now: world.time) != nil }
 
     /// Records a notification durably. A repeated one has no effect. Throws only if another attempt may succeed.
     package func record(_ notification: JSONValue, isExternal: Bool = false) throws {
-        guard var event = Notification(notification) else { return }
+        guard var event = Notification(notification, now: world.time) else { return }
         event.isExternal = isExternal
         do {
             guard event.isStorable else { throw Fault.input("an id is too long, or a string contains NUL") }
-            guard !isExternal || event.time < Time.now + Time.hour else { throw Fault.input("it is from the future") }
+            guard !isExternal || event.time < world.time + Time.hour else { throw Fault.input("it is from the future") }
             try collector.record(event)
         } catch let fault as Fault where fault.status < 500 {
             logger.warning(
@@ -80,28 +84,20 @@ package struct MeteringService: Sendable {
     /// Adds requests of the object store to the usage of their projects.
     package func record(requests: [StoreRequests]) throws { try collector.record(requests) }
 
-    /// Starts the background work. The caller stops the tasks.
-    package func startTasks() throws -> [PeriodicTask] {
+    /// The background work, for the caller to start and stop.
+    package var chores: [Chore] {
+        let interval = UInt64(configuration.interval)
         let evaluator = Evaluator(archive: archive, interval: configuration.interval)
-        let store = StoreSampler(collector: collector, configuration: configuration)
-        let tasks: [(name: String, seconds: Int, run: @Sendable (() -> Bool) throws -> Void)] = [
-            ("metric-archiver", min(5, configuration.interval), { try archive.run(leases: leases, goesOn: $0) }),
-            ("store-sampler", store.interval / 3, { try store.run(goesOn: $0) }),
-            ("metric-sweeper", 10 * configuration.interval, { try sweep(goesOn: $0) }),
-            ("alarm-evaluator", max(1, configuration.interval / 4), { try evaluator.run(leases: leases, goesOn: $0) }),
-            ("alarm-actions", min(2, configuration.interval), { try actions.deliver(leases: leases, goesOn: $0) }),
+        let store = StoreSampler(collector: collector, configuration: configuration, startedAt: world.time)
+        return [
+            Chore("metric-archiver", everySeconds: min(5, interval)) { try archive.run(leases: leases, goesOn: $0) },
+            Chore("store-sampler", everySeconds: UInt64(store.interval / 3)) { try store.run(goesOn: $0) },
+            Chore("metric-sweeper", everySeconds: 10 * interval) { try sweep(goesOn: $0) },
+            Chore("alarm-evaluator", everySeconds: max(1, interval / 4)) {
+                try evaluator.run(leases: leases, goesOn: $0)
+            },
+            Chore("alarm-actions", everySeconds: min(2, interval)) { try actions.deliver(leases: leases, goesOn: $0) },
         ]
-        var started: [PeriodicTask] = []
-        do {
-            for task in tasks {
-                started.append(
-                    try PeriodicTask(task.name, everySeconds: UInt64(task.seconds), logger: logger, task.run))
-            }
-        } catch {
-            for task in started { task.stop() }
-            throw error
-        }
-        return started
     }
 
     /// Starts sampling the guests of this host. The caller stops the task before it closes the driver.
@@ -136,7 +132,9 @@ package struct MeteringService: Sendable {
             try $0.rows("SELECT project_id FROM alarm UNION SELECT project_id FROM alarm_change")
         }
         for project in owners.compactMap({ $0.text("project_id") }) where goesOn() {
-            guard try identity.readIfPresent(["v3", "projects", project]) == .none else { continue }
+            guard try identity.readIfPresent(ProjectResponse.self, ["v3", "projects", project], world) == nil else {
+                continue
+            }
             try archive.database.write { rows in
                 for table in [Alarm.table, AlarmChange.table, Delivery.table] {
                     try rows.run("DELETE FROM \(table) WHERE project_id = ?", [.text(project)])
@@ -177,10 +175,11 @@ package struct MeteringService: Sendable {
         ]
         let routes: [[Route]] = [
             discovery, PolicyHandlers(database: database).routes, MetricHandlers(archive: archive).routes,
-            ResourceTypeHandlers(database: database).routes, ResourceHandlers(database: database).routes,
+            ResourceTypeHandlers(database: database, world: world).routes,
+            ResourceHandlers(database: database, world: world).routes,
             AggregateHandlers(archive: archive).routes,
         ]
-        let report = UsageReport(database: database, service: configuration.service)
+        let report = UsageReport(database: database, service: configuration.service, world: world)
         return Service(
             name: "metric", routes: routes.joined().map(Self.speakingJSON) + report.routes,
             caller: configuration.caller,

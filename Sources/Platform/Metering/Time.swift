@@ -1,4 +1,3 @@
-import Daemon
 import JSON
 import PlatformKit
 
@@ -10,8 +9,6 @@ enum Time {
     /// About the year 2255.
     static let maxSeconds = 9_000_000_000
     static let end = (maxSeconds + 1) * second
-
-    static var now: Int { Int(WallClock.system.ticks) * (second / Int(WallClock.ticksPerSecond)) }
 
     /// The start of the period that contains `time`; 0 for times before 1970.
     static func floor(_ time: Int, to seconds: Int) -> Int { time < 0 ? 0 : time - time % (seconds * second) }
@@ -27,8 +24,8 @@ enum Time {
     }
 
     /// Reads ISO 8601, seconds since 1970, `now`, or an offset from now such as `-2h`.
-    static func parse(_ value: JSONValue) throws -> Int {
-        let time = value.string.map(time(from:)) ?? value.double.flatMap(time(fromSeconds:))
+    static func parse(_ value: JSONValue, now: Int) throws -> Int {
+        let time = value.string.map { Self.time(from: $0, now: now) } ?? value.double.flatMap(time(fromSeconds:))
         guard let time, (0..<end).contains(time) else {
             throw Fault.input(
                 "\(value.text.prefix(100)) is not a time between 1970 and 2255. Write 2026-01-31, 20260131, "
@@ -41,7 +38,7 @@ enum Time {
         abs(seconds) <= Double(maxSeconds) ? Int((seconds * Double(second)).rounded()) : nil
     }
 
-    private static func time(from given: String) -> Int? {
+    private static func time(from given: String, now: Int) -> Int? {
         guard given.utf8.count <= 100 else { return nil }
         var text = String(given.drop(while: \.isWhitespace))
         while text.last?.isWhitespace == true { text.removeLast() }
@@ -100,4 +97,9 @@ enum Time {
         }
         return total <= Double(maxSeconds) ? Int(exactly: total) : nil
     }
+}
+
+extension World {
+    /// The present, as metering counts time.
+    var time: Int { Int(now) }
 }

@@ -10,7 +10,7 @@ package final class NetworkingService: Sendable {
     let context: Context
     private let leases: Leases
     private let logger: Logger
-    private let progress = ReconcilerProgress()
+    private let progress: ReconcilerProgress
 
     private static let leaseName = "ovn"
 
@@ -18,6 +18,7 @@ package final class NetworkingService: Sendable {
     package init(database: String, nodeID: String, hostName: String, world: World = .system(), logger: Logger) throws {
         context = try Context(database: database, hostName: hostName, world: world)
         leases = try Leases(database: context.database, node: nodeID, world: world)
+        progress = ReconcilerProgress(clock: world.monotonic)
         self.logger = logger
     }
 

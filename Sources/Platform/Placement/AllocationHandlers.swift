@@ -5,6 +5,7 @@ import SQL
 /// What consumers hold: allocations, the reshaper, and usages by project.
 struct AllocationHandlers {
     let database: Database
+    let world: World
 
     func show(_ call: Call) throws -> Reply {
         try database.read { rows in
@@ -40,13 +41,13 @@ struct AllocationHandlers {
 
     func replace(_ call: Call) throws -> Reply {
         let claim = try Claim(consumer: call["consumer"], Input(call.body), call, allowEmpty: call.has(28))
-        try database.write { try Claim.apply([claim], in: $0) }
+        try database.write { try Claim.apply([claim], at: world.seconds, in: $0) }
         return .done
     }
 
     func replaceMany(_ call: Call) throws -> Reply {
         let claims = try claims(Input(call.body), call, allowEmpty: false)
-        try database.write { try Claim.apply(claims, in: $0) }
+        try database.write { try Claim.apply(claims, at: world.seconds, in: $0) }
         return .done
     }
 
@@ -56,7 +57,7 @@ struct AllocationHandlers {
                 throw Fault(404, "No allocations for consumer '\(call["consumer"].prefix(100))'.")
             }
             // As in Placement, this makes no client's copy of a provider outdated.
-            try Claim.apply([Claim(consumer: consumer.id)], advancesGenerations: false, in: rows)
+            try Claim.apply([Claim(consumer: consumer.id)], advancesGenerations: false, at: world.seconds, in: rows)
         }
         return .done
     }
@@ -82,7 +83,7 @@ struct AllocationHandlers {
                 provider.generation += (provider.inventories.isEmpty ? 0 : 1) + (claimed.contains(provider.id) ? 1 : 0)
                 changed[provider.id] = provider
             }
-            try Claim.apply(claims, changed: changed, in: rows)
+            try Claim.apply(claims, changed: changed, at: world.seconds, in: rows)
         }
         return .done
     }

@@ -1,4 +1,3 @@
-import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -74,9 +73,11 @@ extension Claim {
     ///   - claims: what each consumer is to hold.
     ///   - changed: providers with unsaved inventories, which the claims must meet in full.
     ///   - advancesGenerations: whether the providers get a new generation.
+    ///   - now: seconds since 1970.
     ///   - rows: the transaction.
     static func apply(
-        _ claims: [Claim], changed: [String: Provider] = [:], advancesGenerations: Bool = true, in rows: SQLConnection
+        _ claims: [Claim], changed: [String: Provider] = [:], advancesGenerations: Bool = true, at now: Int,
+        in rows: SQLConnection
     ) throws {
         var providers = changed
         var usedBefore = changed.mapValues { _ in [String: Int]() }
@@ -103,7 +104,7 @@ extension Claim {
             try add(old, sign: -1)
             try add(claim.amounts, sign: 1)
             try NameKind.resourceClass.check(claim.amounts.values.flatMap(\.keys), in: rows)
-            try claim.save(in: rows)
+            try claim.save(at: now, in: rows)
         }
         for (id, resources) in claims.flatMap(\.amounts) {
             for (name, amount) in resources {
@@ -123,11 +124,11 @@ extension Claim {
         for var provider in providers.values {
             try provider.checkInventoriesCoverAllocations()
             if advancesGenerations { provider.generation += 1 }
-            try provider.save(in: rows)
+            try provider.save(at: now, in: rows)
         }
     }
 
-    private func save(in rows: SQLConnection) throws {
+    private func save(at now: Int, in rows: SQLConnection) throws {
         let old = try Consumer.find(consumer, in: rows)
         let current: JSONValue = old.map { .integer($0.generation) } ?? .null
         if let generation, generation != current {
@@ -141,7 +142,7 @@ extension Claim {
         try Consumer(
             id: consumer, projectID: project ?? old?.projectID ?? nobody, userID: user ?? old?.userID ?? nobody,
             type: type ?? old?.type ?? Consumer.unknownType, generation: (old?.generation ?? 0) + 1,
-            updatedAt: Int(WallClock.system.seconds)
+            updatedAt: now
         ).insert(in: rows)
         for (provider, resources) in amounts {
             for (name, amount) in resources {

@@ -7,6 +7,7 @@ struct InventoryHandlers {
     private static let generation = "resource_provider_generation"
 
     let database: Database
+    let world: World
 
     func list(_ call: Call) throws -> Reply { all(of: try database.read { try Provider.of(call, in: $0) }, call) }
 
@@ -19,7 +20,7 @@ struct InventoryHandlers {
     func create(_ call: Call) throws -> Reply {
         let body = try Input(call.body).allowing(Inventory.fields + [Self.generation, "resource_class"])
         let (name, inventory) = (try body.required("resource_class").string(), try Self.inventory(body, call))
-        let provider = try Provider.change(call, in: database) { provider, rows in
+        let provider = try Provider.change(call, world, in: database) { provider, rows in
             if body.optional(Self.generation) != nil { try provider.checkGeneration(in: body) }
             try NameKind.resourceClass.check([name], in: rows)
             guard provider.inventories.updateValue(inventory, forKey: name) == nil else {
@@ -36,7 +37,7 @@ struct InventoryHandlers {
     func update(_ call: Call) throws -> Reply {
         let body = try Input(call.body).allowing(Inventory.fields + [Self.generation])
         let inventory = try Self.inventory(body, call)
-        let provider = try Provider.change(call, in: database) { provider, _ in
+        let provider = try Provider.change(call, world, in: database) { provider, _ in
             try provider.checkGeneration(in: body)
             guard provider.inventories.updateValue(inventory, forKey: call["class"]) != nil else {
                 throw missing(call, status: 400)
@@ -47,12 +48,14 @@ struct InventoryHandlers {
 
     func replace(_ call: Call) throws -> Reply {
         all(
-            of: try Provider.change(call, in: database) { try Self.replace(&$0, with: Input(call.body), call, $1) },
+            of: try Provider.change(call, world, in: database) {
+                try Self.replace(&$0, with: Input(call.body), call, $1)
+            },
             call)
     }
 
     func delete(_ call: Call) throws -> Reply {
-        _ = try Provider.change(call, in: database) { provider, _ in
+        _ = try Provider.change(call, world, in: database) { provider, _ in
             guard provider.inventories.removeValue(forKey: call["class"]) != nil else {
                 throw missing(call, status: 404)
             }
@@ -61,7 +64,7 @@ struct InventoryHandlers {
     }
 
     func clear(_ call: Call) throws -> Reply {
-        _ = try Provider.change(call, in: database) { provider, _ in provider.inventories = [:] }
+        _ = try Provider.change(call, world, in: database) { provider, _ in provider.inventories = [:] }
         return .done
     }
 

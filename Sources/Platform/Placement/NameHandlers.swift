@@ -1,4 +1,3 @@
-import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -52,6 +51,7 @@ enum NameKind: String {
 /// `/traits` and `/resource_classes`.
 struct NameHandlers {
     let database: Database
+    let world: World
     let cache: ProviderCache
 
     func listTraits(_ call: Call) throws -> Reply {
@@ -84,7 +84,7 @@ struct NameHandlers {
 
     func putTrait(_ call: Call) throws -> Reply {
         let reply = try put(.trait, call["name"], at: "\(call.base)/traits")
-        return call.has(15) ? reply.modified(at: Int(WallClock.system.seconds)) : reply
+        return call.has(15) ? reply.modified(at: world.seconds) : reply
     }
 
     func deleteTrait(_ call: Call) throws -> Reply { try delete(.trait, call["name"]) { $0.traits.contains($1) } }
@@ -121,7 +121,7 @@ struct NameHandlers {
                     provider.inventories.removeValue(forKey: old), provider.used.removeValue(forKey: old)
                 )
                 (provider.inventories[new], provider.used[new]) = (inventory, used)
-                try provider.save(in: rows)
+                try provider.save(at: world.seconds, in: rows)
             }
             try rows.run("UPDATE allocation SET resource_class = ? WHERE resource_class = ?", [.text(new), .text(old)])
         }

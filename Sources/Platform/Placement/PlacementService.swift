@@ -11,8 +11,12 @@ package struct PlacementService: Sendable {
     package let service: Service
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.
-    package init(database path: String, caller: @escaping @Sendable (_ token: String) throws -> Caller?) throws {
-        let routes = Routes(database: try Database(path: path, migrations: Schema.migrations)).all
+    package init(
+        database path: String, world: World = .system(), caller: @escaping @Sendable (_ token: String) throws -> Caller?
+    )
+        throws
+    {
+        let routes = Routes(database: try Database(path: path, migrations: Schema.migrations), world: world).all
         var service = Service(name: "placement", routes: routes, caller: caller, challenge: { _ in "Keystone" }) {
             Self.errorBody($0, title: $1, call: nil)
         }
@@ -26,7 +30,7 @@ package struct PlacementService: Sendable {
     }
 
     /// Checks the media types before a handler, and adds what every response has in the client's microversion.
-    static func respond(to call: Call, method: String, _ handler: Route.Handler) throws -> Reply {
+    static func respond(to call: Call, method: String, _ world: World, _ handler: Route.Handler) throws -> Reply {
         do {
             if call.body != .null, call.header("content-type")?.hasPrefix("application/json") != true {
                 throw Fault(415, "The media type is not supported. Use application/json.")
@@ -38,7 +42,7 @@ package struct PlacementService: Sendable {
             if call.has(15), method == "GET" || reply.body != nil || reply.isDated {
                 reply.headers.append(("Cache-Control", "no-cache"))
                 if !reply.isDated {
-                    reply = reply.modified(at: Int(WallClock.system.seconds))
+                    reply = reply.modified(at: world.seconds)
                 }
             }
             return reply
@@ -61,6 +65,11 @@ package struct PlacementService: Sendable {
         }
         return ["errors": [.object(error)]]
     }
+}
+
+extension World {
+    /// Seconds since 1970.
+    var seconds: Int { Int(clock.seconds) }
 }
 
 extension Call {

@@ -1,4 +1,3 @@
-import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -85,20 +84,20 @@ extension Provider {
 
     /// Changes the provider in a request's path, and advances its generation.
     static func change(
-        _ call: Call, in database: Database, _ change: (inout Provider, SQLConnection) throws -> Void
+        _ call: Call, _ world: World, in database: Database, _ change: (inout Provider, SQLConnection) throws -> Void
     ) throws -> Provider {
         try database.write { rows in
             var provider = try of(call, in: rows)
             try change(&provider, rows)
             try provider.checkInventoriesCoverAllocations()
             provider.generation += 1
-            try provider.save(in: rows)
+            try provider.save(at: world.seconds, in: rows)
             return provider
         }
     }
 
-    mutating func save(in rows: SQLConnection) throws {
-        updatedAt = Int(WallClock.system.seconds)
+    mutating func save(at now: Int, in rows: SQLConnection) throws {
+        updatedAt = now
         let state: JSONValue = [
             "inventories": JSONValue(inventories) { $0.json }, "used": JSONValue(used) { .integer($0) },
             "traits": JSONValue(sorted: traits), "aggregates": JSONValue(sorted: aggregates),

@@ -8,6 +8,7 @@ struct ProviderHandlers {
     private static let maxTreeSize = 1000
 
     let database: Database
+    let world: World
     let cache: ProviderCache
 
     func list(_ call: Call) throws -> Reply {
@@ -25,7 +26,7 @@ struct ProviderHandlers {
     func create(_ call: Call) throws -> Reply {
         let body = try Input(call.body).allowing(call.known(["name": 0, "uuid": 0, "parent_provider_uuid": 14]))
         var provider = Provider(
-            id: try body.optional("uuid")?.uuid() ?? UUIDText.make(),
+            id: try body.optional("uuid")?.uuid() ?? world.newID(),
             name: try body.required("name").string(maxLength: 200))
         try database.write { rows in
             guard try Provider.find(provider.id, in: rows) == nil else {
@@ -102,7 +103,7 @@ struct ProviderHandlers {
                 try provider.checkGeneration(in: Input(call.body))
                 provider.generation += 1
             }
-            try provider.save(in: rows)
+            try provider.save(at: world.seconds, in: rows)
             return aggregates(of: provider, call)
         }
     }
@@ -112,7 +113,7 @@ struct ProviderHandlers {
     func setTraits(_ call: Call) throws -> Reply {
         let body = try Input(call.body).allowing(["traits", "resource_provider_generation"])
         let names = Set(try body.required("traits").elements().map { try $0.string() })
-        let provider = try Provider.change(call, in: database) { provider, rows in
+        let provider = try Provider.change(call, world, in: database) { provider, rows in
             try provider.checkGeneration(in: body)
             try NameKind.trait.check(names, in: rows)
             provider.traits = names
@@ -121,7 +122,7 @@ struct ProviderHandlers {
     }
 
     func deleteTraits(_ call: Call) throws -> Reply {
-        _ = try Provider.change(call, in: database) { provider, _ in provider.traits = [] }
+        _ = try Provider.change(call, world, in: database) { provider, _ in provider.traits = [] }
         return .done
     }
 
@@ -140,7 +141,7 @@ struct ProviderHandlers {
             throw Fault.conflict("Conflicting resource provider name: \(provider.name) already exists.")
                 .coded("duplicate_name")
         }
-        guard parent != provider.parent else { return try provider.save(in: rows) }
+        guard parent != provider.parent else { return try provider.save(at: world.seconds, in: rows) }
         let tree = try Provider.all(where: "root_id = ?", [.text(provider.root)], in: rows)
         let children = Dictionary(grouping: tree, by: \.parent)
         provider.parent = parent
@@ -166,7 +167,7 @@ struct ProviderHandlers {
         }
         for index in moved.indices {
             moved[index].root = root
-            try moved[index].save(in: rows)
+            try moved[index].save(at: world.seconds, in: rows)
         }
         provider = moved[0]
     }

@@ -5,13 +5,14 @@ import SQL
 /// The whole API. Administrators and services may use all of it, and system readers may read.
 struct Routes {
     let database: Database
+    let world: World
 
     var all: [Route] {
         let cache = ProviderCache()
-        let providers = ProviderHandlers(database: database, cache: cache)
-        let inventories = InventoryHandlers(database: database)
-        let allocations = AllocationHandlers(database: database)
-        let names = NameHandlers(database: database, cache: cache)
+        let providers = ProviderHandlers(database: database, world: world, cache: cache)
+        let inventories = InventoryHandlers(database: database, world: world)
+        let allocations = AllocationHandlers(database: database, world: world)
+        let names = NameHandlers(database: database, world: world, cache: cache)
         let candidates = CandidateHandlers(database: database, cache: cache)
         let one = "/resource_providers/{uuid}"
         var usages = route("GET", "/usages", "usages", since: 9, allocations.projectUsages)
@@ -67,8 +68,8 @@ struct Routes {
         _ method: String, _ path: String, _ action: String, since minor: Int = 0, _ handler: @escaping Route.Handler
     ) -> Route {
         let rule = Rule("placement:\(action)") { caller, _ in caller.isService || method == "GET" && caller.mayRead }
-        return Route(method, path, rule, since: Microversion(1, minor)) {
-            try PlacementService.respond(to: $0, method: method, handler)
+        return Route(method, path, rule, since: Microversion(1, minor)) { [world] in
+            try PlacementService.respond(to: $0, method: method, world, handler)
         }
     }
 

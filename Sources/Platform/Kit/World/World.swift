@@ -8,7 +8,8 @@ package struct World: Sendable {
     package let signals = Signals()
     /// Called around each step of an operation. A simulation throws from it.
     package var checkpoint: @Sendable (Checkpoint) throws -> Void = { _ in }
-    private let monotonic: MonotonicClock
+    /// For measuring intervals.
+    package let monotonic: MonotonicClock
     private let random: @Sendable () -> UInt64
 
     /// A blocked thread looks again this often, because other nodes' signals do not reach it.

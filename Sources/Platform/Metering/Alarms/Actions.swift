@@ -3,6 +3,7 @@ import JSON
 import Logging
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// An action of an alarm that has not been carried out yet.
 struct Delivery: Record {
@@ -34,7 +35,7 @@ struct Actions: Sendable {
         else { throw Fault.input("an action is log://, an http or https URL, or trust+ before a stack's signal_url") }
         let resource = try stacks.send(
             "GET", Array(path.dropLast()), as: caller, requestID: call.id, isByService: false)
-        guard let signed = resource.body?["resource"]?["attributes"]?["alarm_url"]?.string else {
+        guard let signed = (try? resource.read(AlarmTarget.self, "resource"))?.attributes.alarmURL else {
             throw Fault.input("the resource of a trust+ action has no alarm_url")
         }
         return signed
@@ -53,7 +54,7 @@ struct Actions: Sendable {
                 due_at <= ? AND due_at = (SELECT min(due_at) FROM delivery AS other
                     WHERE other.project_id = delivery.project_id) ORDER BY due_at
                 """
-            return try database.read { try Delivery.all(where: condition, [.int(Time.now)], in: $0) }
+            return try database.read { try Delivery.all(where: condition, [.int(configuration.world.time)], in: $0) }
         }
         guard try !due().isEmpty, let lease = try leases.acquire("actions") else { return }
         defer { lease.release() }
@@ -62,7 +63,7 @@ struct Actions: Sendable {
                 guard goesOn() else { return }
                 let status = send(delivery)
                 delivery.attempts += 1
-                delivery.dueAt = Time.now + (Time.second << (2 * delivery.attempts - 1))
+                delivery.dueAt = configuration.world.time + (Time.second << (2 * delivery.attempts - 1))
                 let isRetried = (status >= 500 || status == 429) && delivery.attempts < Limits.deliveryAttempts
                 if status >= 300, !isRetried {
                     logger.warning(

@@ -15,24 +15,22 @@ struct Alarm: Record {
     /// The signed URL that each `trust+` action stands for.
     let signals: [String: String]
 
-    var state: String { document.field("state").plainText }
-    var rule: JSONValue { document.field("\(type)_rule") }
-    var isEnabled: Bool { document.field("enabled") == true }
-    var rights: Rights { Rights(user: document.field("user_id").plainText, project: projectID, readsAll: seesAll) }
-
     static func listening(in project: String, _ rows: SQLConnection) throws -> [Alarm] {
-        try all(where: "project_id = ? AND type = 'event'", [.text(project)], in: rows).filter(\.isEnabled)
+        try all(where: "project_id = ? AND type = 'event'", [.text(project)], in: rows).filter {
+            try $0.definition.enabled
+        }
     }
 
     /// Adds to the history. `author` is absent for what the service does itself.
-    func log(_ kind: String, _ detail: JSONValue, by author: Rights?, in rows: SQLConnection) throws {
-        let (eventID, now) = (UUIDText.make(), Time.now)
+    func log(_ kind: String, _ detail: JSONValue, by author: Rights?, _ world: World, in rows: SQLConnection) throws {
+        let eventID = world.newID()
+        let now = world.time
         let change: JSONValue = [
             "event_id": .string(eventID), "alarm_id": .string(id), "type": .string(kind),
             "detail": .string(detail.text),
             "user_id": JSONValue(author?.user), "project_id": JSONValue(author?.project),
             "on_behalf_of": .string(projectID), "timestamp": Time.view(now, zone: ""),
-            "severity": document.field("severity"),
+            "severity": .string(try definition.severity),
         ]
         try AlarmChange(id: eventID, alarmID: id, projectID: projectID, createdAt: now, document: change).insert(
             in: rows)
@@ -46,46 +44,48 @@ struct Alarm: Record {
 
     /// Sets the state. Its actions are queued in the same transaction, if it changes or the alarm repeats them.
     mutating func enter(
-        _ next: String, reason: String, data: JSONValue, by author: Rights? = nil, in rows: SQLConnection
+        _ next: String, reason: String, data: JSONValue, by author: Rights? = nil, _ world: World,
+        in rows: SQLConnection
     ) throws {
-        let previous = state
+        let definition = try definition
+        let previous = definition.state
         if next != previous {
             document = document.merging([
                 "state": .string(next), "state_reason": .string(reason),
-                "state_timestamp": Time.view(Time.now, zone: ""),
+                "state_timestamp": Time.view(world.time, zone: ""),
             ])
             try update(in: rows)
             try log(
-                "state transition", ["state": .string(next), "transition_reason": .string(reason)], by: author, in: rows
-            )
+                "state transition", ["state": .string(next), "transition_reason": .string(reason)], by: author, world,
+                in: rows)
         }
         // As in Aodh, setting a state by hand runs no actions.
-        guard author == nil, next != previous || document.field("repeat_actions") == true else { return }
+        guard author == nil, next != previous || definition.repeatActions else { return }
         let body: JSONValue = [
-            "alarm_id": .string(id), "alarm_name": document.field("name"), "severity": document.field("severity"),
+            "alarm_id": .string(id), "alarm_name": .string(definition.name), "severity": .string(definition.severity),
             "previous": .string(previous), "current": .string(next), "reason": .string(reason), "reason_data": data,
         ]
         let waiting = try Delivery.count(where: "project_id = ?", [.text(projectID)], in: rows)
-        let actions = document.field(next.replacing(" ", with: "_") + "_actions").array ?? []
-        for action in actions.prefix(max(0, Limits.deliveriesPerProject - waiting)) {
-            let url = signals[action.plainText] ?? action.plainText
-            try Delivery(id: UUIDText.make(), projectID: projectID, url: url, body: body, attempts: 0, dueAt: Time.now)
+        for action in definition.actions(on: next).prefix(max(0, Limits.deliveriesPerProject - waiting)) {
+            let url = signals[action] ?? action
+            try Delivery(id: world.newID(), projectID: projectID, url: url, body: body, attempts: 0, dueAt: world.time)
                 .insert(in: rows)
         }
     }
 
     /// Fires an event alarm if the event matches its rule.
-    mutating func hear(_ event: Notification, in rows: SQLConnection) throws {
-        guard try Wildcard(rule.field("event_type").plainText).matches(event.type, Budget()) else { return }
+    mutating func hear(_ event: Notification, _ world: World, in rows: SQLConnection) throws {
+        let rule = try eventRule
+        guard try Wildcard(rule.eventType).matches(event.type, Budget()) else { return }
         let traits = event.traits
-        let isMatch = (rule.field("query").array ?? []).allSatisfy { condition in
-            let (field, type) = (condition.field("field").plainText, condition.field("type").plainText)
-            let actual =
-                field == "event_type" ? .string(event.type) : traits.field(String(field.dropFirst("traits.".count)))
-            guard let left = AlarmRequest.convert(actual, to: type),
-                let right = AlarmRequest.convert(condition.field("value"), to: type)
+        let now = world.time
+        let isMatch = rule.query.allSatisfy { term in
+            let trait = String(term.field.dropFirst("traits.".count))
+            let actual = term.field == "event_type" ? .string(event.type) : traits.field(trait)
+            guard let left = AlarmRequest.convert(actual, to: term.type, now: now),
+                let right = AlarmRequest.convert(.string(term.value), to: term.type, now: now)
             else { return false }
-            return Comparison.named(condition.field("op").plainText)?.holds(left, right) ?? false
+            return Comparison.named(term.op)?.holds(left, right) ?? false
         }
         guard isMatch else { return }
         let summary: JSONValue = [
@@ -94,7 +94,7 @@ struct Alarm: Record {
         ]
         try enter(
             "alarm", reason: "Event <id=\(event.id),event_type=\(event.type)> matches the rule.",
-            data: ["type": "event", "event": summary], in: rows)
+            data: ["type": "event", "event": summary], world, in: rows)
     }
 }
 

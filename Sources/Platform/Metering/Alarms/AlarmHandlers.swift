@@ -8,6 +8,7 @@ struct AlarmHandlers: Sendable {
 
     let database: Database
     let actions: Actions
+    private var world: World { actions.configuration.world }
 
     var routes: [Route] {
         let (read, write) = (Rule.reader("telemetry:get_alarms"), Rule.member("telemetry:change_alarm"))
@@ -18,7 +19,7 @@ struct AlarmHandlers: Sendable {
             },
             Route("PUT", "/v2/alarms/{id}", write, replace), Route("DELETE", "/v2/alarms/{id}", write, delete),
             Route("GET", "/v2/alarms/{id}/state", read) { call in
-                Reply(200, .string(try database.read { try find(call, in: $0) }.state))
+                Reply(200, .string(try database.read { try find(call, in: $0) }.definition.state))
             },
             Route("PUT", "/v2/alarms/{id}/state", write, setState),
             Route("GET", "/v2/alarms/{id}/history", read, history),
@@ -37,11 +38,11 @@ struct AlarmHandlers: Sendable {
     private func create(_ call: Call) throws -> Reply {
         let alarm = try AlarmRequest.parse(call, replacing: nil, actions: actions)
         try database.write { rows in
-            try AlarmRequest.checkReferences(alarm, in: rows)
+            try AlarmRequest.checkReferences(alarm, now: world.time, in: rows)
             guard try Alarm.count(where: "project_id = ?", [.text(alarm.projectID)], in: rows) < Limits.alarmsPerProject
             else { throw Fault(403, "A project has at most \(Limits.alarmsPerProject) alarms") }
             try alarm.insert(in: rows)
-            try alarm.log("creation", alarm.document, by: call.rights, in: rows)
+            try alarm.log("creation", alarm.document, by: call.rights, world, in: rows)
         }
         return call.created(alarm.document, at: "v2", "alarms", alarm.id)
     }
@@ -50,12 +51,12 @@ struct AlarmHandlers: Sendable {
         let alarm = try AlarmRequest.parse(call, replacing: database.read { try find(call, in: $0) }, actions: actions)
         try database.write { rows in
             let old = try find(call, in: rows).document
-            try AlarmRequest.checkReferences(alarm, in: rows)
+            try AlarmRequest.checkReferences(alarm, now: world.time, in: rows)
             try alarm.update(in: rows)
             let changed = (alarm.document.without(["timestamp"]).members ?? []).filter {
                 old.field($0.name) != $0.value
             }
-            if !changed.isEmpty { try alarm.log("rule change", .object(changed), by: call.rights, in: rows) }
+            if !changed.isEmpty { try alarm.log("rule change", .object(changed), by: call.rights, world, in: rows) }
         }
         return Reply(200, alarm.document)
     }
@@ -64,7 +65,7 @@ struct AlarmHandlers: Sendable {
         try database.write { rows in
             let alarm = try find(call, in: rows)
             try alarm.delete(in: rows)
-            try alarm.log("deletion", alarm.document, by: call.rights, in: rows)
+            try alarm.log("deletion", alarm.document, by: call.rights, world, in: rows)
         }
         return .done
     }
@@ -75,7 +76,7 @@ struct AlarmHandlers: Sendable {
         }
         try database.write { rows in
             var alarm = try find(call, in: rows)
-            try alarm.enter(state, reason: "Manually set via API", data: .null, by: call.rights, in: rows)
+            try alarm.enter(state, reason: "Manually set via API", data: .null, by: call.rights, world, in: rows)
         }
         return Reply(200, call.body)
     }
@@ -101,7 +102,9 @@ struct AlarmHandlers: Sendable {
         let terms = try conditions(call).filter { $0.field != "all_projects" }.map {
             JSONValue.object([JSONMember($0.op, .object([JSONMember($0.field, .string($0.value))]))])
         }
-        let filter = try terms.isEmpty ? Filter.everything : Filter(["and": .array(terms)], fields: subject.fields)
+        let filter =
+            try terms.isEmpty
+            ? Filter.everything : Filter(["and": .array(terms)], fields: subject.fields, now: world.time)
         let search = AlarmSearch(subject: subject, project: isOfAllProjects ? nil : call.rights.project, filter: filter)
         let listing = try Listing(call, key: subject.key, fields: subject.fields, order: AlarmSearch.order)
         return try listing.reply(database.read { try search.page(listing, in: $0) }, to: call)
@@ -144,7 +147,7 @@ struct AlarmHandlers: Sendable {
         let subject: AlarmSearch.Subject = isHistory ? .changes(alarmID: nil) : .alarms
         let search = AlarmSearch(
             subject: subject, project: call.rights.readsAll ? nil : call.rights.project,
-            filter: try Filter(embedded("filter"), fields: subject.fields))
+            filter: try Filter(embedded("filter"), fields: subject.fields, now: world.time))
         let order = try (embedded("orderby").array ?? []).flatMap { try $0.entries() }.map {
             "\($0.name):\($0.value.plainText.lowercased())"
         }

@@ -17,6 +17,8 @@ enum AlarmRequest {
 
     static func parse(_ call: Call, replacing old: Alarm?, actions: Actions) throws -> Alarm {
         let (body, rights) = (call.body, call.rights)
+        let world = actions.configuration.world
+        let previous = try old?.definition
         _ = try body.requiredString("type")
         let type = try body.choice("type", ["event", byResource, byMetrics, bySearch])
         try body.allow(general + readOnly + Alarm.actionFields + ["\(type)_rule"])
@@ -24,15 +26,16 @@ enum AlarmRequest {
             throw Fault.input("time_constraints are not supported")
         }
         let project = try body.optionalString("project_id") ?? old?.projectID ?? call.caller?.project?.id ?? ""
-        let owner = old?.document["user_id"]?.string ?? rights.user
+        let owner = previous?.userID ?? rights.user
         let user = try body.optionalString("user_id") ?? owner
         guard rights.writesAll || project == rights.project && [owner, rights.user].contains(user) else {
             throw Fault.forbidden("telemetry:create_alarm:on_behalf_of")
         }
         guard !project.isEmpty else { throw Fault.input("project_id is required") }
-        let (id, now) = (old?.id ?? UUIDText.make(), Time.view(Time.now, zone: ""))
-        let state = try body.has("state") || old == nil ? body.choice("state", Alarm.states) : old?.state
-        let keepsState = state == old?.state
+        let id = old?.id ?? world.newID()
+        let now = Time.view(world.time, zone: "")
+        let state = try body.has("state") || old == nil ? body.choice("state", Alarm.states) : previous?.state
+        let keepsState = state == previous?.state
         let reason = old == nil ? "Not evaluated yet" : "Manually set via API"
         var members = [
             JSONMember("alarm_id", .string(id)), JSONMember("name", .string(try body.requiredString("name"))),
@@ -50,7 +53,8 @@ enum AlarmRequest {
         members.append(JSONMember("state_timestamp", kept["state_timestamp"] ?? now))
         let given = body.field("\(type)_rule")
         guard given.members != nil else { throw Fault.input("\(type)_rule is required") }
-        members.append(JSONMember("\(type)_rule", try type == "event" ? eventRule(given) : thresholdRule(given, type)))
+        let rule = try type == "event" ? eventRule(given, now: world.time) : thresholdRule(given, type)
+        members.append(JSONMember("\(type)_rule", rule))
         var signals: [String: String] = [:]
         for field in Alarm.actionFields {
             var urls: [String] = []
@@ -96,13 +100,15 @@ enum AlarmRequest {
     }
 
     /// Throws if the rule names a resource type or attribute that does not exist.
-    static func checkReferences(_ alarm: Alarm, in rows: SQLConnection) throws {
-        guard let name = alarm.rule["resource_type"]?.string else { return }
+    static func checkReferences(_ alarm: Alarm, now: Int, in rows: SQLConnection) throws {
+        guard alarm.type != "event" else { return }
+        let rule = try alarm.thresholdRule
+        guard let name = rule.resourceType else { return }
         let type = try ResourceType.require(name, status: 400, in: rows)
-        if let query = alarm.rule["query"]?.string { _ = try Filter(JSONValue(embedded: query), fields: type.fields) }
+        if let query = rule.query { _ = try Filter(JSONValue(embedded: query), fields: type.fields, now: now) }
     }
 
-    private static func eventRule(_ rule: JSONValue) throws -> JSONValue {
+    private static func eventRule(_ rule: JSONValue, now: Int) throws -> JSONValue {
         try rule.allow(["event_type", "query"])
         let conditions = try rule.list("query", max: 20).map { condition -> JSONValue in
             try condition.allow(["field", "op", "type", "value"])
@@ -111,7 +117,7 @@ enum AlarmRequest {
             guard field == "event_type" || field.hasPrefix("traits.") else {
                 throw Fault.input("a condition's field is event_type or begins with 'traits.'")
             }
-            guard value.plainText.utf8.count <= 255, convert(value, to: type) != .none else {
+            guard value.plainText.utf8.count <= 255, convert(value, to: type, now: now) != .none else {
                 throw Fault.input("the value of \(field) is too long or not of its type")
             }
             return [
@@ -123,12 +129,12 @@ enum AlarmRequest {
     }
 
     /// A value in the type that a condition compares in.
-    static func convert(_ value: JSONValue, to type: String) -> JSONValue? {
+    static func convert(_ value: JSONValue, to type: String, now: Int) -> JSONValue? {
         guard value != .null else { return .none }
         switch type {
         case "integer", "float": return value.number.map { JSONValue.number($0) }
         case "boolean": return ValueDecoder.boolean(value.plainText).map { JSONValue.bool($0) }
-        case "datetime": return (try? Time.parse(value)).map { JSONValue.integer($0) }
+        case "datetime": return (try? Time.parse(value, now: now)).map { JSONValue.integer($0) }
         default: return .some(.string(value.plainText))
         }
     }

@@ -2,109 +2,59 @@ import Hypervisor
 import JSON
 import PlatformKit
 import SQL
-
-/// A notification of another service.
-struct Notification: Sendable {
-    let id, type, project: String
-    let time: Int
-    /// The payload; for networking, the resource inside it.
-    let subject: JSONValue
-    /// Whether it comes from another system, through the message broker.
-    var isExternal = false
-
-    /// Fails for notifications that concern no project.
-    init?(_ message: JSONValue) {
-        guard let id = message["message_id"]?.string, let type = message["event_type"]?.string,
-            !type.hasPrefix("identity."), let time = try? Time.parse(message.field("timestamp"))
-        else { return nil }
-        let payload = message.field("payload")
-        let subject = payload.given(String(type.prefix { $0 != "." })) ?? payload
-        guard let project = ["tenant_id", "project_id", "owner"].compactMap({ subject[$0]?.string }).first else {
-            return nil
-        }
-        (self.id, self.type, self.project, self.time, self.subject) = (id, type, project, time, subject)
-    }
-
-    /// Whether its strings fit into the tables.
-    var isStorable: Bool {
-        func hasNUL(_ value: JSONValue) -> Bool {
-            value.string?.utf8.contains(0) ?? (value.array ?? value.members?.map(\.value) ?? []).contains(where: hasNUL)
-        }
-        let keys = [id, type, project, resourceID ?? ""]
-        return keys.allSatisfy { $0.utf8.count <= 255 && !$0.utf8.contains(0) } && !hasNUL(subject)
-    }
-
-    var kind: String { String(type.prefix { $0 != "." }) }
-    var resourceID: String? {
-        subject[kind == "compute" ? "instance_id" : "\(kind)_id"]?.string ?? subject["id"]?.string
-    }
-    /// Another system's ids are kept apart, so that its events cannot change this cloud's resources.
-    var resourceKey: String? { resourceID.map { isExternal ? "external-\($0)" : $0 } }
-    var isDeletion: Bool {
-        ["\(kind).delete.end", "compute.instance.delete.end", "image.delete"].contains(type)
-            || subject["state"]?.string == "deleted" || subject["status"]?.string == "deleted"
-    }
-
-    /// What event alarms can ask about: the common traits, and the subject's fields except those for administrators.
-    var traits: JSONValue {
-        let shown = (subject.members ?? []).filter { !$0.name.contains(":") && !["host", "node"].contains($0.name) }
-        return JSONValue.object(shown).merging([
-            "project_id": .string(project), "tenant_id": .string(project), "resource_id": JSONValue(resourceID),
-        ])
-    }
-}
+import ServiceAPI
 
 /// Turns notifications and the counters of guests into resources, measures and usage.
 struct Collector: Sendable {
     private typealias Measure = (name: String, unit: String, value: Double?)
 
-    private static let meteredKinds = ["compute", "volume", "snapshot", "backup", "floatingip", "image", "trove"]
-
     let database: Database
+    let world: World
 
     /// Applies a notification in one transaction, and only once.
     func record(_ event: Notification) throws {
-        if !Self.meteredKinds.contains(event.kind),
-            try database.read({ try Alarm.listening(in: event.project, $0).isEmpty })
-        {
+        if event.details == nil, try database.read({ try Alarm.listening(in: event.project, $0).isEmpty }) {
             return
         }
         try database.write { rows in
             guard
-                try rows.run("INSERT OR IGNORE INTO seen_event VALUES (?, ?)", [.text(event.id), .int(Time.now)]) == 1
+                try rows.run("INSERT OR IGNORE INTO seen_event VALUES (?, ?)", [.text(event.id), .int(world.time)]) == 1
             else { return }
-            try UsageSpan.record(event, in: rows)
+            try UsageSpan.record(event, world, in: rows)
             try describe(event, in: rows)
-            for var alarm in try Alarm.listening(in: event.project, rows) { try alarm.hear(event, in: rows) }
+            for var alarm in try Alarm.listening(in: event.project, rows) { try alarm.hear(event, world, in: rows) }
         }
     }
 
     private func describe(_ event: Notification, in rows: SQLConnection) throws {
-        let subject = event.subject
-        func measure(_ name: String, _ unit: String, _ field: String) -> Measure {
-            (name, unit, subject[field]?.double)
-        }
-        var (type, attributes, measures) = (event.kind, subject, [Measure]())
-        switch event.kind {
-        case "compute":
+        let type: String
+        let measures: [Measure]
+        var attributes = event.fields
+        switch event.details {
+        case .server(let server):
             type = "instance"
-            attributes = subject.merging([
-                "flavor_id": subject.field("instance_flavor_id"), "flavor_name": subject.field("instance_type"),
-                "image_ref": subject.field("image_ref_url"),
-                "server_group": subject.field("metadata").field("metering.server_group"),
+            attributes = attributes.merging([
+                "flavor_id": server.$instanceFlavorID.sent, "flavor_name": server.$instanceType.sent,
+                "image_ref": server.$imageRefURL.sent,
+                "server_group": server.metadata?["metering.server_group"] ?? JSONValue.null,
             ])
             measures = [
-                measure("vcpus", "vcpu", "vcpus"), measure("memory", "MiB", "memory_mb"),
-                measure("disk.root.size", "GiB", "root_gb"), measure("disk.ephemeral.size", "GiB", "ephemeral_gb"),
+                ("vcpus", "vcpu", server.vcpus), ("memory", "MiB", server.memoryMB),
+                ("disk.root.size", "GiB", server.rootGB), ("disk.ephemeral.size", "GiB", server.ephemeralGB),
             ]
-        case "volume": measures = [measure("volume.size", "GiB", "size")]
-        case "image": measures = [measure("image.size", "B", "size")]
-        default: return
+        case .volume(let volume):
+            type = "volume"
+            measures = [("volume.size", "GiB", volume.$size.sent.double)]
+        case .image(let image):
+            type = "image"
+            measures = [("image.size", "B", image.$size.sent.double)]
+        case .snapshot, .backup, .floatingIP, .database, .databaseBackup, nil: return
         }
         guard let id = event.resourceKey else { return }
         let names = try ResourceType.require(type, in: rows).names
         let resource = try upsert(id, type: type, since: event.time, in: rows) { resource in
-            (resource.projectID, resource.userID) = (event.project, subject["user_id"]?.string)
+            resource.projectID = event.project
+            resource.userID = event.subject.userID
             resource.attributes = .object(names.map { JSONMember($0, attributes.field($0)) })
             if event.isDeletion, resource.endedAt == nil { resource.endedAt = max(event.time, resource.startedAt) }
         }
@@ -126,13 +76,13 @@ struct Collector: Sendable {
         if let old = try collected(name, type: type, in: rows) {
             var resource = old
             change(&resource)
-            try resource.save(replacing: old, in: rows)
+            try resource.save(replacing: old, now: world.time, in: rows)
             return resource
         }
-        let id = try Resource.newCollectedID(for: name, type: type, in: rows)
+        let id = try Resource.newCollectedID(for: name, type: type, world, in: rows)
         var resource = Resource(
             id: id, type: type, originalID: name, creatorUser: Rights.collector.user,
-            creatorProject: Rights.collector.project, startedAt: time)
+            creatorProject: Rights.collector.project, startedAt: time, revisedAt: world.time)
         change(&resource)
         try resource.insert(in: rows)
         return resource
@@ -144,7 +94,7 @@ struct Collector: Sendable {
             let fields: JSONValue = ["archive_policy_name": .string(Policy.collected), "unit": .string(unit)]
             var metric =
                 try Metric.named(name, of: resource.id, in: rows)
-                ?? MetricFactory(.collector, in: rows).create(name, fields, on: resource)
+                ?? MetricFactory(.collector, world, in: rows).create(name, fields, on: resource)
             // During an upgrade, a node of the previous version creates metrics without the resource's project.
             if metric.resourceProject != resource.projectID {
                 metric.belong(to: resource)
@@ -159,7 +109,7 @@ struct Collector: Sendable {
 
     /// Records the counters of a guest, once a notification has said whose it is.
     func record(_ guest: GuestStatistics, of id: String, node: String) throws {
-        let now = Time.now
+        let now = world.time
         try database.write { rows in
             guard let server = try collected(id, type: "instance", in: rows), server.endedAt == nil else {
                 return
@@ -215,7 +165,7 @@ struct Collector: Sendable {
 
     /// Records the size of a project's account.
     func record(_ usage: StoreUsage, of project: String) throws {
-        let now = Time.now
+        let now = world.time
         try database.write { rows in
             let account = try upsert(project, type: "swift_account", since: now, in: rows) { $0.projectID = project }
             let measures: [Measure] = [
@@ -225,14 +175,14 @@ struct Collector: Sendable {
             ]
             try add(measures, to: account, at: now, in: rows)
             let span = UsageSpan(
-                id: UUIDText.make(), resourceID: account.id, projectID: project, item: "objects", variant: "",
+                id: world.newID(), resourceID: account.id, projectID: project, item: "objects", variant: "",
                 quantity: usage.bytes, startedAt: now)
             try span.replaceOpen(isCounted: usage.containers > 0, in: rows)
         }
     }
 
     func record(_ requests: [StoreRequests]) throws {
-        let now = Time.now
+        let now = world.time
         try database.write { rows in
             for counts in requests {
                 for (amount, item, variant) in [
@@ -248,7 +198,7 @@ struct Collector: Sendable {
 
     /// Drops what is past its retention.
     func sweep(goesOn: () -> Bool) throws {
-        let now = Time.now
+        let now = world.time
         let expiries = [
             ("seen_event WHERE seen_at", Limits.eventRetention), ("counter WHERE read_at", Limits.usageRetention),
             ("usage_span WHERE ended_at", Limits.usageRetention), ("tally WHERE starts_at", Limits.usageRetention),
@@ -264,7 +214,9 @@ struct Collector: Sendable {
         }
         for resource in ended where goesOn() {
             // Meanwhile its id may have gone to another resource.
-            try database.write { if try Resource.find(resource.id, in: $0) == resource { try resource.remove(in: $0) } }
+            try database.write {
+                if try Resource.find(resource.id, in: $0) == resource { try resource.remove(now: now, in: $0) }
+            }
         }
     }
 }

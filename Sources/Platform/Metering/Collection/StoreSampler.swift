@@ -1,6 +1,6 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What a project has in the object store.
 package struct StoreUsage: Sendable {
@@ -26,7 +26,8 @@ package struct StoreRequests: Sendable {
 struct StoreSampler: Sendable {
     let collector: Collector
     let configuration: MeteringConfiguration
-    let startedAt = Time.now
+    let startedAt: Int
+    private var world: World { configuration.world }
 
     /// Seconds between two samples.
     var interval: Int { 15 * configuration.interval }
@@ -34,13 +35,13 @@ struct StoreSampler: Sendable {
     /// Does nothing while the node is starting, or if another node has taken this interval.
     func run(goesOn: () -> Bool) throws {
         let database = collector.database
-        guard Time.now - startedAt > configuration.interval * Time.second,
-            try Round.claim("store", seconds: interval, in: database)
+        guard world.time - startedAt > configuration.interval * Time.second,
+            try Round.claim("store", seconds: interval, now: world.time, in: database)
         else { return }
         // A deleted project's objects count until they are gone.
         let counted = try database.read { try UsageSpan.all(where: "item = 'objects' AND ended_at IS NULL", in: $0) }
         let known = Set(counted.map(\.projectID))
-        for project in try known.union(projects()) where goesOn() {
+        for project in try known.union(projects()).sorted() where goesOn() {
             guard let usage = configuration.storeUsage(project), usage.containers > 0 || known.contains(project) else {
                 continue
             }
@@ -61,20 +62,18 @@ struct StoreSampler: Sendable {
             var marker: [(name: String, value: String)] = []
             while goesOn() {
                 let query = [("visibility", "all"), ("os_hidden", isHidden), ("limit", "200")] + marker
-                let page = try service.read(["v2", "images"], query: query)
-                let images = page.field("images").array ?? []
-                suspects.formSymmetricDifference(
-                    images.filter { UsageSpan.storedBytes(ofImage: $0) > 0 }.map { $0.field("id").plainText })
-                guard page.has("next"), let last = images.last else { break }
-                marker = [("marker", last.field("id").plainText)]
+                let page = try service.read(ImageUsagePage.self, ["v2", "images"], query: query, world)
+                suspects.formSymmetricDifference(page.images.filter { $0.storedBytes > 0 }.map(\.id))
+                guard page.next != nil, let last = page.images.last else { break }
+                marker = [("marker", last.id)]
             }
         }
         // Each is read again, because it may have changed since it was listed.
-        for id in suspects where goesOn() {
-            let image = try service.readIfPresent(["v2", "images", id]) ?? .null
+        for id in suspects.sorted() where goesOn() {
+            let image = try service.readIfPresent(ImageUsage.self, ["v2", "images", id], world)
             let span = UsageSpan(
-                id: UUIDText.make(), resourceID: UsageSpan.imagePrefix + id, projectID: image["owner"]?.string ?? "",
-                item: "image", variant: "", quantity: UsageSpan.storedBytes(ofImage: image), startedAt: Time.now)
+                id: world.newID(), resourceID: UsageSpan.imagePrefix + id, projectID: image?.owner ?? "",
+                item: "image", variant: "", quantity: image?.storedBytes ?? 0, startedAt: world.time)
             try database.write { try span.replaceOpen(isCounted: span.quantity > 0, in: $0) }
         }
     }
@@ -83,23 +82,24 @@ struct StoreSampler: Sendable {
         guard let identity = configuration.service("identity") else { return [] }
         var ids: [String] = []
         while true {
-            let page = try identity.read(["v3", "projects"], query: ids.suffix(1).map { (name: "marker", value: $0) })
-            let more = (page["projects"]?.array ?? []).map { $0.field("id").plainText }
-            ids += more
-            if more.isEmpty || page["links"]?["next"]?.string == nil { return ids }
+            let query = ids.suffix(1).map { (name: "marker", value: $0) }
+            let page = try identity.read(ProjectPage.self, ["v3", "projects"], query: query, world)
+            ids += page.projects.map(\.id)
+            if page.projects.isEmpty || page.links?.next == nil { return ids }
         }
     }
 }
 
 extension LocalService {
     /// A GET with the rights of the metering service.
-    func read(_ path: [String], query: [(name: String, value: String)] = []) throws -> JSONValue {
-        try send(
-            "GET", path, query: query, as: .service("metering", in: "service"), requestID: "req-\(UUIDText.make())"
-        ).body ?? .null
+    func read<View: Decodable>(
+        _ type: View.Type, _ path: [String], query: [(name: String, value: String)] = [], _ world: World
+    ) throws -> View {
+        try send("GET", path, query: query, as: .service("metering", in: "service"), requestID: "req-\(world.newID())")
+            .read(type)
     }
 
-    func readIfPresent(_ path: [String]) throws -> JSONValue? {
-        do { return .some(try read(path)) } catch let fault as Fault where fault.status == 404 { return .none }
+    func readIfPresent<View: Decodable>(_ type: View.Type, _ path: [String], _ world: World) throws -> View? {
+        do { return try read(type, path, world) } catch let fault as Fault where fault.status == 404 { return nil }
     }
 }

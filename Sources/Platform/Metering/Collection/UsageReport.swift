@@ -1,15 +1,30 @@
 import JSON
 import NIOCore
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What projects have used in a period, as JSON or CSV.
 struct UsageReport: Sendable {
+    /// How much of one item a project has used.
+    private struct Line {
+        let projectID, item, variant: String
+        let amount: Double
+        let unit: String
+
+        var view: JSONValue {
+            [
+                "project_id": .string(projectID), "item": .string(item), "variant": .string(variant),
+                "amount": .number(amount), "unit": .string(unit),
+            ]
+        }
+    }
+
     private static let columns = ["project_id", "item", "variant", "amount", "unit", "start", "stop", "variant_id"]
 
     let database: Database
     let service: @Sendable (_ name: String) -> LocalService?
+    let world: World
 
     var routes: [Route] { [Route("GET", "/v1/usage", .reader("metric:get_usage"), report)] }
 
@@ -32,9 +47,9 @@ struct UsageReport: Sendable {
         let options = JSONValue.object(call.query.map { JSONMember($0.name, .string($0.value)) })
         try options.allow(["start", "stop", "project_id", "all_projects", "format"])
         let isCSV = try options.choice("format", ["json", "csv"]) == "csv"
-        let now = Time.now
-        let start = try call.time("start") ?? Period.calendar(.month).range(containing: now).lowerBound
-        let stop = try call.time("stop") ?? now
+        let now = world.time
+        let start = try call.time("start", now: now) ?? Period.calendar(.month).range(containing: now).lowerBound
+        let stop = try call.time("stop", now: now) ?? now
         guard start <= stop else { throw Fault.input("start is after stop") }
         let project =
             try options.flag("all_projects", or: false) ? nil : call.query("project_id") ?? call.rights.project
@@ -43,15 +58,15 @@ struct UsageReport: Sendable {
         }
         let lines = try lines(of: project, from: start, to: max(start, min(stop, now)))
         let period: JSONValue = ["start": Time.view(start), "stop": Time.view(stop)]
-        guard isCSV else { return Reply(200, period.merging(["usage": .array(lines)])) }
-        let bytes = ByteBuffer(string: try csv(lines, period: period))
+        guard isCSV else { return Reply(200, period.merging(["usage": .array(lines.map(\.view))])) }
+        let bytes = ByteBuffer(string: try csv(lines, from: start, to: stop))
         var reply = Reply(200, headers: [("Content-Type", "text/csv; charset=utf-8")])
         reply.stream = Reply.Stream(length: Int64(bytes.readableBytes)) { try $0(bytes) }
         return reply
     }
 
     /// The database adds up the spans and hours, so that only the lines of the report are in memory.
-    private func lines(of project: String?, from start: Int, to stop: Int) throws -> [JSONValue] {
+    private func lines(of project: String?, from start: Int, to stop: Int) throws -> [Line] {
         let scope = project == nil ? "" : "AND project_id = ?3"
         let values: [SQLValue] = [.int(start), .int(stop)] + (project.map { [SQLValue.text($0)] } ?? [])
         let seconds = """
@@ -80,14 +95,11 @@ struct UsageReport: Sendable {
                 total: row.text("total").flatMap(Double.init)
             )
         }
-        var lines: [JSONValue] = []
+        var lines: [Line] = []
         for (key, total) in keyed.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             guard let total, total > 0 else { continue }
             let (unit, size) = Self.unit(of: key[1])
-            lines.append([
-                "project_id": .string(key[0]), "item": .string(key[1]), "variant": .string(key[2]),
-                "amount": .number(total / size), "unit": .string(unit),
-            ])
+            lines.append(Line(projectID: key[0], item: key[1], variant: key[2], amount: total / size, unit: unit))
         }
         return lines
     }
@@ -106,21 +118,23 @@ struct UsageReport: Sendable {
     // MARK: CSV
 
     /// It begins with a byte order mark, without which Excel does not read UTF-8.
-    private func csv(_ lines: [JSONValue], period: JSONValue) throws -> String {
-        let names = try lines.contains { $0.field("item") == "volume" } ? volumeTypeNames() : [:]
+    private func csv(_ lines: [Line], from start: Int, to stop: Int) throws -> String {
+        let names = try lines.contains { $0.item == "volume" } ? volumeTypeNames() : [:]
         let rows = lines.map { line -> [String] in
-            let id = line.field("variant").plainText
-            let name = line.field("item") == "volume" ? names[id] ?? id : id
-            let row = line.merging(period).merging(["variant": .string(name), "variant_id": .string(id)])
-            return Self.columns.map { Self.cell(row.field($0)) }
+            let name = line.item == "volume" ? names[line.variant] ?? line.variant : line.variant
+            let values: [JSONValue] = [
+                .string(line.projectID), .string(line.item), .string(name), .number(line.amount), .string(line.unit),
+                Time.view(start), Time.view(stop), .string(line.variant),
+            ]
+            return values.map(Self.cell)
         }
         return "\u{FEFF}" + ([Self.columns] + rows).map { $0.joined(separator: ",") + "\r\n" }.joined()
     }
 
     private func volumeTypeNames() throws -> [String: String] {
         let query = [("is_public", "None"), ("limit", "\(Limits.page)")]
-        let types = try service("volume")?.read(["v3", "types"], query: query).field("volume_types").array ?? []
-        return Dictionary(types.map { ($0.field("id").plainText, $0.field("name").plainText) }) { first, _ in first }
+        let types = try service("volume")?.read(VolumeTypePage.self, ["v3", "types"], query: query, world).volumeTypes
+        return Dictionary((types ?? []).map { ($0.id, $0.name) }) { first, _ in first }
     }
 
     /// Quotes a string, and keeps spreadsheets from taking it for a formula.

@@ -1,7 +1,6 @@
-import JSON
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A period in which a project had a resource of one size.
 struct UsageSpan: Record {
@@ -16,26 +15,23 @@ struct UsageSpan: Record {
     var endedAt: Int?
 
     /// Applies what a notification says about its resource.
-    static func record(_ event: Notification, in rows: SQLConnection) throws {
-        guard var resourceID = event.resourceKey else { return }
-        let subject = event.subject
+    static func record(_ event: Notification, _ world: World, in rows: SQLConnection) throws {
         // The servers, volumes and backups behind databases are counted as those databases, for their owner.
         let owner = DatabaseProject.owner(of: event.project)
-        guard owner == nil || event.kind == "floatingip" else { return }
-        func apply(_ id: String, _ item: String, _ variant: String, _ quantity: Int, isCounted: Bool) throws {
+        for item in UsageItem.all(in: event) where owner == nil || item.name == UsageItem.floatingIP {
             // Other systems' events can overtake each other, and a late one must not reopen what has ended.
             let later = "resource_id = ? AND coalesce(ended_at, started_at) > ?"
             if event.isExternal, !event.isDeletion,
-                try count(where: later, [.text(id), .int(event.time)], in: rows) > 0
+                try count(where: later, [.text(item.resourceID), .int(event.time)], in: rows) > 0
             {
-                return
+                continue
             }
             let span = UsageSpan(
-                id: UUIDText.make(), resourceID: id, projectID: owner ?? event.project, item: item, variant: variant,
-                quantity: quantity, startedAt: event.time)
+                id: world.newID(), resourceID: item.resourceID, projectID: owner ?? event.project, item: item.name,
+                variant: item.variant, quantity: item.quantity, startedAt: event.time)
             // A server's local disks count with the server, for its owner.
-            let isBilled = quantity > 0 && event.project != VolumeClient.serverDiskProject
-            try span.replaceOpen(isCounted: isCounted && isBilled && !event.isDeletion, in: rows)
+            let isBilled = item.quantity > 0 && event.project != VolumeClient.serverDiskProject
+            try span.replaceOpen(isCounted: item.isCounted && isBilled && !event.isDeletion, in: rows)
             if event.isExternal, event.isDeletion {
                 // An empty span records the end of a resource whose start has not arrived yet.
                 var end = span
@@ -43,35 +39,6 @@ struct UsageSpan: Record {
                 try end.insert(in: rows)
             }
         }
-        var (item, variant, quantity) = (event.kind, "", 1)
-        var isCounted = !["creating", "downloading", "error"].contains(subject.field("status").plainText)
-        switch event.kind {
-        case "compute":
-            (item, variant) = ("server", subject.field("instance_type").plainText)
-            let isLaunched = subject["launched_at"]?.string?.isEmpty == false
-            isCounted = isLaunched && subject["state"]?.string != "shelved_offloaded"
-            let size = (subject["local_disk_gb"] ?? subject["disk_gb"])?.integer ?? 0
-            try apply("disks/\(resourceID)", "server_disk", "", size, isCounted: isLaunched)
-        case "image":
-            resourceID = (event.isExternal ? "external/" : "") + imagePrefix + resourceID
-            (quantity, isCounted) = (storedBytes(ofImage: subject), true)
-        case "volume": (variant, quantity) = (subject["volume_type"]?.string ?? "", subject["size"]?.integer ?? 0)
-        case "snapshot": quantity = subject["volume_size"]?.integer ?? 0
-        case "backup": quantity = subject["size"]?.integer ?? 0
-        case "floatingip": (item, isCounted) = ("floating_ip", true)
-        case "trove" where event.type.hasPrefix("trove.backup."):
-            (item, quantity) = ("database_backup", subject["size"]?.integer ?? 0)
-        case "trove":
-            (item, variant) = ("database", subject.field("instance_type").plainText)
-            try apply(
-                "\(resourceID)/volume", "database_volume", "", subject["volume_size"]?.integer ?? 0, isCounted: true)
-        default: return
-        }
-        try apply(resourceID, item, variant, quantity, isCounted: isCounted)
-    }
-
-    static func storedBytes(ofImage image: JSONValue) -> Int {
-        ["active", "deactivated"].contains(image.field("status").plainText) ? image["size"]?.integer ?? 0 : 0
     }
 
     /// Ends the resource's open span unless it counts the same, and starts this one if `isCounted`.

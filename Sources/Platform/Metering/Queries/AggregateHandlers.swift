@@ -17,8 +17,10 @@ struct AggregateHandlers: Sendable {
     }
 
     private func query(_ call: Call, _ expression: Expression, overlap: String) throws -> AggregateQuery {
+        let now = archive.world.time
         var query = try AggregateQuery(
-            archive: archive, expression: expression, start: call.time("start"), stop: call.time("stop"),
+            archive: archive, expression: expression, start: call.time("start", now: now),
+            stop: call.time("stop", now: now),
             granularity: call.seconds("granularity"))
         if let fill = call.query("fill") {
             query.fill = try AggregateQuery.Fill(fill)
@@ -40,7 +42,7 @@ struct AggregateHandlers: Sendable {
         let resources = try archive.database.read { rows in
             let type = try ResourceType.require(name, in: rows)
             guard Set(fields).isSubset(of: type.fields) else { throw Fault.input("groupby names an unknown attribute") }
-            return try ResourceSearch(search, type: type, call.rights).all(budget, in: rows)
+            return try ResourceSearch(search, type: type, call.rights, now: archive.world.time).all(budget, in: rows)
         }
         let references = query.expression.references
         let all = try archive.database.read { try AggregateQuery.sources(references, of: resources, budget, in: $0) }

@@ -88,7 +88,8 @@ struct Filter: Sendable {
 
     private init() {}
 
-    init(_ query: JSONValue, fields: [String]) throws {
+    /// Times such as `-2h` count from `now`.
+    init(_ query: JSONValue, fields: [String], now: Int) throws {
         var tree = query
         if let text = query.string {
             var parser = try FilterParser(text)
@@ -96,7 +97,7 @@ struct Filter: Sendable {
         }
         guard tree != .null, tree != .object([]) else { return }
         var terms = Limits.filterTerms
-        test = try Self.compile(tree, fields, &terms)
+        test = try Self.compile(tree, fields, now: now, &terms)
         equalities = Self.equalities(in: tree)
     }
 
@@ -115,18 +116,18 @@ struct Filter: Sendable {
     }
 
     /// `terms` is how many more the query may have.
-    private static func compile(_ node: JSONValue, _ fields: [String], _ terms: inout Int) throws -> Test {
+    private static func compile(_ node: JSONValue, _ fields: [String], now: Int, _ terms: inout Int) throws -> Test {
         guard let members = node.members, members.count == 1 else { throw Fault.input("a term has one operator") }
         let (name, argument) = (members[0].name.lowercased(), members[0].value)
         terms -= 1 + (name == "in" ? argument.members?.first?.value.array?.count ?? 0 : 0) / 10
         guard terms >= 0 else { throw Fault.input("a query has at most \(Limits.filterTerms) terms") }
         if name == "not" {
-            let inner = try compile(argument, fields, &terms)
+            let inner = try compile(argument, fields, now: now, &terms)
             return { document, budget in try !inner(document, budget) }
         }
         if ["and", "∧", "or", "∨"].contains(name) {
             guard let items = argument.array, !items.isEmpty else { throw Fault.input("\(name) takes a list of terms") }
-            let tests = try items.map { try compile($0, fields, &terms) }
+            let tests = try items.map { try compile($0, fields, now: now, &terms) }
             let needsAll = name == "and" || name == "∧"
             return { document, budget in
                 try needsAll
@@ -136,10 +137,10 @@ struct Filter: Sendable {
         guard let pair = argument.members, pair.count == 1, fields.contains(pair[0].name) else {
             throw Fault.input("\(name.prefix(100)) takes one of the fields \(fields.joined(separator: ", "))")
         }
-        return try comparison(name, field: pair[0].name, with: pair[0].value)
+        return try comparison(name, field: pair[0].name, with: pair[0].value, now: now)
     }
 
-    private static func comparison(_ name: String, field: String, with value: JSONValue) throws -> Test {
+    private static func comparison(_ name: String, field: String, with value: JSONValue, now: Int) throws -> Test {
         let sizes = (value.array ?? [value]).map { $0.plainText.utf8.count }
         guard sizes.allSatisfy({ $0 <= maxValueBytes }) else {
             throw Fault.input("a value in a query has at most \(maxValueBytes) bytes")
@@ -171,10 +172,10 @@ struct Filter: Sendable {
                 return comparison.holds(document.field(field), value)
             }
         }
-        let time = try Time.parse(value)
+        let time = try Time.parse(value, now: now)
         return { document, budget in
             try budget.spend(timeCost, on: .comparisons)
-            return (try? Time.parse(document.field(field))).map { comparison.compare($0, time) } ?? false
+            return (try? Time.parse(document.field(field), now: now)).map { comparison.compare($0, time) } ?? false
         }
     }
 }

@@ -50,22 +50,23 @@ extension Resource {
     }
 
     /// The id for a resource that a user creates. Throws 409 if the name or the UUID is taken.
-    static func newID(for name: String, _ rights: Rights, in rows: SQLConnection) throws -> String {
+    static func newID(for name: String, _ rights: Rights, _ world: World, in rows: SQLConnection) throws -> String {
         let preferred = try id(for: name, rights)
         let isFree = try find(preferred, in: rows) == nil
         guard try find(named: name, rights, in: rows) == nil, isFree || uuid(name) == nil else {
             throw Fault.conflict("Resource \(preferred) already exists")
         }
-        return isFree ? preferred : UUIDText.make()
+        return isFree ? preferred : world.newID()
     }
 
     /// The id for a new collected resource. An id that the cloud has issued takes precedence over one that a user has
     /// chosen, whose resource moves to a new id with its history and measures. Nothing is ever deleted to make room.
-    static func newCollectedID(for name: String, type: String, in rows: SQLConnection) throws -> String {
+    static func newCollectedID(for name: String, type: String, _ world: World, in rows: SQLConnection) throws -> String
+    {
         let preferred = try id(for: name, .collector)
         guard let holder = try find(preferred, in: rows) else { return preferred }
-        guard type != "image", !holder.isCollected || holder.type == "image" else { return UUIDText.make() }
-        let move: [SQLValue] = [.text(UUIDText.make()), .text(preferred)]
+        guard type != "image", !holder.isCollected || holder.type == "image" else { return world.newID() }
+        let move: [SQLValue] = [.text(world.newID()), .text(preferred)]
         try rows.run("UPDATE resource SET id = ? WHERE id = ?", move)
         try rows.run("UPDATE revision SET resource_id = ? WHERE resource_id = ?", move)
         try rows.run("UPDATE metric SET resource_id = ? WHERE resource_id = ?", move)

@@ -18,7 +18,7 @@ struct Resource: Record, Equatable {
     var startedAt: Int
     var endedAt: Int?
     var revision = 0
-    var revisedAt = Time.now
+    var revisedAt: Int
     var attributes: JSONValue = [:]
     /// The server of a disk or interface, with which it ends.
     var parentID: String?
@@ -78,9 +78,10 @@ struct Resource: Record, Equatable {
     }
 
     /// Stores the changes since `old` as a new revision, if there are any.
-    mutating func save(replacing old: Resource, in rows: SQLConnection) throws {
+    mutating func save(replacing old: Resource, now: Int, in rows: SQLConnection) throws {
         guard self != old else { return }
-        (revision, revisedAt) = (old.revision + 1, max(Time.now, old.revisedAt + 1))
+        revision = old.revision + 1
+        revisedAt = max(now, old.revisedAt + 1)
         let document = old.view.merging(["revision_end": Time.view(revisedAt)])
         try rows.run("INSERT INTO revision VALUES (?, ?, ?)", [.text(id), .int(old.revision), .text(document.text)])
         try rows.run(
@@ -106,9 +107,9 @@ struct Resource: Record, Equatable {
 
     /// Adds metrics by name. Each is the id of an existing metric or the fields of a new one.
     @discardableResult
-    func attach(_ metrics: JSONValue, by rights: Rights, in rows: SQLConnection) throws -> [Metric] {
+    func attach(_ metrics: JSONValue, by rights: Rights, _ world: World, in rows: SQLConnection) throws -> [Metric] {
         guard metrics.members?.count ?? 0 <= 100 else { throw Fault.input("a request attaches at most 100 metrics") }
-        let factory = MetricFactory(rights, in: rows)
+        let factory = MetricFactory(rights, world, in: rows)
         return try metrics.entries().map { entry in
             guard let metricID = entry.value.string else {
                 try entry.value.allow(["name", "archive_policy_name", "unit"])
@@ -134,8 +135,8 @@ struct Resource: Record, Equatable {
     }
 
     /// Deletes the resource with its history and metrics.
-    func remove(in rows: SQLConnection) throws {
-        try Metric.remove(where: "resource_id", is: id, in: rows)
+    func remove(now: Int, in rows: SQLConnection) throws {
+        try Metric.remove(where: "resource_id", is: id, now: now, in: rows)
         try rows.run("DELETE FROM revision WHERE resource_id = ?", [.text(id)])
         try delete(in: rows)
     }

@@ -7,6 +7,7 @@ struct ResourceHandlers: Sendable {
     private static let changeable = ["user_id", "project_id", "started_at", "ended_at", "metrics"]
 
     let database: Database
+    let world: World
 
     var routes: [Route] {
         let (read, write) = (Rule.reader("metric:get_resource"), Rule.member("metric:change_resource"))
@@ -86,7 +87,7 @@ struct ResourceHandlers: Sendable {
     private func search(_ call: Call) throws -> Reply {
         try database.read { rows in
             let (type, hasHistory) = (try ResourceType.require(call["type"], in: rows), isWanted("history", call))
-            let search = try ResourceSearch(call.search, type: type, call.rights)
+            let search = try ResourceSearch(call.search, type: type, call.rights, now: world.time)
             let listing = try listing(call, of: type, key: hasHistory ? Resource.revisionKey : "id", in: rows)
             let page = try hasHistory ? search.history(of: nil, listing, in: rows) : search.page(listing, in: rows)
             return try reply(page, listing, call, in: rows)
@@ -98,13 +99,15 @@ struct ResourceHandlers: Sendable {
             let resource = try Resource.require(call, in: rows)
             let type = try ResourceType.require(resource.type, in: rows)
             let listing = try listing(call, of: type, key: Resource.revisionKey, in: rows)
-            let page = try ResourceSearch(.null, type: type, call.rights).history(of: resource.id, listing, in: rows)
+            let page = try ResourceSearch(.null, type: type, call.rights, now: world.time).history(
+                of: resource.id, listing, in: rows)
             return try reply(page, listing, call, in: rows)
         }
     }
 
     private func apply(_ call: Call, to resource: inout Resource, _ type: ResourceType, in rows: SQLConnection) throws {
         let body = call.body
+        let now = world.time
         if body.has("user_id") { resource.userID = try body.optionalString("user_id") }
         if body.has("project_id") {
             resource.projectID = try body.optionalString("project_id")
@@ -119,12 +122,12 @@ struct ResourceHandlers: Sendable {
         {
             throw Fault.forbidden("metric:change_resource:instance_id")
         }
-        if let start = body.given("started_at") { resource.startedAt = try Time.parse(start) }
-        if body.has("ended_at") { resource.endedAt = try body.given("ended_at").map(Time.parse) }
+        if let start = body.given("started_at") { resource.startedAt = try Time.parse(start, now: now) }
+        if body.has("ended_at") { resource.endedAt = try body.given("ended_at").map { try Time.parse($0, now: now) } }
         guard resource.endedAt ?? Time.end >= resource.startedAt else {
             throw Fault.input("ended_at is before started_at")
         }
-        resource.attributes = try type.validated(resource.attributes.merging(body))
+        resource.attributes = try type.validated(resource.attributes.merging(body), now: now)
     }
 
     private func create(_ call: Call) throws -> Reply {
@@ -132,17 +135,17 @@ struct ResourceHandlers: Sendable {
             let (type, rights) = (try ResourceType.require(call["type"], in: rows), call.rights)
             try call.body.allow(["id"] + Self.changeable + type.names)
             let name = try call.body.requiredString("id")
+            let now = world.time
             var resource = Resource(
-                id: try Resource.newID(for: name, rights, in: rows), type: type.id, originalID: name,
-                creatorUser: rights.user,
-                creatorProject: rights.project, startedAt: Time.now)
+                id: try Resource.newID(for: name, rights, world, in: rows), type: type.id, originalID: name,
+                creatorUser: rights.user, creatorProject: rights.project, startedAt: now, revisedAt: now)
             try apply(call, to: &resource, type, in: rows)
             let count = try Resource.count(where: "creator_project = ?", [.text(rights.project)], in: rows)
             guard rights.writesAll || count < Limits.resourcesPerProject else {
                 throw Fault(403, "A project can create at most \(Limits.resourcesPerProject) resources")
             }
             try resource.insert(in: rows)
-            if let metrics = call.body.given("metrics") { try resource.attach(metrics, by: rights, in: rows) }
+            if let metrics = call.body.given("metrics") { try resource.attach(metrics, by: rights, world, in: rows) }
             var reply = call.created(
                 try resource.viewWithMetrics(in: rows), at: "v1", "resource", type.id, resource.id)
             reply.headers.append(("ETag", tag(resource)))
@@ -157,17 +160,17 @@ struct ResourceHandlers: Sendable {
             var (resource, type) = (old, try ResourceType.require(old.type, in: rows))
             try call.body.allow(Self.changeable + type.names)
             try apply(call, to: &resource, type, in: rows)
-            try resource.save(replacing: old, in: rows)
+            try resource.save(replacing: old, now: world.time, in: rows)
             if let metrics = call.body.given("metrics") {
                 try resource.detachMetrics(in: rows)
-                try resource.attach(metrics, by: call.rights, in: rows)
+                try resource.attach(metrics, by: call.rights, world, in: rows)
             }
             return try reply(resource, in: rows)
         }
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write { try writable(call, in: $0).remove(in: $0) }
+        try database.write { try writable(call, in: $0).remove(now: world.time, in: $0) }
         return .done
     }
 
@@ -175,9 +178,10 @@ struct ResourceHandlers: Sendable {
         guard call.search != .null, call.search != .object([]) else { throw Fault.input("a filter is required") }
         return try database.write { rows in
             let type = try ResourceType.require(call["type"], in: rows)
-            let found = try ResourceSearch(call.search, type: type, call.rights).all(Budget(), in: rows)
+            let found = try ResourceSearch(call.search, type: type, call.rights, now: world.time).all(
+                Budget(), in: rows)
             let own = found.filter { call.rights.writesAll || $0.creatorProject == call.rights.project }
-            for resource in own { try resource.remove(in: rows) }
+            for resource in own { try resource.remove(now: world.time, in: rows) }
             return Reply(200, ["deleted": .integer(own.count)])
         }
     }

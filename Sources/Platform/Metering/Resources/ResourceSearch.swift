@@ -22,10 +22,10 @@ struct ResourceSearch {
     private let filter: Filter
     private let rights: Rights
 
-    init(_ query: JSONValue, type: ResourceType, _ rights: Rights) throws {
+    init(_ query: JSONValue, type: ResourceType, _ rights: Rights, now: Int) throws {
         self.type = type
         self.rights = rights
-        filter = try Filter(query, fields: type.fields)
+        filter = try Filter(query, fields: type.fields, now: now)
     }
 
     /// All matches, by id. Throws if there are more than `Limits.searchResults`.

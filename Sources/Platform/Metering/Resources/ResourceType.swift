@@ -74,7 +74,7 @@ struct ResourceType: Record {
     }
 
     /// Checks the attributes of a resource, and returns all of the type's.
-    func validated(_ values: JSONValue) throws -> JSONValue {
+    func validated(_ values: JSONValue, now: Int) throws -> JSONValue {
         .object(
             try (attributes.members ?? []).map { attribute in
                 let (name, schema, value) = (attribute.name, attribute.value, values.field(attribute.name))
@@ -89,7 +89,8 @@ struct ResourceType: Record {
                     isValid = isWithin(value.string.map { Double($0.unicodeScalars.count) }, "min_length", "max_length")
                 case "number": isValid = isWithin(value.double, "min", "max")
                 case "uuid": isValid = UUIDText.isOne(value.plainText)
-                case "datetime" where value != .null: return JSONMember(name, Time.view(try Time.parse(value)))
+                case "datetime" where value != .null:
+                    return JSONMember(name, Time.view(try Time.parse(value, now: now)))
                 default: isValid = value.bool != nil
                 }
                 guard isValid else { throw Fault.input("\(name) must match \(schema.text)") }
@@ -100,6 +101,7 @@ struct ResourceType: Record {
 
 struct ResourceTypeHandlers: Sendable {
     let database: Database
+    let world: World
 
     var routes: [Route] {
         let (read, write) = (Rule.anybody("metric:get_resource_type"), Rule("metric:change_resource_type"))
@@ -171,7 +173,8 @@ struct ResourceTypeHandlers: Sendable {
                 let alone = ResourceType(
                     id: type.id, attributes: .object([JSONMember(name, type.attributes.field(name))]))
                 fills = fills.merging(
-                    try alone.validated(.object([JSONMember(name, value.field("options").field("fill"))])))
+                    try alone.validated(
+                        .object([JSONMember(name, value.field("options").field("fill"))]), now: world.time))
             }
             try rewriteResources(of: type, in: rows) { $0.without(removed).merging(fills) }
             try type.update(in: rows)
@@ -185,7 +188,7 @@ struct ResourceTypeHandlers: Sendable {
     {
         try Scan(table: Resource.table, scopes: [Condition("type", is: type.id)]).run(nil, in: rows) { row in
             var resource = try Resource(row)
-            resource.attributes = try type.validated(change(resource.attributes))
+            resource.attributes = try type.validated(change(resource.attributes), now: world.time)
             try resource.update(in: rows)
             for revision in try rows.rows("SELECT * FROM revision WHERE resource_id = ?", [row["id"]]) {
                 try rows.run(

@@ -25,10 +25,10 @@ struct Chunk: Record {
             [.text(metric.id), .int(granularity), .int(start), .int(stop), .int(limit)], in: rows)
     }
 
-    static func discard(where condition: Condition, in rows: SQLConnection) throws {
+    static func discard(where condition: Condition, now: Int, in rows: SQLConnection) throws {
         try rows.run(
             "INSERT INTO garbage SELECT id, place, ? FROM chunk WHERE \(condition.sql)",
-            [.int(Time.now + grace)] + condition.values)
+            [.int(now + grace)] + condition.values)
         try rows.run("DELETE FROM chunk WHERE \(condition.sql)", condition.values)
     }
 }
@@ -60,6 +60,7 @@ struct Archive: Sendable {
 
     let database: Database
     let stores: any BulkStores
+    let world: World
 
     /// For each granularity, the aggregates of the periods from the one that contains `start` to the last that begins
     /// before `stop`. A metric that has been deleted has none.
@@ -142,7 +143,7 @@ struct Archive: Sendable {
     }
 
     func collectGarbage(goesOn: () -> Bool) throws {
-        let due = try database.read { try $0.rows("SELECT * FROM garbage WHERE due_at < ?", [.int(Time.now)]) }
+        let due = try database.read { try $0.rows("SELECT * FROM garbage WHERE due_at < ?", [.int(world.time)]) }
         for row in due where goesOn() {
             try stores.objects(row.int("place")).remove(row.text("id") ?? "")
             try database.write { try $0.run("DELETE FROM garbage WHERE id = ?", [row["id"]]) }
@@ -207,11 +208,11 @@ struct Archive: Sendable {
         try database.write { rows in
             try lease.check(in: rows)
             guard var current = try Metric.find(metric.id, in: rows) else { return }
-            for condition in obsolete { try Chunk.discard(where: condition, in: rows) }
+            for condition in obsolete { try Chunk.discard(where: condition, now: world.time, in: rows) }
             for chunk in written {
                 // Only an entry that is not due yet proves that the object is still there.
                 let condition = "id = ? AND due_at > ?"
-                guard try rows.run("DELETE FROM garbage WHERE \(condition)", [.text(chunk.id), .int(Time.now)]) == 1
+                guard try rows.run("DELETE FROM garbage WHERE \(condition)", [.text(chunk.id), .int(world.time)]) == 1
                 else { throw Lease.Lost() }
                 try chunk.insert(in: rows)
             }
@@ -233,11 +234,11 @@ struct Archive: Sendable {
         }
         let bytes = frame.encoded
         let chunk = Chunk(
-            id: "\(metric.id)/\(UUIDText.make())", metricID: metric.id, granularity: granularity, startsAt: start,
+            id: "\(metric.id)/\(world.newID())", metricID: metric.id, granularity: granularity, startsAt: start,
             place: place, size: bytes.count)
         try database.write {
             try $0.run(
-                "INSERT INTO garbage VALUES (?, ?, ?)", [.text(chunk.id), .int(place), .int(Time.now + Time.hour)])
+                "INSERT INTO garbage VALUES (?, ?, ?)", [.text(chunk.id), .int(place), .int(world.time + Time.hour)])
         }
         var pieces = [ByteBuffer(bytes: bytes)]
         try stores.objects(place).write(chunk.id, hashedBy: SeriesMD5()) { pieces.popLast() }

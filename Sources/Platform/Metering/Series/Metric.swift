@@ -101,9 +101,9 @@ struct Metric: Record {
     }
 
     /// Deletes the metrics that have a value in a column, with their measures.
-    static func remove(where column: String, is value: String, in rows: SQLConnection) throws {
+    static func remove(where column: String, is value: String, now: Int, in rows: SQLConnection) throws {
         let owned = Condition("metric_id IN (SELECT id FROM metric WHERE \(column) = ?)", [.text(value)])
-        try Chunk.discard(where: owned, in: rows)
+        try Chunk.discard(where: owned, now: now, in: rows)
         try rows.run("DELETE FROM batch WHERE \(owned.sql)", owned.values)
         try rows.run("DELETE FROM metric WHERE \(column) = ?", [.text(value)])
     }

@@ -5,13 +5,15 @@ import SQL
 /// Creates the metrics of one request. It reads the archive policy rules and counts the project's metrics only once.
 final class MetricFactory {
     let rights: Rights
+    private let world: World
     private let rows: SQLConnection
     private let budget = Budget()
     private var rules: [(pattern: Wildcard, policyID: String)]?
     private var existing: Int?
 
-    init(_ rights: Rights, in rows: SQLConnection) {
+    init(_ rights: Rights, _ world: World, in rows: SQLConnection) {
         self.rights = rights
+        self.world = world
         self.rows = rows
     }
 
@@ -28,7 +30,7 @@ final class MetricFactory {
         _ = try Policy.require(policyID, status: 400, in: rows)
         if !rights.writesAll { try countAgainstQuota() }
         var metric = Metric(
-            id: UUIDText.make(), name: name, unit: try fields.optionalString("unit", max: 31), policyID: policyID,
+            id: world.newID(), name: name, unit: try fields.optionalString("unit", max: 31), policyID: policyID,
             creatorUser: rights.user, creatorProject: rights.project)
         if let resource { metric.belong(to: resource) }
         try metric.insert(in: rows)

@@ -19,6 +19,7 @@ struct MetricHandlers: Sendable {
 
     let archive: Archive
     private var database: Database { archive.database }
+    private var world: World { archive.world }
 
     var routes: [Route] {
         let (read, write) = (Rule.reader("metric:get_metric"), Rule.member("metric:change_metric"))
@@ -98,7 +99,7 @@ struct MetricHandlers: Sendable {
                 try Resource.require($0, call.rights, status: 400, in: rows)
             }
             try resource?.requireWritable(by: call.rights)
-            return try MetricFactory(call.rights, in: rows).create(
+            return try MetricFactory(call.rights, world, in: rows).create(
                 call.body.optionalString("name"), call.body, on: resource)
         }
         return call.created(metric.view, at: "v1", "metric", metric.id)
@@ -109,7 +110,7 @@ struct MetricHandlers: Sendable {
         try database.write { rows in
             let resource = try Resource.require(call, in: rows)
             try resource.requireWritable(by: call.rights)
-            let added = try resource.attach(call.body, by: call.rights, in: rows)
+            let added = try resource.attach(call.body, by: call.rights, world, in: rows)
             let ids = Set(added.map(\.id))
             let first = try Metric.all(
                 where: "resource_id = ? ORDER BY name LIMIT \(Limits.page)", [.text(resource.id)], in: rows)
@@ -122,7 +123,7 @@ struct MetricHandlers: Sendable {
         try database.write { rows in
             let metric = try find(call, in: rows)
             try metric.requireWritable(by: call.rights)
-            try Metric.remove(where: "id", is: metric.id, in: rows)
+            try Metric.remove(where: "id", is: metric.id, now: world.time, in: rows)
         }
         return .done
     }
@@ -157,8 +158,10 @@ struct MetricHandlers: Sendable {
         guard resample == nil || granularity != nil else { throw Fault.input("resample needs a granularity") }
         let granularities = granularity.map { [$0] } ?? policy.levels.reversed().map { $0.seconds }
         let budget = Budget()
+        let now = world.time
         let frames = try archive.read(
-            id, method, granularities: granularities, start: call.time("start"), stop: call.time("stop"), budget)
+            id, method, granularities: granularities, start: call.time("start", now: now),
+            stop: call.time("stop", now: now), budget)
         let points = try zip(granularities, frames).flatMap { seconds, frame in
             let shown = resample.map { frame.aggregated(by: [aggregation], per: $0) } ?? frame
             return try shown.view(column: 0, granularity: resample ?? .seconds(seconds), budget)
@@ -173,7 +176,7 @@ struct MetricHandlers: Sendable {
                 guard item.members?.count == 2, let time = item["timestamp"], let value = item["value"]?.number else {
                     throw Fault.input("a measure has a timestamp, a finite value and nothing else")
                 }
-                return (time: try Time.parse(time), value: value)
+                return (time: try Time.parse(time, now: world.time), value: value)
             })
     }
 
@@ -204,7 +207,7 @@ struct MetricHandlers: Sendable {
         }
         try database.write { rows in
             var unknown: [JSONValue] = []
-            let factory = MetricFactory(call.rights, in: rows)
+            let factory = MetricFactory(call.rights, world, in: rows)
             for (name, metrics) in batches {
                 guard let resource = try Resource.find(named: name, call.rights, in: rows) else {
                     let id = try Resource.id(for: name, call.rights)

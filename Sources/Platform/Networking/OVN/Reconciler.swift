@@ -79,9 +79,9 @@ final class Reconciler {
     /// Returns when `goesOn` is false or the lease is lost. Throws when a database fails.
     func run(reportingTo progress: ReconcilerProgress, goesOn: () -> Bool) throws {
         progress.noteConnected()
-        var (revision, lastRetry, lastPing) = (UInt64?.none, UInt64(0), MonotonicClock.system.nanoseconds)
+        var (revision, lastRetry, lastPing) = (UInt64?.none, UInt64(0), context.world.monotonic.nanoseconds)
         while lease.isHeld, goesOn() {
-            let now = MonotonicClock.system.nanoseconds
+            let now = context.world.monotonic.nanoseconds
             if now - lastPing > Self.pingNanoseconds {
                 try northbound.ping()
                 try southbound.ping()

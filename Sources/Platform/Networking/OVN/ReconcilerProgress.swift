@@ -1,3 +1,4 @@
+import Daemon
 import OVSDB
 import PlatformKit
 import Synchronization
@@ -5,21 +6,27 @@ import Synchronization
 /// How this node's reconciler gets on, for the health check.
 final class ReconcilerProgress: Sendable {
     private struct State {
-        /// When it last had nothing to do.
-        var caughtUpAt = ContinuousClock.now
+        /// When it last had nothing to do, in nanoseconds of the clock.
+        var caughtUpAt: UInt64
         var connectionFailure: String?
         var refused: Set<Owner> = []
     }
 
     private static let maxLag = Duration.seconds(60)
 
-    private let state = Mutex(State())
+    private let clock: MonotonicClock
+    private let state: Mutex<State>
+
+    init(clock: MonotonicClock) {
+        self.clock = clock
+        state = Mutex(State(caughtUpAt: clock.nanoseconds))
+    }
 
     /// Runs one pass of the reconciler's task. One that returns has nothing to do on this node.
     func during(_ pass: () throws -> Void) throws {
         do {
             try pass()
-            state.withLock { $0 = State() }
+            noteCaughtUp(except: [])
         } catch let error as OVSDBError {
             state.withLock { $0.connectionFailure = error.description }
             throw error
@@ -29,7 +36,9 @@ final class ReconcilerProgress: Sendable {
     func noteConnected() { state.withLock { $0.connectionFailure = nil } }
 
     /// `refused` are the owners that could not be written.
-    func noteCaughtUp(except refused: Set<Owner>) { state.withLock { $0 = State(refused: refused) } }
+    func noteCaughtUp(except refused: Set<Owner>) {
+        state.withLock { $0 = State(caughtUpAt: clock.nanoseconds, refused: refused) }
+    }
 
     func healthCheck(_ context: Context) -> HealthCheck {
         HealthCheck("ovn", grace: .seconds(5)) { [self] outcome in
@@ -38,7 +47,7 @@ final class ReconcilerProgress: Sendable {
                 try tx.first(Agents.self, "is_central = 1").flatMap { Agents.isAlive($0, tx) ? nil : $0.text("host") }
             }
             let state = state.withLock { $0 }
-            let lag = ContinuousClock.now - state.caughtUpAt
+            let lag = Duration.nanoseconds(clock.nanoseconds - state.caughtUpAt)
             outcome.gauges[.ovnLag] = lag / .seconds(1)
             outcome.findings = Self.findings(state, lag: lag) + [lostCentral.map(Self.centralDown)].compactMap { $0 }
         }
