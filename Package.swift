@@ -280,7 +280,15 @@ let package = Package(
         tests("RingTests", ["Ring"]),
         tests("ErasureCodingTests", ["ErasureCoding", "Ring", "StorageWire", nioCore]),
         tests("AccessTests", ["Access", "CCrypto"]),
-        tests("NetworkingTests", ["Addressing", "NetworkAgent"]),
+        tests(
+            "NetworkingTests",
+            [
+                "Addressing", "NetworkAgent", "Networking", "OVSDB", "PlatformKit", "JSON", "TestDatabases",
+                "TestWorld",
+                logging,
+            ]),
+        tests("MeteringTests", ["Metering", "PlatformKit", "JSON", "SQL", "TestDatabases", "TestWorld"]),
+        tests("ComputeHostTests", ["ComputeHost", "Hypervisor", "CExpat", "TestWorld"]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

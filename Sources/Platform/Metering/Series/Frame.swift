@@ -111,7 +111,7 @@ extension Frame {
         while times.count < count {
             step &+= try reader.next()
             previous &+= step
-            guard previous >= 0, previous < Time.end else { throw Self.damaged }
+            guard step >= 0, previous >= 0, previous < Time.end else { throw Self.damaged }
             times.append(previous)
         }
         while columns.count < width {
@@ -128,6 +128,7 @@ extension Frame {
             }
             columns.append(column)
         }
+        guard reader.isAtEnd else { throw Self.damaged }
         self.init(times: times, columns: columns)
     }
 
@@ -158,6 +159,8 @@ extension Frame {
         let bytes: [UInt8]
         var offset = 1
         var zeros = 0
+
+        var isAtEnd: Bool { offset == bytes.count && zeros == 0 }
 
         mutating func next() throws -> Int {
             guard zeros <= 0 else {
