@@ -222,6 +222,26 @@ let package = Package(
         target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
 
         // Floor 4
+        target(
+            "LocalNode", "Operator/LocalNode",
+            ["JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", nioCore, nioPosix, logging]),
+
+        // Floor 5
+        target(
+            "OperatorTools", "Operator/Tools",
+            [
+                "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ErasureCoding", "ClusterMap",
+                "Storage", "Membership", "HTTPClient", "S3Protocol", "SQL", "PlatformKit", nioCore,
+            ]),
+        target(
+            "VolumeExport", "Platform/VolumeExport",
+            [
+                "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", "Membership",
+                "Proxy", "VirtualDisk", "NBD", "DiskImages", "ComputeHost", "PlatformKit", "CKernel", nioCore, nioPosix,
+                logging, .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+            ]),
+
+        // Floor 6
         .executableTarget(
             name: "Main",
             dependencies: [
@@ -234,7 +254,7 @@ let package = Package(
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent",
                 "Placement",
-                "Setup",
+                "Setup", "LocalNode", "OperatorTools", "VolumeExport",
                 "Compute",
                 "Orchestration",
                 "Metering",
@@ -375,7 +395,8 @@ if Context.environment["RINGFORT_TEST_BUILD"] != nil {
     let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups"]
     for target in package.targets where target.swiftSettings != nil {
         let path = target.path ?? ""
-        let isStorage = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/Platform/") && path != "Sources/Main"
+        let isAboveStorage = ["Sources/Platform/", "Sources/Operator/", "Sources/Main"].contains { path.hasPrefix($0) }
+        let isStorage = path.hasPrefix("Sources/") && !isAboveStorage
         let optimization = isStorage || dataPaths.contains(target.name) ? [] : ["-Onone"]
         target.swiftSettings = settings + [.unsafeFlags(["-enable-testing"] + optimization)]
         if target.name == "Identity" { target.swiftSettings?.append(.define("RINGFORT_CHEAP_PASSWORDS")) }

@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import Daemon
 import Glibc
+import OperatorTools
 import StorageWire
 
 /// The one binary.

@@ -41,7 +41,6 @@ final class ClientCertificates: Sendable {
 
     /// Seconds between two looks at the files, or at the names of this machine.
     private static let interval: Int64 = 10
-    private static let maximumFile = 1 << 20
 
     /// - Parameters:
     ///   - listen: the address that clients connect to; with those of this machine it is in certificates of the cluster's own authority.
@@ -121,15 +120,8 @@ final class ClientCertificates: Sendable {
             }
             return .hosts(hosts, since: now)
         case .files(let certificate, let key):
-            return .files(ServerIdentity(chain: try read(certificate), key: try read(key)))
+            return .files(ServerIdentity(chain: try PEMFile.read(certificate), key: try PEMFile.read(key)))
         }
-    }
-
-    static func read(_ path: String) throws -> [UInt8] {
-        guard let bytes = try AtomicFile.read(path, limit: maximumFile) else {
-            throw CommandError("there is no \(path)")
-        }
-        do { return try PEMText.normalized(bytes) } catch { throw CommandError("\(path): \(error)") }
     }
 
     private static func make(_ source: Source, _ basis: Basis) throws -> Shown {

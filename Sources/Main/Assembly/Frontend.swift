@@ -3,57 +3,6 @@ import Daemon
 import HTTPServer
 import Logging
 import NIOCore
-import Ring
-
-/// How a node faces its clients, as stored in `member.json`.
-struct FrontendSettings: Equatable {
-    var publicURL: String?
-    var cloudPublicURL: String?
-    var trustedProxies: [String] = []
-    /// An absolute path, or `standardError`.
-    var accessLog: String?
-    /// The token itself is not stored.
-    var metricsTokenDigest: String?
-
-    static let standardError = "stderr"
-
-    init() {}
-
-    init(json: JSONValue) {
-        publicURL = json["public_url"]?.string
-        cloudPublicURL = json["cloud_public_url"]?.string
-        trustedProxies = json["trusted_proxies"]?.array?.compactMap(\.string) ?? []
-        accessLog = json["access_log"]?.string
-        metricsTokenDigest = json["metrics_token_digest"]?.string
-    }
-
-    var members: [JSONMember] {
-        let strings = [
-            ("public_url", publicURL), ("cloud_public_url", cloudPublicURL), ("access_log", accessLog),
-            ("metrics_token_digest", metricsTokenDigest),
-        ]
-        let proxies = JSONMember("trusted_proxies", .array(trustedProxies.map { .string($0) }))
-        return strings.compactMap { name, value in value.map { JSONMember(name, .string($0)) } }
-            + (trustedProxies.isEmpty ? [] : [proxies])
-    }
-
-    /// The public origin of the OpenStack services.
-    var cloudOrigin: String? { cloudPublicURL ?? publicURL }
-
-    /// The hosts of the public URLs, for the node's own certificate.
-    var hosts: [String] {
-        [publicURL, cloudPublicURL].compactMap { url in
-            guard let authority = url?.split(separator: "/").last else { return nil }
-            return String(
-                authority.hasPrefix("[") ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" })
-        }
-    }
-
-    static func digest(of token: [UInt8]) -> String {
-        let code = MessageAuthenticator(key: Array("ringfort metrics token".utf8)).code(token)
-        return String(decoding: ByteText.hex(code), as: UTF8.self)
-    }
-}
 
 /// What the listeners of a node share: trusted proxies, the access log and request metrics.
 struct Frontend: Sendable {

@@ -5,6 +5,7 @@ import HTTPServer
 import Logging
 import Membership
 import NIOCore
+import OperatorTools
 import PlatformKit
 import Storage
 

@@ -12,7 +12,4 @@ extension ProgramReport {
         let count = Int(kernel_build_id(&bytes, Int32(bytes.count)))
         return String(decoding: ByteText.hex(Array(bytes[..<count])), as: UTF8.self)
     }
-
-    /// For operators, as in "0.2.0 (build 9956c63bc7df)".
-    var text: String { build.isEmpty ? version : "\(version) (build \(build))" }
 }

@@ -6,6 +6,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import OperatorTools
 import Ring
 import StorageWire
 import Synchronization

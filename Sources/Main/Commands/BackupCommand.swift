@@ -1,6 +1,6 @@
 import ArgumentParser
-import Daemon
 import Glibc
+import OperatorTools
 import Ring
 
 /// `ringfort backup`: everything of a node that is not an object.
@@ -41,12 +41,12 @@ struct BackupCommand: ParsableCommand {
         }
 
         func run() throws {
-            let backup = CreateBackup(source: ClusterDirectory(location.path))
+            let backup = CreateBackup(source: ClusterDirectory(location.path), version: Ringfort.version)
             guard file != "-" else {
                 _ = try backup.write(to: FileStream(creating: file))
                 return
             }
-            let names = try writeFile(backup)
+            let names = try backup.write(toFile: file, replacing: force)
             let members = [
                 JSONMember("file", .string(file)), JSONMember("contents", .array(names.map { .string($0) })),
             ]
@@ -55,25 +55,6 @@ struct BackupCommand: ParsableCommand {
             let text =
                 "Wrote \(file) with the cluster's secrets, users and map\(services). Keep it as safe as a password."
             print(json ? JSONValue.object(members).text : text)
-        }
-
-        /// The file appears only when it is complete, and belongs to the user who ran the command.
-        private func writeFile(_ backup: CreateBackup) throws -> [String] {
-            var facts = stat()
-            if try FileOwner.asCaller({ lstat(file, &facts) == 0 }) {
-                guard facts.st_mode & S_IFMT == S_IFREG else { throw CommandError("\(file) is not a regular file") }
-                guard force else { throw CommandError("\(file) exists. Add --force to replace it") }
-            }
-            let draft = "\(file).\(getpid()).partial"
-            let output = try FileOwner.asCaller { try FileStream(creating: draft) }
-            defer { _ = try? FileOwner.asCaller { unlink(draft) } }
-            let names = try backup.write(to: output)
-            try output.sync()
-            try FileOwner.asCaller {
-                guard rename(draft, file) == 0 else { throw FileError(operation: "rename", path: file, code: errno) }
-                try AtomicFile.syncDirectory(FileStream.parent(of: file))
-            }
-            return names
         }
     }
 

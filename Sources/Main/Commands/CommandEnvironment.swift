@@ -37,7 +37,9 @@ struct CommandEnvironment {
     /// An option on the command line overrides its variable.
     init(arguments given: [String]) throws {
         arguments = given
-        if let entry = Self.all.first(where: { $0.unicodeScalars.starts(with: "\u{FEFF}\(Self.prefix)".unicodeScalars) }
+        if let entry = ProcessEnvironment.all.first(where: {
+            $0.unicodeScalars.starts(with: "\u{FEFF}\(Self.prefix)".unicodeScalars)
+        }
         ) {
             let name = String(entry.unicodeScalars.dropFirst().prefix { $0 != "=" })
             throw CommandError("a byte order mark stands before \(name); save its file as UTF-8 without one")
@@ -103,15 +105,8 @@ struct CommandEnvironment {
         return definitions(of: options).contains { typed.contains($0.name) }
     }
 
-    /// All variables of this process, as `NAME=VALUE`.
-    static var all: [String] {
-        var entries: [String] = []
-        while let entry = environ[entries.count] { entries.append(String(cString: entry)) }
-        return entries
-    }
-
     private static var variables: [String] {
-        all.filter { $0.hasPrefix(prefix) }.map { entry in String(entry.prefix { $0 != "=" }) }
+        ProcessEnvironment.all.filter { $0.hasPrefix(prefix) }.map { entry in String(entry.prefix { $0 != "=" }) }
     }
 
     /// The options that the command line sets, and those that would contradict them.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
+import OperatorTools
 import PlatformKit
 import Ring
 
@@ -78,15 +79,7 @@ struct DoctorCommand: ParsableCommand {
     private func examineCluster() throws -> [Finding] {
         try options.ask { client in
             let map = try client.map()
-            return ClusterHealth(map: map, nodes: try StatusCommand.views(map, client), data: options.data).findings
+            return ClusterHealth(map: map, nodes: try NodeView.all(map, client), data: options.data).findings
         }
-    }
-}
-
-extension ClusterDirectory {
-    /// The newest cluster map in this directory, read without the node's help; `nil` if there is none.
-    func storedMap() throws -> ClusterMap? {
-        let stored = try MapFile(path: file("cluster.map")).current
-        return stored.version > 0 ? try ClusterMap(decoding: stored.value) : nil
     }
 }

@@ -5,6 +5,7 @@ import Daemon
 import Glibc
 import HostNetwork
 import NetworkAgent
+import OperatorTools
 import PlatformKit
 import Ring
 import Setup
@@ -168,7 +169,7 @@ struct InitCommand: ParsableCommand {
 
     /// Parses the service's options as the service will.
     private func checkOptions(_ plan: SetupPlan, _ directory: ClusterDirectory) throws {
-        for entry in CommandEnvironment.all where entry.hasPrefix("RINGFORT_") {
+        for entry in ProcessEnvironment.all where entry.hasPrefix("RINGFORT_") {
             unsetenv(String(entry.prefix { $0 != "=" }))
         }
         for (name, value) in plan.file.variables where name.hasPrefix("RINGFORT_") { setenv(name, value, 1) }

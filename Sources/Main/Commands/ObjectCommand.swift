@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import ErasureCoding
 import Glibc
+import OperatorTools
 import Proxy
 import Ring
 import Storage

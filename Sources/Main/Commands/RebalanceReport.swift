@@ -61,7 +61,7 @@ struct RebalanceReport {
         if settling.isDone { return "settled: all data is in place for the rings of map version \(version)" }
         let left =
             "\(sum(\.behindPartitions)) partitions behind, \(sum(\.misplacedObjects)) objects "
-            + "(\(StatusCommand.size(sum(\.misplacedBytes)))) and \(sum(\.misplacedTables)) tables to move"
+            + "(\(Terminal.size(sum(\.misplacedBytes)))) and \(sum(\.misplacedTables)) tables to move"
         let state: String
         if !paused.isEmpty {
             state = "paused on \(paused.joined(separator: ", "))"
@@ -72,7 +72,7 @@ struct RebalanceReport {
         } else if isResting, secondsLeft == nil {
             state = "the replicators are idle until their next pass"
         } else {
-            state = "\(rate)/s, " + (secondsLeft.map { "about \(WorkerReport.duration($0)) left" } ?? "remaining time unknown")
+            state = "\(rate)/s, " + (secondsLeft.map { "about \(Terminal.duration($0)) left" } ?? "remaining time unknown")
         }
         return "map version \(version): \(left); \(state)"
     }
@@ -88,9 +88,9 @@ struct RebalanceReport {
                 (status == nil ? "unknown" : device.settling.device.state.rawValue).padded(10),
                 "\(device.settling.partitions)".padded(11), figure(\.behindPartitions).padded(7),
                 figure(\.misplacedObjects).padded(8),
-                (status.map { StatusCommand.size($0.misplacedBytes) } ?? "-").padded(10),
+                (status.map { Terminal.size($0.misplacedBytes) } ?? "-").padded(10),
                 figure(\.misplacedTables).padded(7), "\(device.rate)/s".padded(7),
-                (device.secondsLeft.map(WorkerReport.duration) ?? "-").padded(8),
+                (device.secondsLeft.map(Terminal.duration) ?? "-").padded(8),
                 device.settling.isSettled ? "yes" : "no")
         }
         for obstacle in settling.obstacles.prefix(Self.shownObstacles) { print("  \(obstacle)") }

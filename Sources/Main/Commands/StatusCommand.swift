@@ -1,8 +1,7 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
-import Membership
-import NIOCore
+import OperatorTools
 import PlatformKit
 import Ring
 import StorageWire
@@ -30,28 +29,10 @@ struct StatusCommand: ParsableCommand {
     )
     var check = false
 
-    /// One node and what it says.
-    struct NodeView {
-        var node: MapNode
-        /// `nil` when it can't be reached.
-        var standing: MapStanding?
-        /// Seconds that its clock is ahead.
-        var offset = 0.0
-        var status: NodeStatus?
-        /// `nil` when it did not say.
-        var program: ProgramReport?
-        /// It runs a program from before programs said which they are.
-        var isOld = false
-
-        var programText: String { program?.text ?? (isOld ? "before 0.2" : "-") }
-
-        var hasWrongClock: Bool { abs(offset) > MapService.tolerableSkew }
-    }
-
     func run() throws {
         try options.ask { client in
             let map = try client.map()
-            let nodes = try Self.views(map, client)
+            let nodes = try NodeView.all(map, client)
             let directory = ClusterDirectory(options.data)
             let capacity = Capacity(
                 map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
@@ -64,36 +45,6 @@ struct StatusCommand: ParsableCommand {
                 show(map, nodes, capacity, problems, cloud)
             }
             if check, !problems.isEmpty { throw ExitCode.failure }
-        }
-    }
-
-    private static let patience = TimeAmount.seconds(3)
-
-    /// Asks all nodes at once.
-    static func views(_ map: ClusterMap, _ client: ClusterClient) throws -> [NodeView] {
-        let asked = map.nodes.map { node in
-            let began = WallClock.system.ticks
-            let standing = client.client.begin(
-                .readMap(newerThan: .max), host: node.host, port: node.storagePort, timeout: Self.patience
-            ).map { ($0, began, WallClock.system.ticks) }
-            let program = client.client.begin(
-                .program, host: node.host, port: node.storagePort, timeout: Self.patience)
-            return (node, standing, program)
-        }
-        let statuses = try client.statuses(map)
-        return try asked.map { node, reply, program in
-            var view = NodeView(node: node, status: statuses[node.id])
-            let (answer, began, ended) = try reply.wait()
-            if case .mapStanding(let standing) = answer, standing.node == Array(node.id.utf8) {
-                view.standing = standing
-                view.offset = ClockOffset.seconds(theirs: standing.clock, asked: began, answered: ended)
-            }
-            switch try program.wait() {
-            case .program(let report): view.program = report
-            case .failed(let failure): view.isOld = failure.reason == .unsupported
-            default: break
-            }
-            return view
         }
     }
 
@@ -119,7 +70,7 @@ struct StatusCommand: ParsableCommand {
             for device in view.status?.devices ?? [] {
                 print(
                     "\(view.node.name)/\(device.name)".padded(20), device.state.padded(10),
-                    Self.size(device.freeBytes).padded(10), Self.size(device.totalBytes).padded(10),
+                    Terminal.size(device.freeBytes).padded(10), Terminal.size(device.totalBytes).padded(10),
                     "\(device.objects)".padded(10), "\(device.rows)".padded(10), "\(device.queueDepth)".padded(6),
                     "\(device.pendingUpdates)".padded(8), "\(device.quarantined)".padded(12),
                     "\(device.behindPartitions)".padded(7), "\(device.misplacedObjects)")
@@ -184,67 +135,5 @@ struct StatusCommand: ParsableCommand {
             JSONMember("warnings", .array(warnings(map, nodes).map { .string($0) })),
         ])
         print(value.with(cloud.readinessMembers).text)
-    }
-
-    /// Bytes for people.
-    static func size(_ bytes: Int64) -> String {
-        var value = Double(bytes)
-        for unit in ["B", "KiB", "MiB", "GiB", "TiB"] {
-            if value < 1024 { return "\((value * 10).rounded() / 10) \(unit)" }
-            value /= 1024
-        }
-        return "\((value * 10).rounded() / 10) PiB"
-    }
-}
-
-extension StatusCommand.NodeView {
-    var json: JSONValue {
-        guard case .object(let members) = node.json else { return .null }
-        return .object(
-            members + [
-                JSONMember("reachable", .bool(standing != nil)),
-                JSONMember("map_version", standing.map { .integer(Int($0.version)) } ?? .null),
-                JSONMember("clock_offset_seconds", standing == nil ? .null : .number(offset)),
-                JSONMember("program", program.map(\.json) ?? .null),
-            ])
-    }
-}
-
-extension ProgramReport {
-    fileprivate var json: JSONValue {
-        .object([
-            JSONMember("version", .string(version)), JSONMember("build", .string(build)),
-            JSONMember("wire_oldest", .integer(Int(wire.lowerBound.rawValue))),
-            JSONMember("wire_newest", .integer(Int(wire.upperBound.rawValue))),
-        ])
-    }
-}
-
-extension DeviceStatus {
-    var json: JSONValue {
-        .object([
-            JSONMember("id", .integer(Int(device))), JSONMember("name", .string(name)),
-            JSONMember("state", .string(state)), JSONMember("total_bytes", .integer(Int(totalBytes))),
-            JSONMember("free_bytes", .integer(Int(freeBytes))), JSONMember("objects", .integer(Int(objects))),
-            JSONMember("tombstones", .integer(Int(tombstones))), JSONMember("rows", .integer(Int(rows))),
-            JSONMember("live_bytes", .integer(Int(liveBytes))),
-            JSONMember("garbage_bytes", .integer(Int(garbageBytes))),
-            JSONMember("queue_depth", .integer(Int(queueDepth))),
-            JSONMember("pending_updates", .integer(Int(pendingUpdates))),
-            JSONMember("quarantined", .integer(Int(quarantined))), JSONMember("commits", .integer(Int(commits))),
-            JSONMember("committed_records", .integer(Int(committedRecords))),
-            JSONMember("behind_partitions", .integer(Int(behindPartitions))),
-            JSONMember("misplaced_objects", .integer(Int(misplacedObjects))),
-            JSONMember("misplaced_bytes", .integer(Int(misplacedBytes))),
-            JSONMember("misplaced_tables", .integer(Int(misplacedTables))),
-            JSONMember("settled", settledVersion < 0 ? .null : .integer(Int(settledVersion))),
-        ])
-    }
-}
-
-extension String {
-    /// At least `width` characters, filled with blanks.
-    func padded(_ width: Int) -> String {
-        self + String(repeating: " ", count: max(0, width - count))
     }
 }

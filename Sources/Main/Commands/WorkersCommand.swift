@@ -121,7 +121,7 @@ struct WorkersCommand: ParsableCommand {
                     worker.name.padded(17), worker.state.padded(8), (worker.amount(worker.done) + total).padded(21),
                     "\(worker.amount(worker.rate))/s".padded(13),
                     (worker.pace == 0 ? "no limit" : "\(worker.amount(worker.pace))/s").padded(13),
-                    (worker.secondsLeft.map(WorkerReport.duration) ?? "-").padded(8), "\(worker.errors)".padded(7),
+                    (worker.secondsLeft.map(Terminal.duration) ?? "-").padded(8), "\(worker.errors)".padded(7),
                     worker.errors > 0 && worker.activity.isEmpty ? worker.lastError : worker.activity)
             }
         }
@@ -191,16 +191,7 @@ extension WorkerReport {
     }
 
     fileprivate func amount(_ value: Int64) -> String {
-        unit == WorkerUnit.bytes.rawValue ? StatusCommand.size(value) : "\(value)"
-    }
-
-    static func duration(_ seconds: Int64) -> String {
-        switch seconds {
-        case ..<120: "\(seconds) s"
-        case ..<7200: "\(seconds / 60) min"
-        case ..<172_800: "\(seconds / 3600) h"
-        default: "\(seconds / 86_400) d"
-        }
+        unit == WorkerUnit.bytes.rawValue ? Terminal.size(value) : "\(value)"
     }
 
     func json(of node: String?) -> JSONValue {

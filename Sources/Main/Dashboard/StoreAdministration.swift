@@ -1,6 +1,7 @@
 import ClusterMap
 import Daemon
 import JSON
+import OperatorTools
 import PlatformKit
 import StorageWire
 
@@ -71,7 +72,7 @@ final class StoreAdministration: ServiceAssembly {
 
     private func status(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {
         let directory = context.directory
-        let nodes = try StatusCommand.views(map, client)
+        let nodes = try NodeView.all(map, client)
         let findings =
             ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
             + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(

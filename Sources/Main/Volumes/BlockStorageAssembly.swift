@@ -2,7 +2,10 @@ import BlockStorage
 import Daemon
 import JSON
 import Logging
+import NIOCore
 import PlatformKit
+import VirtualDisk
+import VolumeExport
 
 /// The block storage service with its own threads, so that a slow store or backup target holds up no other service.
 final class BlockStorageAssembly: ServiceAssembly {
@@ -62,5 +65,13 @@ final class BlockStorageAssembly: ServiceAssembly {
         jobs.close()
         copies.close()
         blockStorage.close()
+    }
+}
+
+extension ProxyAssembly {
+    /// A hidden container in a storage policy. Its calls fail with `unavailable` after ten seconds of retries.
+    func diskStore(container: String, policy: UInt8) -> any DiskStore {
+        let (eventLoop, proxy) = loops[loops.count - 1]
+        return ClusterDiskStore(proxy, on: eventLoop, container: container, policy: policy, retryingFor: .seconds(10))
     }
 }

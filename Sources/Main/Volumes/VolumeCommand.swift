@@ -2,6 +2,7 @@ import ArgumentParser
 import BlockStorage
 import Glibc
 import PlatformKit
+import VolumeExport
 
 /// `ringfort volume`: the parts of block storage that its API does not cover.
 struct VolumeCommand: ParsableCommand {

@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import Proxy
 import VirtualDisk
+import VolumeExport
 
 /// `ringfort volume usage`
 struct VolumeUsageCommand: ParsableCommand {

@@ -1,0 +1,128 @@
+package import ClusterMap
+import Glibc
+import NIOCore
+import Ring
+package import StorageWire
+
+/// Asks a running node about its cluster, and has it changed.
+package struct ClusterClient {
+    package let client: NodeClient
+    package let node: NodeFile
+
+    package init(client: NodeClient, node: NodeFile) {
+        self.client = client
+        self.node = node
+    }
+
+    /// The newest map of the node.
+    package func map() throws -> ClusterMap {
+        switch try client.ask(.readMap(newerThan: 0), host: node.host, port: node.storagePort) {
+        case .map(_, let value):
+            do { return try ClusterMap(decoding: Array(value.readableBytesView)) } catch {
+                throw CommandError("the node's map can't be read: \(error)")
+            }
+        case .failed(let failure):
+            throw CommandError("the store does not respond: \(failure.reason) \(failure.detail)")
+        default: throw CommandError("the store sent an invalid response")
+        }
+    }
+
+    /// The newest map of all nodes that answer: this one may not have heard of the last change yet.
+    package func newestMap() throws -> ClusterMap {
+        var map = try map()
+        let asked = map.nodes.map {
+            client.begin(.readMap(newerThan: map.version), host: $0.host, port: $0.storagePort, timeout: .seconds(3))
+        }
+        for reply in asked {
+            guard case .map(let standing, let value) = try reply.wait(), standing.version > map.version else {
+                continue
+            }
+            map = try ClusterMap(decoding: Array(value.readableBytesView))
+        }
+        return map
+    }
+
+    /// Changes the map, and warns of failures that a policy with erasure coding no longer rides out.
+    ///
+    /// - Parameter other: the node that is to propose it, if not this one.
+    package func change(_ change: MapChange, by other: MapNode? = nil) throws -> ChangeResult {
+        let known = (try? map().erasureWarnings) ?? []
+        let result = try propose(change, by: other)
+        for warning in (try? map().erasureWarnings) ?? [] where !known.contains(warning) {
+            let line = "Warning: \(warning)\n"
+            _ = write(STDERR_FILENO, line, line.utf8.count)
+        }
+        return result
+    }
+
+    private func propose(_ change: MapChange, by other: MapNode?) throws -> ChangeResult {
+        let reply = try client.ask(
+            .changeMap(ByteBuffer(bytes: change.json.encoded)), host: other?.host ?? node.host,
+            port: other?.storagePort ?? node.storagePort,
+            timeout: NodeClient.changeTimeout)
+        switch reply {
+        case .mapChanged(let bytes):
+            guard let json = try? JSONValue(parsing: bytes.readableBytesView), let result = ChangeResult(json: json)
+            else { throw CommandError("the store sent an invalid response") }
+            return result
+        case .failed(let failure) where failure.reason == .refused: throw CommandError(failure.detail)
+        case .failed(let failure):
+            throw CommandError("the operation failed: \(failure.reason) \(failure.detail)")
+        default: throw CommandError("the store sent an invalid response")
+        }
+    }
+
+    /// Refuses when a node runs a program from before `first`: it could not read the map, and would take part in nothing any more.
+    ///
+    /// - Parameter subject: what the older programs do not know.
+    package func checkPrograms(_ first: [Int], know subject: String) throws {
+        let asked = try map().nodes.map {
+            ($0.name, client.begin(.program, host: $0.host, port: $0.storagePort, timeout: .seconds(3)))
+        }
+        var old: [String] = []
+        for (name, reply) in asked {
+            switch try reply.wait() {
+            case .program(let program):
+                let version = program.version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }
+                if version.lexicographicallyPrecedes(first) { old.append(name) }
+            case .failed(let failure) where failure.reason == .unsupported: old.append(name)
+            default: throw CommandError("\(name) does not report its version: start it first, or remove it")
+            }
+        }
+        guard old.isEmpty else {
+            throw CommandError("these nodes do not support \(subject): \(old.joined(separator: ", ")). Upgrade them first")
+        }
+    }
+
+    /// The state of the devices of each node that can be reached, by node id.
+    package func statuses(_ map: ClusterMap) throws -> [String: NodeStatus] {
+        let asked = map.nodes.map {
+            ($0.id, client.begin(.status, host: $0.host, port: $0.storagePort, timeout: .seconds(3)))
+        }
+        var statuses: [String: NodeStatus] = [:]
+        for (id, reply) in asked {
+            if case .status(let status) = try reply.wait() { statuses[id] = status }
+        }
+        return statuses
+    }
+}
+
+extension ClusterClient {
+    /// The background workers of each node that can be reached, by node id.
+    package func workers(_ map: ClusterMap) throws -> [String: [WorkerReport]] {
+        let asked = map.nodes.map {
+            ($0.id, client.begin(.workers, host: $0.host, port: $0.storagePort, timeout: .seconds(3)))
+        }
+        var workers: [String: [WorkerReport]] = [:]
+        for (id, reply) in asked {
+            if case .workers(let reports) = try reply.wait() { workers[id] = reports }
+        }
+        return workers
+    }
+}
+
+extension ClusterMap {
+    fileprivate var erasureWarnings: [String] {
+        policies.indices.flatMap { index in weaknesses(ofPolicy: index).map { "Policy \(policies[index].name): \($0)" } }
+    }
+}

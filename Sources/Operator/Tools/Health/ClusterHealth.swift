@@ -1,0 +1,155 @@
+package import ClusterMap
+import LocalNode
+package import PlatformKit
+import Ring
+import StorageWire
+
+/// Judges a cluster by its map and by what its nodes report. Does no I/O.
+package struct ClusterHealth {
+    let map: ClusterMap
+    let nodes: [NodeView]
+    /// The data directory, for the suggested commands.
+    let data: String
+
+    /// A device with less than this share of free space is about to refuse writes.
+    private static let minFreeShare = 0.05
+
+    package init(map: ClusterMap, nodes: [NodeView], data: String) {
+        self.map = map
+        self.nodes = nodes
+        self.data = data
+    }
+
+    package var findings: [Finding] {
+        nodes.flatMap { nodeFindings($0) + deviceFindings($0) } + replicaFindings + layoutFindings
+    }
+
+    private func command(_ words: String) -> String { "`ringfort \(words) --data \(Quoting.shell(data))`" }
+
+    private func nodeFindings(_ view: NodeView) -> [Finding] {
+        let name = view.node.name
+        guard view.standing != nil, view.status != nil else {
+            let address = Quoting.authority(view.node.host, view.node.storagePort)
+            let fix =
+                "Run `systemctl start ringfort` on \(name), and check that the firewall allows \(address). "
+                + "If it is lost for good: \(command("node remove \(name) --force"))."
+            return [.problem("node-unreachable", "Node \(name) is unreachable or still starting.", fix: fix)]
+        }
+        guard view.hasWrongClock else { return [] }
+        return [
+            .problem(
+                "clock-skew", "The clock of node \(name) is off by \(view.offset) s, so an older write can win.",
+                fix: "Run `timedatectl set-ntp true` on \(name) and on this machine.")
+        ]
+    }
+
+    private func deviceFindings(_ view: NodeView) -> [Finding] {
+        guard let status = view.status else { return [] }
+        return map.devices(of: view.node.id).flatMap { device -> [Finding] in
+            let name = "\(view.node.name)/\(device.name)"
+            let replace = command("device replace \(name) --with PATH")
+            guard let report = status.devices.first(where: { Int($0.device) == device.id }) else {
+                let fix = "Mount its disk and run `systemctl restart ringfort` on \(view.node.name), or run \(replace)."
+                return [.problem("device-missing", "Device \(name) (\(device.path)) could not be opened.", fix: fix)]
+            }
+            let corrupt = Finding.note(
+                "quarantined", "Device \(name) has quarantined \(report.quarantined) corrupt records.",
+                fix: "They are repaired from other replicas. If the number grows, run \(replace).")
+            return [finding(for: report, named: name, on: view.node.name, replace: replace)].compactMap { $0 }
+                + (report.quarantined > 0 ? [corrupt] : [])
+        }
+    }
+
+    private func finding(for device: DeviceStatus, named name: String, on node: String, replace: String) -> Finding? {
+        let grow = "Delete data, or add a disk on \(node): \(command("device add PATH"))."
+        let free = "\(Terminal.size(device.freeBytes)) free of \(Terminal.size(device.totalBytes))"
+        switch device.state {
+        case "read-only":
+            return .problem(
+                "device-failed", "Device \(name) has had an I/O error and is read-only.",
+                fix: "Check `dmesg` on \(node), then run \(replace) there.")
+        case "index damaged":
+            return .problem(
+                "index-damaged", "The index of device \(name) is corrupt.",
+                fix: "Run `systemctl restart ringfort` on \(node); it rebuilds the index.")
+        case "full": return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow)
+        case _ where Double(device.freeBytes) < Double(device.totalBytes) * Self.minFreeShare:
+            return .problem("device-nearly-full", "Device \(name) is nearly full (\(free)).", fix: grow)
+        case "behind":
+            return .note(
+                "backfilling", "Device \(name) is backfilling \(device.behindPartitions) partitions.",
+                fix: "Wait for it: \(command("rebalance status --watch")).")
+        default: return nil
+        }
+    }
+
+    /// Partitions whose replicas are not all on working devices.
+    private var replicaFindings: [Finding] {
+        let reports = nodes.flatMap { $0.status?.devices ?? [] }
+        let working = Set(reports.filter { $0.state != "read-only" }.map { Int($0.device) })
+        let names = ["accounts", "containers"] + map.policies.map { "policy \($0.name)" }
+        let schemes = [nil, nil] + map.policies.map(\.erasure)
+        return zip(zip(names, schemes), map.rings.all).compactMap { subject, ring in
+            let (name, scheme) = subject
+            func partitions(of ring: Ring, below needed: Int) -> Set<Int> {
+                Set((0..<ring.partitionCount).filter { ring.primaries(of: $0).count(where: working.contains) < needed })
+            }
+            let wanted = Int(ring.replicaCount)
+            let short = partitions(of: ring, below: wanted).count
+            guard short > 0 else { return nil }
+            let replicas = PolicyPlacement(ring: ring, erasure: scheme).replicas
+            let withoutQuorum = partitions(of: replicas, below: Quorum(replicas: Int(replicas.replicaCount)).majority)
+            var effects = [(withoutQuorum.count, "have no majority")]
+            if let scheme {
+                effects = [
+                    (withoutQuorum.union(partitions(of: ring, below: scheme.data)).count, "cannot be read"),
+                    (partitions(of: ring, below: scheme.writeQuorum).count, "need spare devices for large writes"),
+                ]
+            }
+            let unit = scheme == nil ? "replicas" : "fragments"
+            let message =
+                "\(short) of \(ring.partitionCount) partitions of \(name) have fewer than \(wanted) \(unit) available"
+                + effects.filter { $0.0 > 0 }.map { ", and \($0.0) \($0.1)" }.joined() + "."
+            let fix =
+                "Bring back or remove the failed nodes and devices, or add devices (\(command("device add PATH"))). "
+                + "Then run \(command("rebalance status --watch"))."
+            return .problem("too-few-replicas", message, fix: fix)
+        }
+    }
+
+    private var layoutFindings: [Finding] {
+        var findings: [Finding] = []
+        let versions = Set(nodes.filter { $0.standing != nil }.map(\.programText)).sorted()
+        if versions.count > 1 {
+            findings.append(
+                .note(
+                    "mixed-versions", "The nodes run different versions: \(versions.joined(separator: ", ")).",
+                    fix: "Finish the upgrade; \(command("status")) shows the version of each node."))
+        }
+        for (policy, builder) in zip(map.policies, map.builders.objects)
+        where builder.replicas < 2 && !policy.isDeprecated {
+            findings.append(
+                .note(
+                    "single-replica", "Policy \(policy.name) keeps one replica, so a failed disk loses data.",
+                    fix: "For new buckets: \(command("policy add NAME --replicas 3 --default"))."))
+        }
+        for (index, policy) in map.policies.enumerated() {
+            let weakness = map.weaknesses(ofPolicy: index).joined(separator: " ")
+            guard let scheme = policy.erasure, !weakness.isEmpty else { continue }
+            let message = "Policy \(policy.name) uses erasure coding \(scheme). \(weakness)"
+            let fix = "Add nodes or devices, or use a policy with another code for new buckets."
+            // A single machine is expected to depend on itself.
+            let isProblem = map.dependsOnOneNode(policy: index) && Set(map.devices.map(\.node)).count > 1
+            findings.append(
+                isProblem ? .problem("erasure-layout", message, fix: fix) : .note("erasure-layout", message, fix: fix))
+        }
+        let machines = nodes.count { $0.node.role.hasDevices }
+        if machines < 3 {
+            findings.append(
+                .note(
+                    "few-nodes", "With \(machines) storage node(s), the store is unavailable while one is down.",
+                    fix: "Run three or more: \(command("token create")), then `ringfort join` on the new machine."))
+        }
+        return findings
+    }
+}

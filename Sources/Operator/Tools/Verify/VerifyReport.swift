@@ -1,0 +1,87 @@
+import Daemon
+import Glibc
+import LocalNode
+import Ring
+import StorageWire
+
+/// What `ringfort verify` prints, object by object: nothing of it is kept.
+final class VerifyReport {
+    private static let silence: UInt64 = 2_000_000_000
+
+    private let json: Bool
+    private(set) var sums = VerifySums()
+    private var isFirst = true
+    private var spoke = MonotonicClock.system.nanoseconds
+
+    private let name: (RingDevice) -> String
+
+    /// - Parameter name: what a device is called.
+    init(json: Bool, name: @escaping (RingDevice) -> String) {
+        self.json = json
+        self.name = name
+    }
+
+    /// - Parameter fragments: how many of the devices, at their end, stand for fragments.
+    func add(_ name: String, _ devices: [RingDevice], _ verdicts: [CopyVerdict], fragments: Int = 0) {
+        let indexes = devices.indices.map { $0 - (devices.count - fragments) }
+        sums.add(verdicts)
+        if json {
+            let copies = zip(zip(devices, verdicts), indexes).map { copy, index in
+                let (device, verdict) = copy
+                return JSONValue.object([
+                    JSONMember("device", .string(self.name(device))), JSONMember("id", .integer(device.id)),
+                    JSONMember("state", .string(verdict.rawValue)),
+                ] + (index < 0 ? [] : [JSONMember("fragment", .integer(index))]))
+            }
+            let value = JSONValue.object([JSONMember("name", .string(name)), JSONMember("copies", .array(copies))])
+            print(separator)
+            print(value.text, terminator: "")
+        } else {
+            for ((device, verdict), index) in zip(zip(devices, verdicts), indexes) where verdict != .ok {
+                let subject = index < 0 ? name : "\(name) (fragment \(index))"
+                print(verdict.rawValue.padded(12), self.name(device).padded(20), subject)
+            }
+        }
+        progress(name)
+    }
+
+    /// A replica of a listing that could not be read: names that only it knows were not looked at.
+    func addUnread(listing name: String, _ device: RingDevice, _ verdict: CopyVerdict) {
+        sums.unreadListings += 1
+        complain("the listing of \(name) on \(self.name(device)) is \(verdict.rawValue)")
+    }
+
+    func finish() {
+        if json {
+            var members = [JSONMember("objects", .integer(sums.objects)), JSONMember("copies", .integer(sums.total))]
+            members += CopyVerdict.allCases.map { JSONMember($0.rawValue, .integer(sums[$0])) }
+            members.append(JSONMember("unread_listings", .integer(sums.unreadListings)))
+            if isFirst { print(separator) }
+            print("],\n\"sums\": \(JSONValue.object(members).text)}")
+        } else {
+            let states = CopyVerdict.allCases.map { "\(sums[$0]) \($0.rawValue)" }.joined(separator: ", ")
+            print("\(sums.objects) objects, \(sums.total) copies: \(states)")
+            if sums.unreadListings > 0 { print("\(sums.unreadListings) replicas of listings could not be read") }
+        }
+        Terminal.flush()
+    }
+
+    /// What comes before the next object.
+    private var separator: String {
+        defer { isFirst = false }
+        return isFirst ? "{\"objects\": [" : ","
+    }
+
+    private func progress(_ name: String) {
+        let now = MonotonicClock.system.nanoseconds
+        guard now - spoke >= Self.silence else { return }
+        spoke = now
+        complain("\(sums.objects) objects so far, at \(name)")
+    }
+
+    /// To the standard error stream.
+    private func complain(_ text: String) {
+        let bytes = Array("\(text)\n".utf8)
+        _ = write(STDERR_FILENO, bytes, bytes.count)
+    }
+}

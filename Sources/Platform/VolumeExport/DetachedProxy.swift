@@ -1,0 +1,129 @@
+import Access
+import ClusterMap
+import Daemon
+package import LocalNode
+package import Logging
+import Membership
+package import NIOCore
+import NIOPosix
+package import Proxy
+import Ring
+import Storage
+import StorageWire
+import Synchronization
+
+/// A proxy without a listener, for a process that runs beside a node and outlives it. It is not a member of the cluster.
+///
+/// It follows the cluster map from two sources. The other nodes have it while this node is down, and the node's file has
+/// it when the node comes back on another port.
+package final class DetachedProxy: Sendable {
+    package let eventLoop: any EventLoop
+    package let loop: NIOLoopBound<ProxyLoop>
+
+    private struct State {
+        var version: UInt64
+        var rings: ClusterRings
+        /// By host and port.
+        var remotes: [String: RemoteNode] = [:]
+    }
+
+    private let group: MultiThreadedEventLoopGroup
+    private let workers = WorkerPool(named: "digest", threads: 2, idleSeconds: nil)
+    private let mapPath: String
+    private let credentials: WireCredentials
+    private let nodes: NodeTable
+    private let state: Mutex<State>
+    private let logger: Logger
+
+    /// Nodes that are asked for a newer map each time.
+    private static let askedNodes = 2
+
+    /// Connects to the nodes in the cluster map of a data directory.
+    package init(directory: ClusterDirectory, logger: Logger) throws {
+        let identity = try directory.open()
+        mapPath = directory.file("cluster.map")
+        credentials = try identity.wireCredentials()
+        self.logger = logger
+        guard let map = try Self.storedMap(mapPath, newerThan: 0) else {
+            throw CommandError("\(directory.path) has no cluster map yet: start it with `ringfort up` first")
+        }
+        let (rings, nodes) = (ClusterRings(map: map, hasher: identity.hasher), NodeTable())
+        self.nodes = nodes
+        state = Mutex(State(version: map.version, rings: rings))
+        // Timestamps are told apart by node number, so this takes one that no node has.
+        let unused = Set(0..<1024).subtracting(map.nodes.map(\.number)).randomElement() ?? 0
+        let tieBreak = TimestampSource.tieBreak(node: unused, isOfWorkers: false, start: try RandomBytes.makeUInt64())
+        let timestamps = TimestampSource(tieBreak: tieBreak) { WallClock.system.ticks }
+        try workers.start()
+        group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let eventLoop = group.next()
+        self.eventLoop = eventLoop
+        loop = try eventLoop.submit { [workers] in
+            let loop = ProxyLoop(
+                eventLoop: eventLoop, cluster: rings.cluster(nodes), timestamps: timestamps, workers: workers,
+                limits: StoreLimits())
+            return NIOLoopBound(loop, eventLoop: eventLoop)
+        }.wait()
+        connect(map)
+    }
+
+    /// Switches to a newer cluster map if there is one. Blocks; call it about once a second, from one thread.
+    func refresh() throws {
+        let (version, last, remotes) = state.withLock { ($0.version, $0.rings, Array($0.remotes.values)) }
+        let asked = remotes.shuffled().prefix(Self.askedNodes)
+        guard let map = try Self.storedMap(mapPath, newerThan: version) ?? fetchMap(from: asked, newerThan: version)
+        else { return }
+        let rings = ClusterRings(map: map, hasher: last.hasher)
+        connect(map)
+        try eventLoop.flatSubmit { [self] in
+            Retirement(from: last, to: rings).wait(for: nodes, on: eventLoop).map { [self] in
+                loop.value.cluster = rings.cluster(nodes)
+            }
+        }.wait()
+        state.withLock { ($0.version, $0.rings) = (map.version, rings) }
+    }
+
+    /// Closes the connections and ends the threads.
+    package func close() {
+        for remote in state.withLock({ $0.remotes }).values { try? remote.close().wait() }
+        workers.close()
+        try? group.syncShutdownGracefully()
+    }
+
+    private static func storedMap(_ path: String, newerThan version: UInt64) throws -> ClusterMap? {
+        let stored = try MapFile(path: path).current
+        return stored.version > version ? try ClusterMap(decoding: stored.value) : nil
+    }
+
+    private func fetchMap(from remotes: ArraySlice<RemoteNode>, newerThan version: UInt64) throws -> ClusterMap? {
+        for remote in remotes {
+            let reply = try eventLoop.flatSubmit { [eventLoop] in
+                remote.ask(.readMap(newerThan: version), within: MapService.answerTimeout, on: eventLoop)
+            }.wait()
+            guard case .map(let standing, let value) = reply, standing.version > version else { continue }
+            return try ClusterMap(decoding: Array(value.readableBytesView))
+        }
+        return nil
+    }
+
+    private func connect(_ map: ClusterMap) {
+        let encryption = LinkEncryption(isOn: map.encryptsLinks)
+        var previous = state.withLock { $0.remotes }
+        var remotes: [String: RemoteNode] = [:]
+        var devices: [UInt16: any StorageNode] = [:]
+        for node in map.nodes {
+            let address = "\(node.host):\(node.storagePort)"
+            let remote =
+                previous.removeValue(forKey: address) ?? remotes[address]
+                ?? RemoteNode(
+                    host: node.host, port: node.storagePort, group: group, credentials: credentials,
+                    encryption: encryption, logger: logger)
+            remote.use(encryption)
+            remotes[address] = remote
+            for device in map.devices(of: node.id) { devices[UInt16(truncatingIfNeeded: device.id)] = remote }
+        }
+        nodes.set(devices)
+        state.withLock { $0.remotes = remotes }
+        for remote in previous.values { _ = remote.close() }
+    }
+}

@@ -1,0 +1,216 @@
+import CKernel
+import ComputeHost
+import Daemon
+import Glibc
+import LocalNode
+import Logging
+import NBD
+import NIOConcurrencyHelpers
+import NIOCore
+import VirtualDisk
+
+/// Serves one virtual disk over NBD, as the whole job of a process. Requests wait while the store is unreachable.
+///
+/// The command that runs it must be a `ServingCommand`, so that no earlier thread takes the signals.
+package struct DiskExport {
+    /// The data directory of a node on this machine.
+    var data: String
+    var policy: UInt8
+    var disk: String
+    var socket: String
+    /// A read-only export fences nobody and writes nothing.
+    var isReadOnly = false
+    /// Leaves the disk to its owner until the first read or write, or SIGHUP.
+    var isStandby = false
+    /// A guest's directory, whose firmware files the disk keeps.
+    var firmwareDirectory: String?
+    /// Asked every second, for a detach that could not fence the disk.
+    var isAttached: () -> Bool
+
+    /// How long the last flush may wait for the store.
+    private static let shutdownTimeout = TimeAmount.seconds(20)
+    private static let maintenanceSeconds = 0.5
+    /// How often free memory goes back to the system. A host has many exports, and most are idle.
+    private static let trimInterval = TimeAmount.seconds(2)
+    private static let mapSeconds = 1.0
+
+    package init(
+        data: String, policy: UInt8, disk: String, socket: String, isReadOnly: Bool, isStandby: Bool,
+        firmwareDirectory: String?, isAttached: @escaping () -> Bool
+    ) {
+        self.data = data
+        self.policy = policy
+        self.disk = disk
+        self.socket = socket
+        self.isReadOnly = isReadOnly
+        self.isStandby = isStandby
+        self.firmwareDirectory = firmwareDirectory
+        self.isAttached = isAttached
+    }
+
+    /// Returns after SIGTERM or SIGINT, when every acknowledged write is durable. Throws if the disk is fenced.
+    ///
+    /// - Parameter onReady: called once, when the socket accepts connections.
+    package func run(onReady: () throws -> Void) throws {
+        SignalWaiter.blockSignals()
+        // Batches come and go at a high rate, and faulting their pages in again would cost more than filling them.
+        kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 6 << 20, /* arenas: */ 1)
+        try Self.clearSocketPath(socket)
+        let log = try StructuredLog.standardError(format: .logfmt, level: .notice)
+        defer { log.drain() }
+        let logger = Logger(label: "ringfort", factory: log.handler)
+        let proxy = try DetachedProxy(directory: ClusterDirectory(data), logger: logger)
+        defer { proxy.close() }
+        let store = ClusterDiskStore(proxy.loop, on: proxy.eventLoop, policy: policy, retryingFor: nil)
+        let (stop, end, handover) = (Latch(), Latch(), Latch())
+        let signals = try SignalWaiter { request in
+            switch request {
+            case .stop:
+                store.stopRetrying(after: Self.shutdownTimeout)
+                stop.open()
+                handover.open()
+            case .reload: handover.open()
+            case .exit(let code): _exit(code)
+            }
+        }
+        defer { signals.stop() }
+        // It has its own thread because everything else may be waiting for the store's new address.
+        let follower = try ServiceThread(named: "cluster-map") {
+            var failures = FailureLog(logger, "Failed to read the cluster map")
+            while !end.wait(seconds: Self.mapSeconds) {
+                do { try proxy.refresh() } catch { failures.note(error) }
+            }
+        }
+        defer {
+            end.open()
+            follower.join()
+        }
+        let library = DiskLibrary(store: store)
+        func attach() throws -> DiskSession { try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk) }
+        let session: DiskSession
+        let firmware: FirmwareState?
+        if isStandby {
+            let standby = StandbyDisk(size: try library.size(of: disk), isReadOnly: isReadOnly) { handover.open() }
+            let server = try listen(standby, on: proxy.eventLoop, logger: logger)
+            defer { server.close() }
+            try onReady()
+            var isWanted = false
+            while !isWanted {
+                isWanted = handover.wait(seconds: 1)
+                if stop.wait(seconds: 0) { return }
+                guard isAttached() else { throw CommandError("The volume was detached meanwhile.") }
+            }
+            session = try attach()
+            // The files have come with the guest.
+            firmware = try firmwareDirectory.map { try FirmwareState(directory: $0, volume: session) }
+            standby.activate(ExportedDisk(disk: session.disk, logger: logger))
+            print("active")
+            Terminal.flush()
+            try maintain(session, firmware, until: stop, logger: logger)
+        } else {
+            session = try attach()
+            firmware = try firmwareDirectory.map { try FirmwareState(directory: $0, volume: session) }
+            try firmware?.restore()
+            let device = ExportedDisk(disk: session.disk, logger: logger)
+            let server = try listen(device, on: proxy.eventLoop, logger: logger)
+            defer { server.close() }
+            try onReady()
+            try maintain(session, firmware, until: stop, logger: logger)
+        }
+        do {
+            try firmware?.save()
+            try session.close()
+        } catch {
+            throw CommandError("writes since the last flush may be lost: \(error)")
+        }
+    }
+
+    private func listen(_ device: any BlockDevice, on eventLoop: any EventLoop, logger: Logger) throws -> NBDServer {
+        // Whoever can connect can read the disk, so the socket is never open to others.
+        let mask = umask(0o177)
+        do {
+            defer { umask(mask) }
+            return try NBDServer(device: device, name: disk, path: socket, eventLoop: eventLoop, logger: logger)
+        } catch { throw CommandError("cannot listen on \(socket): \(error)") }
+    }
+
+    private func maintain(_ session: DiskSession, _ firmware: FirmwareState?, until stop: Latch, logger: Logger) throws
+    {
+        var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
+        var hasMoreWork = false
+        var (nextTrim, nextCheck) = (NIODeadline.now(), NIODeadline.now())
+        while !stop.wait(seconds: hasMoreWork ? 0 : Self.maintenanceSeconds) {
+            if NIODeadline.now() >= nextTrim {
+                kernel_give_back_memory()
+                nextTrim = NIODeadline.now() + Self.trimInterval
+            }
+            do {
+                if NIODeadline.now() >= nextCheck {
+                    guard isAttached() else { throw DiskError.fenced }
+                    nextCheck = NIODeadline.now() + .seconds(1)
+                }
+                try firmware?.save()
+                hasMoreWork = try session.maintain()
+            } catch DiskError.fenced {
+                throw CommandError("the export was fenced: another process took over, changed or deleted the volume")
+            } catch {
+                hasMoreWork = false
+                failures.note(error)
+            }
+        }
+    }
+
+    /// Removes the socket of an export that was killed. Refuses an unusable path before anybody is fenced.
+    package static func clearSocketPath(_ socket: String) throws {
+        guard !socket.isEmpty, let address = try? SocketAddress(unixDomainSocketPath: socket) else {
+            throw CommandError("the socket path must have 1 to 103 bytes")
+        }
+        let folder = socket.lastIndex(of: "/").map { String(socket[...$0]) } ?? "."
+        guard access(folder, W_OK | X_OK) == 0 else {
+            throw CommandError("cannot create \(socket): \(CommandError.systemText(errno))")
+        }
+        var status = stat()
+        guard lstat(socket, &status) == 0 else { return }
+        guard status.st_mode & S_IFMT == S_IFSOCK else { throw CommandError("\(socket) exists and is not a socket") }
+        let probe = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue), 0)
+        defer { close(probe) }
+        let isAbandoned = address.withSockAddr { connect(probe, $0, socklen_t($1)) != 0 && errno == ECONNREFUSED }
+        guard isAbandoned else { throw CommandError("another process is listening on \(socket)") }
+        unlink(socket)
+    }
+}
+
+/// Opens once, for any number of waiting threads.
+private final class Latch: Sendable {
+    private let condition = ConditionLock(value: false)
+
+    func open() {
+        condition.lock()
+        condition.unlock(withValue: true)
+    }
+
+    /// Returns whether it is open.
+    func wait(seconds: Double) -> Bool {
+        guard condition.lock(whenValue: true, timeoutSeconds: seconds) else { return false }
+        condition.unlock()
+        return true
+    }
+}
+
+/// Logs a recurring failure at most once a minute.
+private struct FailureLog {
+    private let logger: Logger
+    private let message: Logger.Message
+    private var quietUntil = NIODeadline.distantPast
+
+    init(_ logger: Logger, _ message: Logger.Message) {
+        self.logger = logger
+        self.message = message
+    }
+
+    mutating func note(_ error: any Error) {
+        guard NIODeadline.now() >= quietUntil else { return }
+        quietUntil = .now() + .minutes(1)
+        logger.warning(message, metadata: ["error": "\(error)"])
+    }
+}
