@@ -6,7 +6,9 @@ import signal
 import socket
 import subprocess
 import unittest
+import unittest.mock
 
+from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_identity import Cloud
 from test_join import JoinTestCase, eventually
@@ -189,6 +191,35 @@ class SingleNodeTests(Exporting, unittest.TestCase):
         self.store.start()
         self.assert_succeeds(client)
 
+    def test_an_export_asks_its_node_and_opens_no_database(self):
+        export = self.export(self.volume, "--read-only")
+        self.assertEqual((self.store.data / "exports.sock").stat().st_mode & 0o777, 0o600)
+        self.assertIn(str(export.log), export.open_files())
+        self.assertEqual([path for path in export.open_files() if ".db" in path], [])
+        self.store.kill()
+        self.store.start()
+        # Nothing fences a reader, so only the restarted node can have told it.
+        self.export(self.volume)
+        self.assertEqual(export.wait(), 1)
+
+    def test_exports_start_take_over_and_end_while_the_node_is_down(self):
+        api = VolumeAPI(self.store, self.store.cloud_port)
+        volume = api.make("volume", size=1, volume_type=api.make_type("file", volume_backend_name="file"))
+        self.store.kill()
+        try:
+            first = self.export(volume)
+            self.assertEqual(first.io("write -P 1 0 64k", "flush"), "")
+            second = self.export(volume)
+            self.assertEqual(first.wait(), 1)
+            self.assertEqual(second.io("read -P 1 0 64k"), "")
+            self.assertEqual([path for path in second.open_files() if ".db" in path], [])
+            self.assertEqual(second.stop(), 0, second.tail())
+            done = ringfort("volume", "export", "lost", "--data", self.store.data, "--socket", first.socket, check=False)
+            self.assertIn("lost could not be found", done.stderr)
+        finally:
+            self.store.start()
+        self.assertEqual(VolumeAPI(self.store, self.store.cloud_port).show("volume", volume)["attachments"], [])
+
     def test_overwritten_data_is_collected(self):
         before = self.volumes.stored_bytes()
         export = self.export(self.volume)
@@ -197,6 +228,23 @@ class SingleNodeTests(Exporting, unittest.TestCase):
         run(*fio(export, "--size=16M", "--bs=16k", "--io_size=80M", "--norandommap", "--do_verify=0"))
         eventually(lambda: self.volumes.stored_bytes() - before < 24 * MIB, "space is 1.5 times the live data", 60)
         run(*fio(export, "--size=16M", "--bs=16k", "--rw=read"))
+
+
+class PostgreSQLTests(Exporting, unittest.TestCase):
+    def test_an_export_has_no_database_connection(self):
+        server = PostgreSQL()
+        self.addCleanup(server.remove)
+        server.start()
+        self.enterContext(unittest.mock.patch.object(Cloud, "server", server))
+        store = Cloud()
+        self.addCleanup(store.remove)
+        make_builders(store.data)
+        self.volumes = Volumes(store.start(), store.cloud_port)
+        export = self.export(self.volumes.create())
+        self.assertEqual(export.io("write -P 1 0 64k", "flush"), "")
+        peers = {name for name in export.open_files() if name.startswith("port ")}
+        self.assertTrue(peers, "it is connected to the store")
+        self.assertNotIn(f"port {server.port}", peers)
 
 
 class ClusterTests(Exporting, JoinTestCase):

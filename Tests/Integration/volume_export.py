@@ -1,5 +1,6 @@
 """Volumes in a running store, and `ringfort volume export` processes that serve them."""
 
+import contextlib
 import json
 import pathlib
 import re
@@ -8,6 +9,11 @@ import uuid
 
 from ringfort import Process, call, ringfort_json
 from test_join import eventually
+
+
+def table(path):
+    """The rows of a table in /proc; none if the kernel lacks it."""
+    return path.read_text().splitlines()[1:] if path.exists() else []
 
 
 class Export(Process):
@@ -28,6 +34,17 @@ class Export(Process):
         done = subprocess.run([*arguments, self.uri], capture_output=True, text=True, timeout=120, check=False)
         output = done.stdout + done.stderr
         return f"exit {done.returncode}: {output}" if done.returncode or "failed" in output else ""
+
+    def open_files(self):
+        """What the process has open: paths, and for each TCP connection `port N` of its peer."""
+        process = pathlib.Path(f"/proc/{self.process.pid}")
+        rows = [line.split() for name in ("tcp", "tcp6") for line in table(process / "net" / name)]
+        peers = {f"socket:[{row[9]}]": f"port {int(row[2].split(':')[1], 16)}" for row in rows}
+        targets = []
+        for link in (process / "fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                targets.append(str(link.readlink()))
+        return [peers.get(target, target) for target in targets]
 
     def peak_mib(self):
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()

@@ -20,6 +20,7 @@ final class BlockStorageAssembly: ServiceAssembly {
     ]
     let tasks: [PeriodicTask]
     private let blockStorage: BlockStorageService
+    private let exports: ExportListener?
     private let requests = WorkerPool(named: "volume", threads: 6)
     private let jobs, copies: Turns
 
@@ -50,6 +51,15 @@ final class BlockStorageAssembly: ServiceAssembly {
         var service = blockStorage.service
         (service.workers, service.formerCaller) = (requests, context.formerCaller)
         services = [service]
+        exports = Self.listen(for: blockStorage.exports(hostName: MemberOptions.machineName), context)
+    }
+
+    /// Without the socket, exports work as they do while the node is down.
+    private static func listen(for exports: VolumeExports, _ context: ServiceContext) -> ExportListener? {
+        do { return try ExportListener(in: context.directory) { try exports.respond(to: $0) } } catch {
+            context.logger.error("Failed to listen for volume exports", metadata: ["error": "\(error)"])
+            return nil
+        }
     }
 
     var healthChecks: [HealthCheck] { blockStorage.healthChecks }
@@ -61,6 +71,7 @@ final class BlockStorageAssembly: ServiceAssembly {
     /// Running jobs stop at their next check, and go on after the next start or on another node.
     func close() {
         for task in tasks { task.stop() }
+        exports?.close()
         requests.close()
         jobs.close()
         copies.close()

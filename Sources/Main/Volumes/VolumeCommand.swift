@@ -9,7 +9,10 @@ struct VolumeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "volume", abstract: "Attach volumes to this machine, and manage backup targets.",
         discussion: "Volumes, snapshots and backups are managed with `openstack volume`.",
-        subcommands: [VolumeExportCommand.self, VolumeUsageCommand.self, BackupTargetCommand.self])
+        subcommands: [
+            VolumeExportCommand.self, VolumeUsageCommand.self, BackupTargetCommand.self,
+            VolumeExportRequestCommand.self,
+        ])
 
     /// Where the node's block storage tables are. Throws if the node has never run the service.
     static func database(in directory: ClusterDirectory) throws -> String {
@@ -75,57 +78,28 @@ struct VolumeExportCommand: ServingCommand {
     }
 
     func run() throws {
-        let directory = ClusterDirectory(data)
-        let exports = try VolumeExports(
-            database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,
-            hostName: MemberOptions.machineName)
-        // Before the volume is taken from an earlier export.
-        try FileOwner.asCaller { try DiskExport.clearSocketPath(socket) }
-        let export = try VolumeCommand.reportingFaults {
-            try exports.attach(volume, readOnly: readOnly, using: attachment)
-        }
-        let isAttached = { (try? exports.isAttached(export)) ?? true }
-        var hasOpened = false
-        func announce() throws {
-            // A detach between attaching and opening the disk had nobody to fence.
-            guard try exports.isAttached(export) else { throw CommandError("The volume was detached meanwhile.") }
-            hasOpened = true
-            printReady()
-        }
-        let outcome = Result {
-            switch export.disk.backend.driver {
-            case .store:
-                // The socket belongs to whoever runs the command.
-                let disk = DiskExport(
-                    data: data, policy: UInt8(clamping: export.disk.backend.policy ?? 0), disk: export.disk.id,
-                    socket: socket, isReadOnly: export.isReadOnly, isStandby: standby, firmwareDirectory: firmwareFiles,
-                    isAttached: isAttached)
-                try FileOwner.asCaller { try disk.run(onReady: announce) }
-            case .file:
-                guard !standby else { throw CommandError("A volume of the file driver cannot be handed over.") }
-                guard firmwareFiles == nil else {
-                    throw CommandError("UEFI and a TPM need a default volume type of the store driver.")
-                }
-                // The directory's owner controls the file, so `qemu-nbd` must not open it as root.
-                try FileOwner.dropRoot()
-                try FileExport(
-                    file: export.file(in: CloudAssembly.directory(directory)), socket: socket,
-                    isReadOnly: export.isReadOnly, isAttached: isAttached
-                ).run(onReady: announce)
-            }
-        }
-        do { try exports.detach(export, hasOpened: hasOpened) } catch {
-            try outcome.get()
-            throw CommandError("The export has ended, but its attachment could not be removed: \(error)")
-        }
-        try outcome.get()
+        let export = Export(
+            directory: ClusterDirectory(data), socket: socket, isStandby: standby, firmwareDirectory: firmwareFiles,
+            childArguments: ["volume", "export-request", "--data=\(data)"])
+        try export.run(volume: volume, readOnly: readOnly, attachment: attachment)
     }
+}
 
-    private func printReady() {
-        let path = socket.split(separator: "/", omittingEmptySubsequences: false).map {
-            RequestTarget.encoded(String($0))
+/// `ringfort volume export-request`, which an export starts while its node is down.
+struct VolumeExportRequestCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "export-request", abstract: "Serve one request of an export on standard input.",
+        shouldDisplay: false)
+
+    @OptionGroup var location: DataOptions
+
+    func run() {
+        let directory = ClusterDirectory(location.path)
+        ExportListener.serveParent { request in
+            try VolumeExports(
+                database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,
+                hostName: MemberOptions.machineName
+            ).respond(to: request)
         }
-        print("ready nbd+unix:///?socket=\(path.joined(separator: "/"))")
-        Terminal.flush()
     }
 }

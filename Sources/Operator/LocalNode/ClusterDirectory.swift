@@ -55,6 +55,7 @@ package struct CommandError: Error, CustomStringConvertible {
 ///     DIR/credentials.env              how to sign in (0600)
 ///     DIR/ca.pem                       the authority that clients are to trust, with `--tls`
 ///     DIR/node.json                    where the running store can be asked
+///     DIR/exports.sock                 where volume exports ask the running node (0600)
 ///     DIR/health.json                  what the running node knows about its cloud
 ///     DIR/disks.json                   which disk each of its devices was on last
 ///     DIR/devices/NAME/                the devices of this node

@@ -12,7 +12,7 @@ import VirtualDisk
 /// Serves one virtual disk over NBD, as the whole job of a process. Requests wait while the store is unreachable.
 ///
 /// The command that runs it must be a `ServingCommand`, so that no earlier thread takes the signals.
-package struct DiskExport {
+struct DiskExport {
     /// The data directory of a node on this machine.
     var data: String
     var policy: UInt8
@@ -26,6 +26,8 @@ package struct DiskExport {
     var firmwareDirectory: String?
     /// Asked every second, for a detach that could not fence the disk.
     var isAttached: () -> Bool
+    /// Asked once before a standby export fences the owner of the disk.
+    var mayTakeOver: () -> Bool
 
     /// How long the last flush may wait for the store.
     private static let shutdownTimeout = TimeAmount.seconds(20)
@@ -34,24 +36,10 @@ package struct DiskExport {
     private static let trimInterval = TimeAmount.seconds(2)
     private static let mapSeconds = 1.0
 
-    package init(
-        data: String, policy: UInt8, disk: String, socket: String, isReadOnly: Bool, isStandby: Bool,
-        firmwareDirectory: String?, isAttached: @escaping () -> Bool
-    ) {
-        self.data = data
-        self.policy = policy
-        self.disk = disk
-        self.socket = socket
-        self.isReadOnly = isReadOnly
-        self.isStandby = isStandby
-        self.firmwareDirectory = firmwareDirectory
-        self.isAttached = isAttached
-    }
-
     /// Returns after SIGTERM or SIGINT, when every acknowledged write is durable. Throws if the disk is fenced.
     ///
     /// - Parameter onReady: called once, when the socket accepts connections.
-    package func run(onReady: () throws -> Void) throws {
+    func run(onReady: () throws -> Void) throws {
         SignalWaiter.blockSignals()
         // Batches come and go at a high rate, and faulting their pages in again would cost more than filling them.
         kernel_keep_memory( /* largestPooled: */8 << 20, /* keptFree: */ 6 << 20, /* arenas: */ 1)
@@ -98,7 +86,9 @@ package struct DiskExport {
             while !isWanted {
                 isWanted = handover.wait(seconds: 1)
                 if stop.wait(seconds: 0) { return }
-                guard isAttached() else { throw CommandError("The volume was detached meanwhile.") }
+                guard isWanted ? mayTakeOver() : isAttached() else {
+                    throw CommandError("The volume was detached meanwhile.")
+                }
             }
             session = try attach()
             // The files have come with the guest.
@@ -161,7 +151,7 @@ package struct DiskExport {
     }
 
     /// Removes the socket of an export that was killed. Refuses an unusable path before anybody is fenced.
-    package static func clearSocketPath(_ socket: String) throws {
+    static func clearSocketPath(_ socket: String) throws {
         guard !socket.isEmpty, let address = try? SocketAddress(unixDomainSocketPath: socket) else {
             throw CommandError("the socket path must have 1 to 103 bytes")
         }

@@ -5,7 +5,7 @@ import LocalNode
 import Synchronization
 
 /// Serves a volume of the `file` driver with `qemu-nbd`, until a signal comes or the attachment is deleted.
-package struct FileExport {
+struct FileExport {
     let file: String
     let socket: String
     let isReadOnly: Bool
@@ -17,14 +17,7 @@ package struct FileExport {
 
     private final class Flag: Sendable { let isSet = Atomic(false) }
 
-    package init(file: String, socket: String, isReadOnly: Bool, isAttached: @escaping () -> Bool) {
-        self.file = file
-        self.socket = socket
-        self.isReadOnly = isReadOnly
-        self.isAttached = isAttached
-    }
-
-    package func run(onReady: () throws -> Void) throws {
+    func run(onReady: () throws -> Void) throws {
         guard ChildProcess.isInstalled("qemu-nbd") else {
             throw CommandError("qemu-nbd is not installed (Debian: qemu-utils).")
         }

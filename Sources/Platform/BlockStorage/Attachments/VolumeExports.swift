@@ -2,17 +2,17 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
-/// Attaches volumes to this machine for `ringfort volume export`. It works on the tables directly, so an export starts
-/// and ends whether or not an API node is running.
+/// Attaches volumes to this machine for `ringfort volume export`. It runs in the node, or while that is down
+/// in a short-lived child of the export.
 package struct VolumeExports: Sendable {
     /// A volume that has been attached.
     package struct Export: Sendable {
         package let volumeID: String
         package let disk: Disk
         package let isReadOnly: Bool
-        fileprivate let attachmentID: String
+        package let attachmentID: String
         /// Whether the attachment of an earlier export was removed for this one.
-        fileprivate var hasDisplaced = false
+        package var hasDisplaced = false
 
         /// Where the `file` driver keeps the disk, given the service's directory.
         package func file(in directory: String) -> String {
@@ -23,10 +23,21 @@ package struct VolumeExports: Sendable {
     private let database: Database
     private let nodeID: String
     private let hostName: String
+    private let world: World
 
+    /// Opens the tables with a connection of its own.
     package init(database path: String, nodeID: String, hostName: String) throws {
         database = try Database(path: path, migrations: Schema.migrations, hasOneConnection: true)
-        (self.nodeID, self.hostName) = (nodeID, hostName)
+        self.nodeID = nodeID
+        self.hostName = hostName
+        world = .system()
+    }
+
+    fileprivate init(_ context: Context, hostName: String) {
+        database = context.database
+        nodeID = context.configuration.nodeID
+        self.hostName = hostName
+        world = context.world
     }
 
     /// Attaches the volume with this id or name. An earlier export loses its attachment; opening the disk fences it.
@@ -56,7 +67,7 @@ package struct VolumeExports: Sendable {
             // An export that has crashed must be able to come back while its volume is backed up, uploaded or extended.
             let hasOnlineJob = !earlier.isEmpty && [.backingUp, .uploading, .extending].contains(status)
             if hasOnlineJob { volume.status = .inUse }
-            let change = Change(rows, host: hostName, world: .system())
+            let change = Change(rows, host: hostName, world: world)
             let attachment = try volume.attach(
                 instance: nil, host: hostName, device: nil, mode: isReadOnly ? .ro : .rw, as: .attached, isExport: true,
                 change)
@@ -82,20 +93,23 @@ package struct VolumeExports: Sendable {
     }
 
     /// False once the attachment has been deleted or taken over.
-    package func isAttached(_ export: Export) throws -> Bool {
-        try database.read { try VolumeAttachment.find(export.attachmentID, in: $0) != nil }
+    package func exists(attachment id: String) throws -> Bool {
+        try database.read { try VolumeAttachment.find(id, in: $0) != nil }
     }
 
-    /// Removes the export's own attachment. It stays if the export has displaced another without opening the disk,
-    /// because that one has not been fenced.
-    package func detach(_ export: Export, hasOpened: Bool) throws {
-        guard hasOpened || !export.hasDisplaced else { return }
+    /// Removes an attachment that `attach` created, if it still exists.
+    package func detach(attachment id: String, from volumeID: String) throws {
         try database.write { rows in
-            guard let attachment = try VolumeAttachment.find(export.attachmentID, in: rows), attachment.isExport,
-                var volume = try Volume.find(export.volumeID, in: rows)
+            guard let attachment = try VolumeAttachment.find(id, in: rows), attachment.isExport,
+                var volume = try Volume.find(volumeID, in: rows)
             else { return }
             try attachment.delete(in: rows)
-            try volume.attachmentsChanged(event: "detach.end", Change(rows, host: hostName, world: .system()))
+            try volume.attachmentsChanged(event: "detach.end", Change(rows, host: hostName, world: world))
         }
     }
+}
+
+extension BlockStorageService {
+    /// Serves the exports of this machine on the service's own connections.
+    package func exports(hostName: String) -> VolumeExports { VolumeExports(context, hostName: hostName) }
 }

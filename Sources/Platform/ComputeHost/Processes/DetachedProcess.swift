@@ -93,10 +93,10 @@ struct DetachedProcess {
         return child
     }
 
-    /// Only what libpq may need to sign in. `RINGFORT_` variables would become options of `ringfort volume export`.
+    /// The node's other variables can hold passwords, or become options of `ringfort volume export`.
     private static var environment: [String] {
         let own = Files.text("/proc/self/environ").split(separator: "\0").map(String.init)
-        return ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"] + own.filter { $0.hasPrefix("PG") || $0.hasPrefix("HOME=") }
+        return ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"] + own.filter { $0.hasPrefix("HOME=") }
     }
 }
 

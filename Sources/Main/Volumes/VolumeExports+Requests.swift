@@ -1,0 +1,25 @@
+import BlockStorage
+import VolumeExport
+
+extension VolumeExports {
+    /// Carries out the request of an export on the block storage tables.
+    func respond(to request: ExportRequest) throws -> ExportResponse {
+        switch (request.action, request.attachment) {
+        case (.attach, let attachment):
+            let export = try attach(request.volume, readOnly: request.isReadOnly, using: attachment)
+            let backend = export.disk.backend
+            // The export may name the data directory by another path than the node does.
+            let file = export.file(in: CloudAssembly.directory(ClusterDirectory(".")))
+            return ExportResponse(
+                volume: AttachedVolume(
+                    id: export.volumeID, attachment: export.attachmentID, disk: export.disk.id, policy: backend.policy,
+                    file: backend.driver == .file ? file : nil, isReadOnly: export.isReadOnly,
+                    hasDisplaced: export.hasDisplaced))
+        case (.check, let attachment?): return ExportResponse(isAttached: try exists(attachment: attachment))
+        case (.detach, let attachment?):
+            try detach(attachment: attachment, from: request.volume)
+            return ExportResponse()
+        case (.check, nil), (.detach, nil): throw CommandError("The request names no attachment.")
+        }
+    }
+}
