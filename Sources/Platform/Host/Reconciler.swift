@@ -75,6 +75,8 @@ final class Reconciler: Sendable {
                 try driver.remove(id)
             }
         }
+        // The destination of a live migration was lost just as the guest had left. That is a crash, not a shutdown.
+        if try driver.status(of: id)?.state == .migrated { try driver.remove(id) }
         let guest = try driver.status(of: id)
         let wasOn = [.running, .paused, .crashed].contains(server.power)
         let shouldRun = [.active, .paused, .rescued].contains(server.state) || server.state == .resized && wasOn

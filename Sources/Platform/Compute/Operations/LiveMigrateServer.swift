@@ -20,7 +20,7 @@ struct LiveMigrateServer: MoveOperation {
             onFailure: { change in try change.update(migration: migrationID) { $0.status = .error } })
         return [
             move.schedule(on: host), renewAttachments(common), prepareDestination(common),
-            common.checkBindings(on: { $0.otherHost }), expectGuest(common), transfer(common).failing(.undoUnlessActed),
+            common.checkBindings(on: { $0.otherHost }), expectGuest(common), transfer(common).failing(.undoIfNotDone),
             // The guest runs on the destination now, so no later step may undo the operation.
             move.switchOver(renewsAttachments: false).failing(.retry), activatePorts(common).optional,
             common.command(.finishIncoming).optional, common.leaveOtherHost.optional, common.connect.optional,
@@ -78,11 +78,11 @@ struct LiveMigrateServer: MoveOperation {
                 // The source may have been lost, or restarted, after the guest had left it.
                 let state: PowerState?
                 do { state = try common.powerState(on: server.otherHost) } catch let other as Fault {
-                    throw other.status == 503 ? Wait(for: other.message) as any Error : fault
+                    throw other.status == 503 ? Wait(for: other.message) as any Error : fault.with(Step.notDone)
                 }
                 guard state != .running, state != .paused else { return nil }
                 // A copy that has only arrived is stale unless the source has given the guest up.
-                guard (try? common.powerState(on: server.host)) == .migrated else { throw fault }
+                guard (try? common.powerState(on: server.host)) == .migrated else { throw fault.with(Step.notDone) }
             }
             return nil
         }

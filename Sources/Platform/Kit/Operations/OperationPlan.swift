@@ -45,8 +45,9 @@ package struct Step: Sendable {
     package enum OnFailure: Sendable {
         /// Undoes this step, however far it had come, and those before it.
         case undo
-        /// For the point of no return itself: the same, but once the step has acted, recording that is retried.
-        case undoUnlessActed
+        /// For the point of no return itself, which an earlier attempt may have passed. It is retried unless it throws a
+        /// fault with the code `Step.notDone`.
+        case undoIfNotDone
         /// For cleaning up after the point of no return.
         case skip
         /// For recording the result after the point of no return.
@@ -63,6 +64,8 @@ package struct Step: Sendable {
     /// For how long a 503 is waited out. With zero it fails the step, and its undo, at once.
     package var outageLimit = Step.usualOutageLimit
 
+    /// A step has made sure that it has had no effect.
+    package static let notDone = FaultCode("step.notDone")
     package static let usualOutageLimit = Duration.seconds(300)
 
     package init(_ name: String, act: @escaping Action, undo: @escaping Action = { _ in }) {

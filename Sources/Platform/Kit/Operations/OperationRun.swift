@@ -20,8 +20,6 @@ final class OperationRun {
     private let goesOn: () -> Bool
     private var row: OperationRow
     private var end: End?
-    /// Whether the current action has come as far as its transaction.
-    private var hasActed = false
     /// Whether a step has ended.
     private(set) var hasAdvanced = false
 
@@ -66,8 +64,8 @@ final class OperationRun {
             switch error as? Fault == .cancelled ? .undo : step.onFailure {
             case .skip: try skip(then: next, because: error)
             case .retry where !isGivenUp: throw error
-            case .undoUnlessActed where hasActed && !isGivenUp: throw error
-            case .undo, .undoUnlessActed, .retry: try turnBack(because: error)
+            case .undoIfNotDone where (error as? Fault)?.code != Step.notDone && !isGivenUp: throw error
+            case .undo, .undoIfNotDone, .retry: try turnBack(because: error)
             }
         }
     }
@@ -101,7 +99,6 @@ final class OperationRun {
     }
 
     private func checkpoint(hasActed: Bool) throws {
-        self.hasActed = hasActed
         try engine.world.checkpoint(
             Checkpoint(
                 operation: plan.id, kind: plan.input["kind"]?.string ?? "", step: row.step,
