@@ -14,6 +14,8 @@ struct EveryStepTests {
         case crash
         /// The database is unreachable for a moment, so the same process repeats the step.
         case outage
+        /// A crash, after which the operations are stored as release 0.9 would have left them.
+        case upgrade
     }
 
     /// Runs a scenario once, and returns its steps in the order in which they were reached.
@@ -34,7 +36,8 @@ struct EveryStepTests {
             if point.isUndoing { failures.append(name) } else if !points.contains(name) { points.append(name) }
             if name == failing, !point.isUndoing { throw Fault(500, "Injected.") }
             guard point.hasActed else { return }
-            guard interruption == .crash else { throw SQLFailure(kind: .unreachable, message: "injected") }
+            guard interruption != .outage else { throw SQLFailure(kind: .unreachable, message: "injected") }
+            if interruption == .upgrade { try node.storeOperationsAsReleased() }
             try node.kill()
             try node.start()
             throw Fault.ending
@@ -55,8 +58,9 @@ struct EveryStepTests {
     func anOperationSurvivesAFaultAtEachStep(_ scenario: Scenario) throws {
         let tenant = try Tenant(seed: TestRun.seed)
         defer { tenant.cloud.close() }
-        let points = try trial(scenario, tenant, .crash)
+        let points = try trial(scenario, tenant, TestRun.isFull ? .crash : .upgrade)
         #expect(points.contains { $0.hasPrefix("\(scenario.kind) ") })
+        if TestRun.isFull { try trial(scenario, tenant, .upgrade) }
         // A step that fails after it has acted leaves more to undo than one that fails before.
         for point in points where TestRun.isFull || point.contains(" after ") {
             for interruption in TestRun.isFull ? Interruption.allCases : [.outage] {
@@ -83,6 +87,25 @@ struct EveryStepTests {
         #expect(failed.contains("release") && !failed.contains(nil))
         #expect(try cloud.servers().isEmpty)
         #expect(try cloud.leaks(keeping: tenant.image) == [])
+    }
+
+    @Test func aGuestThatHasMigratedStaysWhenItsStepFailsAgain() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try cloud.server(tenant.newServer())
+        var failures = 0
+        cloud.inject = { point, _ in
+            // First when the guest has moved, and then before the next attempt has looked where it is.
+            guard point.step == "transfer", failures == (point.hasActed ? 0 : 1) else { return }
+            failures += 1
+            throw Fault(500, "Injected.")
+        }
+        try cloud.act(on: server.id, "os-migrateLive", Scenario.liveMigration)
+        try cloud.finishOperations()
+        #expect(failures == 2)
+        #expect(try cloud.server(server.id).host != server.host)
+        #expect(try cloud.inconsistencies() == [])
     }
 
     @Test func everyOperationHasAScenario() {

@@ -1,0 +1,41 @@
+import JSON
+import PlatformKit
+import SQL
+
+@testable import BlockStorage
+@testable import Compute
+
+extension SimulatedNode {
+    /// The members that release 0.9 stored with every operation of a service, with the values of those that it did not use.
+    private static let serverMembers: JSONValue = [
+        "id": "", "kind": "", "server_id": "", "project_id": "", "user_id": "", "request_id": "", "is_by_admin": false,
+        "state_before": "", "predecessor": .null, "host": .null, "migration_id": .null, "port_id": .null,
+        "image_id": .null, "staged": [], "replaced": [], "snapshots": [:], "previous_image_id": .null,
+        "previous_image": .null, "rotation": 0,
+    ]
+    private static let volumeMembers: JSONValue = [
+        "id": "", "kind": "", "project_id": "", "request_id": "", "resource_id": "", "disk": .null, "snapshot": .null,
+        "is_snapshot_temporary": false, "target": .null, "size": 0, "volume_id": .null, "snapshot_id": .null,
+        "backup_id": .null, "archive": .null, "image_id": .null, "image_format": .null, "image_checksum": .null,
+        "restores_name": false, "is_forced": false, "has_image_base": false,
+    ]
+
+    /// Gives the unfinished operations exactly those members, and takes away the columns that were added since.
+    func storeOperationsAsReleased() throws {
+        guard let run else { return }
+        let services = [
+            (run.compute.context.database, Self.serverMembers), (run.volumes.context.database, Self.volumeMembers),
+        ]
+        for (database, unused) in services {
+            try database.write { rows in
+                for row in try rows.rows("SELECT id, input FROM workflow") {
+                    let input: JSONValue = try row.value("input")
+                    let members = (unused.members ?? []).map { JSONMember($0.name, input[$0.name] ?? $0.value) }
+                    try rows.run(
+                        "UPDATE workflow SET input = ?, signal = NULL, wake_at = NULL, timers = NULL WHERE id = ?",
+                        [.text(JSONValue.object(members).text), row["id"]])
+                }
+            }
+        }
+    }
+}
