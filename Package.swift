@@ -134,6 +134,7 @@ let package = Package(
             [
                 "JSON", "Encoding", "Daemon", "DiskImages", "HTTPServer", "StorageWire", "PlatformKit", "Hypervisor",
                 "HostNetwork", "Libvirt", "VirtualDisk", "CCrypto", nioCore, nioPosix, logging,
+                .product(name: "NIOWebSocket", package: "swift-nio"),
             ]),
         target(
             "Storage", "Storage",
@@ -308,7 +309,12 @@ let package = Package(
                 logging,
             ]),
         tests("MeteringTests", ["Metering", "PlatformKit", "JSON", "SQL", "TestDatabases", "TestWorld"]),
-        tests("ComputeHostTests", ["ComputeHost", "Hypervisor", "CExpat", "TestWorld"]),
+        tests(
+            "ComputeHostTests",
+            [
+                "ComputeHost", "Hypervisor", "CExpat", "TestWorld", nioCore,
+                .product(name: "NIOEmbedded", package: "swift-nio"),
+            ]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

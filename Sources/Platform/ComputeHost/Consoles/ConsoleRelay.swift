@@ -114,7 +114,7 @@ package final class ConsoleRelay: HTTPApplication {
         channel.writeAndFlush(ByteBuffer(string: response), promise: nil)
         do {
             try channel.syncOptions?.setOption(.socketOption(.so_keepalive), value: 1)
-            try channel.pipeline.syncOperations.addHandler(WebSocketHandler())
+            try WebSocketHandler.add(to: channel)
             try Link(on: channel).join(host)
         } catch {
             channel.close(promise: nil)

@@ -1,96 +1,67 @@
 import NIOCore
+import NIOWebSocket
 
-/// The server's side of a WebSocket (RFC 6455) as a stream of bytes. Payloads are passed on as they arrive, so a
-/// frame of any size takes no memory.
+/// The server's side of a WebSocket (RFC 6455) as a stream of bytes, on top of NIO's frame coders.
 final class WebSocketHandler: ChannelDuplexHandler {
-    typealias InboundIn = ByteBuffer
+    typealias InboundIn = WebSocketFrame
     typealias InboundOut = ByteBuffer
     typealias OutboundIn = ByteBuffer
-    typealias OutboundOut = ByteBuffer
+    typealias OutboundOut = WebSocketFrame
 
-    private enum Opcode: UInt8 { case continuation, text, binary, close = 8, ping, pong }
-    private enum CloseCode: UInt16 { case normal = 1000, protocolError = 1002 }
+    /// A frame is held until it is complete. The longest message of a console is a VNC clipboard, of which QEMU takes
+    /// 1 MiB after a short header.
+    static let maxFrameBytes = (1 << 20) + 1024
 
-    private var input = ByteBuffer()
-    /// Of the data frame that is arriving.
-    private var remaining: UInt64 = 0
-    private var mask: UInt32 = 0
     private var isClosing = false
+
+    /// Adds the coders and a handler to a channel whose handshake is over.
+    static func add(to channel: any Channel) throws {
+        try channel.pipeline.syncOperations.addHandlers(
+            WebSocketFrameEncoder(), ByteToMessageHandler(WebSocketFrameDecoder(maxFrameSize: maxFrameBytes)),
+            WebSocketHandler())
+    }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isClosing else { return }
-        input.writeImmutableBuffer(unwrapInboundIn(data))
-        while !isClosing, input.readableBytes > 0 {
-            if remaining > 0 {
-                let count = min(remaining, UInt64(input.readableBytes))
-                remaining -= count
-                context.fireChannelRead(wrapInboundOut(readPayload(Int(count))))
-            } else if !readHeader(context) {
-                break
-            }
+        let frame = unwrapInboundIn(data)
+        // Clients must mask, and no extension was agreed.
+        guard frame.maskKey != nil, !frame.rsv1, !frame.rsv2, !frame.rsv3 else { return close(context, .protocolError) }
+        switch frame.opcode {
+        case .binary, .text, .continuation: context.fireChannelRead(wrapInboundOut(frame.unmaskedData))
+        case .ping where context.channel.isWritable:
+            context.writeAndFlush(wrap(.pong, frame.unmaskedData), promise: nil)
+        case .ping, .pong: break
+        case .connectionClose: close(context, .normalClosure)
+        default: close(context, .protocolError)
         }
-        input.discardReadBytes()
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        guard let error = error as? NIOWebSocketError else { return context.fireErrorCaught(error) }
+        close(context, error == .invalidFrameLength ? .messageTooLarge : .protocolError)
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        context.write(frame(.binary, unwrapOutboundIn(data)), promise: promise)
+        context.write(wrap(.binary, unwrapOutboundIn(data)), promise: promise)
     }
 
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
-        close(context, .normal, promise: promise)
+        close(context, .normalClosure, promise: promise)
     }
 
-    private func close(_ context: ChannelHandlerContext, _ code: CloseCode, promise: EventLoopPromise<Void>? = nil) {
-        if !isClosing { context.writeAndFlush(frame(.close, ByteBuffer(integer: code.rawValue)), promise: nil) }
-        isClosing = true
+    private func close(
+        _ context: ChannelHandlerContext, _ code: WebSocketErrorCode, promise: EventLoopPromise<Void>? = nil
+    ) {
+        if !isClosing {
+            isClosing = true
+            var payload = ByteBuffer()
+            payload.write(webSocketErrorCode: code)
+            context.writeAndFlush(wrap(.connectionClose, payload), promise: nil)
+        }
         context.close(promise: promise)
     }
 
-    /// Reads the header of a data frame, or a whole control frame. Returns false if more bytes are needed.
-    private func readHeader(_ context: ChannelHandlerContext) -> Bool {
-        var rest = input
-        guard let (first, second) = rest.readMultipleIntegers(as: (UInt8, UInt8).self) else { return false }
-        let isControl = first & 8 != 0
-        // Clients must mask, no extension was agreed, and control frames are short and whole.
-        guard let opcode = Opcode(rawValue: first & 0x7F), second & 0x80 != 0,
-            !isControl || (first & 0x80 != 0 && second & 0x7F < 126)
-        else {
-            close(context, .protocolError)
-            return false
-        }
-        var length: UInt64? = UInt64(second & 0x7F)
-        if length == 126 {
-            length = rest.readInteger(as: UInt16.self).map { UInt64($0) }
-        } else if length == 127 {
-            length = rest.readInteger(as: UInt64.self)
-        }
-        guard let length, let key = rest.readInteger(as: UInt32.self), !isControl || length <= rest.readableBytes
-        else { return false }
-        (input, mask, remaining) = (rest, key, isControl ? 0 : length)
-        guard isControl else { return true }
-        let payload = readPayload(Int(length))
-        if opcode == .close { close(context, .normal) }
-        if opcode == .ping, context.channel.isWritable { context.writeAndFlush(frame(.pong, payload), promise: nil) }
-        return true
-    }
-
-    private func readPayload(_ count: Int) -> ByteBuffer {
-        var bytes = input.readBytes(length: count) ?? []
-        for index in bytes.indices {
-            mask = mask << 8 | mask >> 24
-            bytes[index] ^= UInt8(truncatingIfNeeded: mask)
-        }
-        return ByteBuffer(bytes: bytes)
-    }
-
-    private func frame(_ opcode: Opcode, _ payload: ByteBuffer) -> NIOAny {
-        var frame = ByteBuffer(integer: 0x80 | opcode.rawValue)
-        switch payload.readableBytes {
-        case ..<126: frame.writeInteger(UInt8(payload.readableBytes))
-        case ..<65536: frame.writeMultipleIntegers(UInt8(126), UInt16(payload.readableBytes))
-        default: frame.writeMultipleIntegers(UInt8(127), UInt64(payload.readableBytes))
-        }
-        frame.writeImmutableBuffer(payload)
-        return wrapOutboundOut(frame)
+    private func wrap(_ opcode: WebSocketOpcode, _ payload: ByteBuffer) -> NIOAny {
+        wrapOutboundOut(WebSocketFrame(fin: true, opcode: opcode, data: payload))
     }
 }
