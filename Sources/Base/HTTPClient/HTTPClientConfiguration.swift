@@ -7,6 +7,8 @@ package struct HTTPClientConfiguration: Sendable {
     /// `SSL_CERT_FILE` and `SSL_CERT_DIR` can name.
     package var caFile: String?
     package var proxies: ProxySettings
+    /// Turn it off only for an exchange whose messages prove by themselves who sent them.
+    package var verifiesCertificates = true
     let systemCAFile = environmentVariable("SSL_CERT_FILE")
     let systemCADirectory = environmentVariable("SSL_CERT_DIR")
 

@@ -76,6 +76,10 @@ extension Transfer {
     }
 
     private func configureTrust(_ configuration: HTTPClientConfiguration) throws(HTTPClientError) {
+        guard configuration.verifiesCertificates else {
+            try set(CURLOPT_SSL_VERIFYPEER, 0)
+            return try set(CURLOPT_SSL_VERIFYHOST, 0)
+        }
         if let file = configuration.caFile {
             try set(CURLOPT_CAINFO, file)
             return try check(curl_set_string(easy, CURLOPT_CAPATH, nil))

@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import HTTPClient
 import Logging
 import Membership
 import NIOCore
@@ -132,13 +133,30 @@ struct JoinCommand: ServingCommand {
             throw CommandError("give the URL of a node in the cluster, or set \(CommandEnvironment.joinURLVariable)")
         }
         let request = JoinRequest(token: token, node: node, nonce: try RandomBytes.make(JoinToken.nonceLength))
-        let post = try SinglePost(url: url, path: JoinRequest.path)
-        let (status, body) = try post.send(request.body, limit: JoinAnswer.maximumBody)
+        let response = try Self.post(request, to: url)
+        let (status, body) = (response.status, response.body)
         guard status == 200 else {
             let reason = String(decoding: body.prefix(500), as: UTF8.self).split(separator: "\n").first ?? ""
             throw CommandError("\(url) rejected the join request (\(status)): \(reason)")
         }
         return try JoinAnswer(body: body, request: request, token: token)
+    }
+
+    /// - Parameter node: the URL of any node; its path does not matter.
+    private static func post(_ join: JoinRequest, to node: String) throws -> HTTPClientResponse {
+        let origin = node.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(separator: "/")
+        guard let url = HTTPURL(origin + JoinRequest.path), url.path == JoinRequest.path else {
+            throw CommandError("\(node) is not a valid node URL: use http://HOST:PORT or https://HOST:PORT")
+        }
+        var configuration = HTTPClientConfiguration(proxies: .direct)
+        // A new node does not know the cluster's authority yet. The token authenticates the response.
+        configuration.verifiesCertificates = false
+        let client = HTTPClient(configuration)
+        defer { client.close() }
+        var request = HTTPClientRequest("POST", url, headers: [HTTPField("Content-Type", "application/json")])
+        request.idleTimeout = .seconds(10)
+        request.maxResponseBytes = JoinAnswer.maximumBody
+        return try client.send(request, body: .bytes(join.body))
     }
 
     /// Has a member propose this node, and takes over the map that has it.
