@@ -75,7 +75,7 @@ let package = Package(
         .target(
             name: "Ring", dependencies: ["JSON", "CCrypto", "CZlib"], path: "Sources/Ring",
             swiftSettings: settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]),
-        target("Access", "Base/Access", ["Encoding", "Cryptography", "CCrypto", "CDigest"]),
+        target("Access", "Base/Access", ["JSON", "Encoding", "Cryptography", "CCrypto", "CDigest"]),
         target("Addressing", "Base/Addressing", []),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),
         target("Daemon", "Base/Daemon", ["CKernel", logging]),

@@ -34,10 +34,21 @@ import Testing
         ("{\"ü\": True}", "line 1, column 7: expected a value"),
         ("{\"a\": 1\n\"b\": 2}", "line 2, column 1: expected ',' or '}'"),
         ("{\"a\": [1", "line 1, column 9: the text ends early; expected ',' or ']'"),
+        (#"["\ud800\n"]"#, "line 1, column 9: invalid escape sequence"),
         ("{} {}", "line 1, column 4: more text follows the end of the document"),
     ])
     func jsonErrorsNameLineAndCause(_ text: String, _ problem: String) {
         #expect(jsonProblem(text) == problem)
+    }
+
+    @Test(arguments: ["012345678901", "1.10", "+1", ".5", "1.", "1e999"])
+    func numbersKeepTheirText(_ text: String) {
+        #expect(JSONDocument(parsing: Array(text.utf8)) == .number(Array(text.utf8)))
+    }
+
+    @Test func valuesNestEightDeep() {
+        #expect(jsonProblem("[[[[[[[1]]]]]]]") == nil)
+        #expect(jsonProblem("[[[[[[[[ 1]]]]]]]]") == "line 1, column 10: values are nested more than 8 deep")
     }
 
     @Test func compactingKeepsStrings() {

@@ -1,11 +1,3 @@
-/// What is wrong with a JSON text, and at which byte.
-package struct JSONError: Error, Hashable, Sendable, CustomStringConvertible {
-    package let reason: String
-    package let offset: Int
-
-    package var description: String { "\(reason) at byte \(offset)" }
-}
-
 extension JSONValue {
     /// Containers inside containers, at most, where nobody says otherwise.
     package static let depthLimit = 16
@@ -14,14 +6,14 @@ extension JSONValue {
 
     /// Reads one JSON text (RFC 8259). The caller bounds its length; depth and number of values are bounded here.
     package init(parsing bytes: some Collection<UInt8>, depthLimit: Int = Self.depthLimit) throws(JSONError) {
-        var parser = JSONParser(bytes: Array(bytes), depthLimit: depthLimit)
+        var parser = JSONParser<ValueBuilder>(bytes: Array(bytes), depthLimit: depthLimit)
         self = try parser.document()
     }
 }
 
 /// Reads a JSON array one element after the other, so that only one of them is in memory as values.
 package struct JSONElements: Sendable {
-    private var parser: JSONParser
+    private var parser: JSONParser<ValueBuilder>
     private var isFirst = true
     private var isOver = false
 
@@ -41,27 +33,33 @@ package struct JSONElements: Sendable {
             try parser.expectEnd()
             return nil
         }
-        guard isFirst || parser.take(UInt8(ascii: ",")) else { throw parser.error("',' or ']' was expected") }
+        guard isFirst || parser.take(UInt8(ascii: ",")) else { throw parser.error(.expectedArrayEnd) }
         isFirst = false
         parser.values = 0
         return try parser.value(depth: 1)
     }
 }
 
-private struct JSONParser {
+/// Reads a JSON text (RFC 8259) into the values that `Builder` makes.
+package struct JSONParser<Builder: JSONBuilder>: Sendable {
     let bytes: [UInt8]
     let depthLimit: Int
     var offset = 0
     var values = 0
+    /// Whether an object may have the same name twice.
+    package var allowsRepeatedNames = true
+    /// Whether numbers may also have the forms `+1`, `.5` and `1.`.
+    package var allowsLooseNumbers = false
 
-    init(bytes: [UInt8], depthLimit: Int = JSONValue.depthLimit) {
+    package init(bytes: [UInt8], depthLimit: Int = JSONValue.depthLimit) {
         self.bytes = bytes
         self.depthLimit = depthLimit
         // Some editors save a byte order mark; RFC 8259 8.1 lets parsers ignore it.
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { offset = 3 }
     }
 
-    mutating func document() throws(JSONError) -> JSONValue {
+    /// Reads the whole text as one value.
+    package mutating func document() throws(JSONError) -> Builder.Value {
         let result = try value(depth: 0)
         try expectEnd()
         return result
@@ -69,11 +67,11 @@ private struct JSONParser {
 
     mutating func expectEnd() throws(JSONError) {
         skipSpace()
-        guard offset == bytes.count else { throw error("more text after the value") }
+        guard offset == bytes.count else { throw error(.trailingText) }
     }
 
-    func error(_ reason: String) -> JSONError {
-        JSONError(reason: reason, offset: offset)
+    func error(_ kind: JSONError.Kind) -> JSONError {
+        JSONError(kind: kind, offset: offset)
     }
 
     mutating func skipSpace() {
@@ -91,58 +89,63 @@ private struct JSONParser {
         return true
     }
 
-    mutating func value(depth: Int) throws(JSONError) -> JSONValue {
+    mutating func value(depth: Int) throws(JSONError) -> Builder.Value {
         values += 1
-        guard depth <= depthLimit else { throw error("nested too deeply") }
-        guard values <= JSONValue.valueLimit else { throw error("too many values") }
+        guard depth <= depthLimit else { throw error(.nestedTooDeeply) }
+        guard values <= JSONValue.valueLimit else { throw error(.tooManyValues) }
         skipSpace()
-        guard offset < bytes.count else { throw error("the text ends early") }
+        guard offset < bytes.count else { throw error(.endsEarly) }
         switch bytes[offset] {
         case UInt8(ascii: "{"): return try object(depth: depth)
         case UInt8(ascii: "["): return try array(depth: depth)
-        case UInt8(ascii: "\""): return .string(try string())
-        case UInt8(ascii: "t"): return try word("true", .bool(true))
-        case UInt8(ascii: "f"): return try word("false", .bool(false))
-        case UInt8(ascii: "n"): return try word("null", .null)
+        case UInt8(ascii: "\""): return Builder.string(try string())
+        case UInt8(ascii: "t"): return try word("true", Builder.bool(true))
+        case UInt8(ascii: "f"): return try word("false", Builder.bool(false))
+        case UInt8(ascii: "n"): return try word("null", Builder.null)
         default: return try number()
         }
     }
 
-    private mutating func word(_ word: StaticString, _ value: JSONValue) throws(JSONError) -> JSONValue {
+    private mutating func word(_ word: StaticString, _ value: Builder.Value) throws(JSONError) -> Builder.Value {
         let matches = word.withUTF8Buffer { bytes[offset...].starts(with: $0) }
-        guard matches else { throw error("not a JSON value") }
+        guard matches else { throw error(.notAValue) }
         offset += word.utf8CodeUnitCount
         return value
     }
 
-    private mutating func object(depth: Int) throws(JSONError) -> JSONValue {
+    private mutating func object(depth: Int) throws(JSONError) -> Builder.Value {
         offset += 1
-        var members = [JSONMember]()
+        var members = [Builder.Member]()
+        var names = Set<[UInt8]>()
         skipSpace()
-        if take(UInt8(ascii: "}")) { return .object(members) }
+        if take(UInt8(ascii: "}")) { return Builder.object(members) }
         while true {
             skipSpace()
-            guard offset < bytes.count, bytes[offset] == UInt8(ascii: "\"") else { throw error("a name was expected") }
+            guard offset < bytes.count, bytes[offset] == UInt8(ascii: "\"") else { throw error(.expectedName) }
+            let start = offset
             let name = try string()
+            guard allowsRepeatedNames || names.insert(Array(name.utf8)).inserted else {
+                throw JSONError(kind: .repeatedName(name), offset: start)
+            }
             skipSpace()
-            guard take(UInt8(ascii: ":")) else { throw error("':' was expected") }
-            members.append(JSONMember(name, try value(depth: depth + 1)))
+            guard take(UInt8(ascii: ":")) else { throw error(.expectedColon) }
+            members.append(Builder.member(name, try value(depth: depth + 1)))
             skipSpace()
-            if take(UInt8(ascii: "}")) { return .object(members) }
-            guard take(UInt8(ascii: ",")) else { throw error("',' or '}' was expected") }
+            if take(UInt8(ascii: "}")) { return Builder.object(members) }
+            guard take(UInt8(ascii: ",")) else { throw error(.expectedObjectEnd) }
         }
     }
 
-    private mutating func array(depth: Int) throws(JSONError) -> JSONValue {
+    private mutating func array(depth: Int) throws(JSONError) -> Builder.Value {
         offset += 1
-        var elements = [JSONValue]()
+        var elements = [Builder.Value]()
         skipSpace()
-        if take(UInt8(ascii: "]")) { return .array(elements) }
+        if take(UInt8(ascii: "]")) { return Builder.array(elements) }
         while true {
             elements.append(try value(depth: depth + 1))
             skipSpace()
-            if take(UInt8(ascii: "]")) { return .array(elements) }
-            guard take(UInt8(ascii: ",")) else { throw error("',' or ']' was expected") }
+            if take(UInt8(ascii: "]")) { return Builder.array(elements) }
+            guard take(UInt8(ascii: ",")) else { throw error(.expectedArrayEnd) }
         }
     }
 
@@ -155,7 +158,7 @@ private struct JSONParser {
         { offset += 1 }
         if take(UInt8(ascii: "\"")) {
             guard let string = String(validating: bytes[start..<offset - 1], as: UTF8.self) else {
-                throw error("not UTF-8")
+                throw error(.notUTF8)
             }
             return string
         }
@@ -165,18 +168,18 @@ private struct JSONParser {
             offset += 1
             switch byte {
             case UInt8(ascii: "\""):
-                guard let string = String(validating: text, as: UTF8.self) else { throw error("not UTF-8") }
+                guard let string = String(validating: text, as: UTF8.self) else { throw error(.notUTF8) }
                 return string
             case UInt8(ascii: "\\"): try escape(into: &text)
-            case 0..<0x20: throw error("a control character in a string")
+            case 0..<0x20: throw error(.controlCharacter)
             default: text.append(byte)
             }
         }
-        throw error("a string without an end")
+        throw error(.unterminatedString)
     }
 
     private mutating func escape(into text: inout [UInt8]) throws(JSONError) {
-        guard offset < bytes.count else { throw error("a string without an end") }
+        guard offset < bytes.count else { throw error(.unterminatedEscape) }
         let byte = bytes[offset]
         offset += 1
         switch byte {
@@ -190,23 +193,23 @@ private struct JSONParser {
             let unit = try hexUnit()
             var scalar = Unicode.Scalar(unit)
             if (0xD800..<0xDC00).contains(unit) {
-                guard take(UInt8(ascii: "\\")), take(UInt8(ascii: "u")) else { throw error("half a surrogate pair") }
+                guard take(UInt8(ascii: "\\")), take(UInt8(ascii: "u")) else { throw error(.halfSurrogatePair) }
                 let low = try hexUnit()
-                guard (0xDC00..<0xE000).contains(low) else { throw error("half a surrogate pair") }
+                guard (0xDC00..<0xE000).contains(low) else { throw error(.halfSurrogatePair) }
                 scalar = Unicode.Scalar(0x10000 + (UInt32(unit - 0xD800) << 10) + UInt32(low - 0xDC00))
             }
-            guard let scalar else { throw error("half a surrogate pair") }
+            guard let scalar else { throw error(.halfSurrogatePair) }
             text.append(contentsOf: String(Character(scalar)).utf8)
-        default: throw error("an unknown escape")
+        default: throw error(.unknownEscape)
         }
     }
 
     private mutating func hexUnit() throws(JSONError) -> UInt16 {
-        guard offset + 4 <= bytes.count else { throw error("a string without an end") }
+        guard offset + 4 <= bytes.count else { throw error(.unterminatedEscape) }
         var unit: UInt16 = 0
         for byte in bytes[offset..<offset + 4] {
             guard let digit = Character(Unicode.Scalar(byte)).hexDigitValue else {
-                throw error("not a hexadecimal digit")
+                throw error(.notHexadecimal)
             }
             unit = unit << 4 | UInt16(digit)
         }
@@ -217,26 +220,31 @@ private struct JSONParser {
     private mutating func digits() throws(JSONError) {
         let start = offset
         while offset < bytes.count, (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(bytes[offset]) { offset += 1 }
-        guard offset > start else { throw error("not a JSON value") }
+        guard offset > start else { throw error(.notAValue) }
     }
 
-    private mutating func number() throws(JSONError) -> JSONValue {
+    private mutating func number() throws(JSONError) -> Builder.Value {
         let start = offset
-        var isInteger = true
+        if allowsLooseNumbers { try skipLooseNumber() } else { try skipNumber() }
+        guard let number = Builder.number(String(decoding: bytes[start..<offset], as: UTF8.self)) else {
+            throw error(.numberOutOfRange)
+        }
+        return number
+    }
+
+    private mutating func skipNumber() throws(JSONError) {
         _ = take(UInt8(ascii: "-"))
         try digits()
-        if take(UInt8(ascii: ".")) {
-            isInteger = false
-            try digits()
-        }
+        if take(UInt8(ascii: ".")) { try digits() }
         if take(UInt8(ascii: "e")) || take(UInt8(ascii: "E")) {
-            isInteger = false
             if !take(UInt8(ascii: "+")) { _ = take(UInt8(ascii: "-")) }
             try digits()
         }
-        let text = String(decoding: bytes[start..<offset], as: UTF8.self)
-        if isInteger, let integer = Int(text) { return .integer(integer) }
-        guard let double = Double(text), double.isFinite else { throw error("a number out of range") }
-        return .number(double)
+    }
+
+    private mutating func skipLooseNumber() throws(JSONError) {
+        let text = bytes[offset...].prefix { "+-.0123456789eE".utf8.contains($0) }
+        guard Double(String(decoding: text, as: UTF8.self)) != nil else { throw error(.notAValue) }
+        offset = text.endIndex
     }
 }
