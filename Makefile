@@ -140,7 +140,7 @@ SEEDS ?= 100
 simulate-cloud:
 	RINGFORT_TEST_ALL=1 $(MAKE) build-tests
 	RINGFORT_TEST_ALL=1 TRACE=$(TRACE) $(if $(SEED),RINGFORT_TEST_SEED=$(SEED) SEEDS=1,SEEDS=$(SEEDS)) \
-		scripts/test-units --filter $(if $(SEED),CloudSimulation.RandomTests,CloudSimulation)
+		scripts/test-units --filter $(if $(SEED),'CloudSimulation.*RandomTests',CloudSimulation)
 
 # Bugs that are planted into a copy of the sources and switched on one after the other: each has to be found. `make planted ARGS="--only digests"`.
 planted:

@@ -156,8 +156,8 @@ let package = Package(
         target(
             "Orchestration", "Platform/Orchestration",
             [
-                "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "CCrypto", logging,
-                nioCore, .product(name: "Yams", package: "Yams"),
+                "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "ServiceAPI",
+                "CCrypto", logging, nioCore, .product(name: "Yams", package: "Yams"),
             ]),
         target(
             "Metering", "Platform/Metering",
@@ -315,6 +315,9 @@ let package = Package(
                 "ComputeHost", "Hypervisor", "CExpat", "TestWorld", nioCore,
                 .product(name: "NIOEmbedded", package: "swift-nio"),
             ]),
+        tests(
+            "OrchestrationTests",
+            ["Orchestration", "PlatformKit", "Cryptography", "JSON", "TestWorld", nioCore, logging]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
@@ -326,7 +329,7 @@ let package = Package(
             "CloudSimulation",
             [
                 "Compute", "BlockStorage", "Databases", "Networking", "Placement", "Images", "PlatformKit",
-                "ServiceAPI",
+                "ServiceAPI", "Orchestration",
                 "HostAgent", "Hypervisor", "Messaging", "VirtualDisk", "Cryptography", "Access", "Daemon", "JSON",
                 "SQL", "TestWorld",
                 nioCore, logging,

@@ -34,6 +34,8 @@ final class SimulatedCloud: @unchecked Sendable {
     var violations: [String] = []
     /// The volumes that each running operation must keep unless it succeeds.
     var protectedVolumes: [String: (server: String, volumes: [String])] = [:]
+    /// Only in the tests of stacks.
+    var stacks: SimulatedStacks?
     private var isOVNPending = false
 
     init(seed: UInt64) throws {

@@ -83,9 +83,11 @@ final class SimulatedNode: @unchecked Sendable {
             }
         }
         run = Run(process: process, world: world, compute: compute, volumes: volumes)
+        try cloud.stacks?.start(on: self)
     }
 
     func stop() {
+        cloud.stacks?.stop(on: self)
         run?.process.end()
         run?.compute.use(agent: nil)
         run?.compute.close()
@@ -102,6 +104,7 @@ final class SimulatedNode: @unchecked Sendable {
 
     /// The leases stay taken until they expire or the node restarts, but no longer pass a check.
     func loseLeases() throws {
+        try cloud.stacks?.loseLeases(of: self)
         for database in [run?.compute.context.database, run?.volumes.context.database] {
             try database?.write { try $0.run("UPDATE lease SET fence = -abs(fence) WHERE node = ?", [.text(name)]) }
         }

@@ -24,7 +24,7 @@ final class OrchestrationAssembly: ServiceAssembly {
             version: Ringfort.version,
             clusterKey: try context.directory.open().accessKey, caller: context.caller, trustToken: context.trustToken,
             service: { context.service($0) }, objectStore: { try Self.callStore($0, $1, $2, context) },
-            pages: pages, publish: context.events.publish)
+            pages: pages, publish: context.events.publish, world: context.world)
         orchestration = try OrchestrationService(configuration, logger: context.logger)
         do {
             try requests.start()

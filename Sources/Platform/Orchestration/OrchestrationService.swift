@@ -23,14 +23,17 @@ package struct OrchestrationConfiguration: Sendable {
     let pages: any WebPages
     /// Sends a notification; false if it is to be offered again later.
     let publish: @Sendable (JSONValue) -> Bool
+    let world: World
 
     package init(
         database: String, nodeID: String, host: String, version: String, clusterKey: ClusterKey,
         caller: @escaping @Sendable (String) throws -> Caller?,
         trustToken: @escaping @Sendable (String) throws -> String?,
         service: @escaping @Sendable (String) -> LocalService?,
-        objectStore: @escaping ObjectStore, pages: any WebPages, publish: @escaping @Sendable (JSONValue) -> Bool
+        objectStore: @escaping ObjectStore, pages: any WebPages, publish: @escaping @Sendable (JSONValue) -> Bool,
+        world: World
     ) {
+        self.world = world
         (self.host, self.pages, self.publish) = (host, pages, publish)
         (self.database, self.nodeID, self.version, self.clusterKey) = (database, nodeID, version, clusterKey)
         (self.caller, self.trustToken, self.service, self.objectStore) = (caller, trustToken, service, objectStore)
@@ -39,7 +42,7 @@ package struct OrchestrationConfiguration: Sendable {
 
 /// OpenStack's orchestration API (Heat v1): stacks of resources from templates.
 package final class OrchestrationService: Sendable {
-    private let engine: Engine
+    let engine: Engine
 
     package init(_ configuration: OrchestrationConfiguration, logger: Logger) throws {
         engine = try Engine(configuration, logger: logger)
@@ -69,22 +72,7 @@ package final class OrchestrationService: Sendable {
     /// Starts the background work. The caller stops the tasks before it closes the service, also if this throws.
     package func startTasks() throws -> [PeriodicTask] {
         try engine.start()
-        let tasks: [(name: String, seconds: UInt64, run: @Sendable (Engine) throws -> Void)] = [
-            ("stack-operations", 2, { try $0.resumeOperations() }), ("stack-sweeper", 600, { try $0.sweep() }),
-            ("stack-events", 1, { try $0.deliverEvents() }),
-        ]
-        var started: [PeriodicTask] = []
-        do {
-            for (name, seconds, run) in tasks {
-                started.append(
-                    try PeriodicTask(name, everySeconds: seconds, logger: engine.logger) { [engine] _ in try run(engine)
-                    })
-            }
-        } catch {
-            for task in started { task.stop() }
-            throw error
-        }
-        return started
+        return try engine.chores.start(logger: engine.logger)
     }
 
     /// Operations that are stuck.

@@ -36,7 +36,7 @@ package struct VolumeView: VolumeResource {
 
     private enum CodingKeys: String, CodingKey {
         case id, name, description, status, size, bootable, metadata, attachments, createdAt, availabilityZone
-        case volumeType, snapshotID, volumeImageMetadata
+        case volumeType, volumeTypeID, snapshotID, volumeImageMetadata
         case projectID = "os-vol-tenant-attr:tenant_id"
     }
 
@@ -51,7 +51,7 @@ package struct VolumeView: VolumeResource {
     package let metadata: [String: String]
     package let attachments: [Attachment]
     package let createdAt, availabilityZone: String
-    package let volumeType, snapshotID: String?
+    package let volumeType, volumeTypeID, snapshotID: String?
     /// The response to its creation has neither of these.
     package let projectID: String?
     package let volumeImageMetadata: [String: String]?

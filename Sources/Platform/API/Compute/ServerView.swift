@@ -68,8 +68,28 @@ package struct ServerView: Decodable, Sendable {
         package let deleteOnTermination: Bool
     }
 
+    /// Its size, as the flavor was when the server got it.
+    package struct Flavor: Decodable, Sendable {
+        package let originalName: String
+        /// Memory is in MiB, and the disk in GiB.
+        package let vcpus, ram, disk: Int
+    }
+
+    /// What its local root disk was made from.
+    package struct Image: Decodable, Sendable {
+        private enum CodingKeys: CodingKey { case id }
+
+        /// `nil` without a local root disk, for which the API has an empty string.
+        package let id: String?
+
+        package init(from decoder: any Decoder) throws {
+            let isEmpty = (try? decoder.singleValueContainer().decode(String.self)) != nil
+            id = try isEmpty ? nil : decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .id)
+        }
+    }
+
     private enum CodingKeys: String, ExactKey {
-        case id, name, status, fault, addresses, metadata
+        case id, name, status, fault, addresses, metadata, flavor, image
         case state = "OS-EXT-STS:vm_state"
         case task = "OS-EXT-STS:task_state"
         case power = "OS-EXT-STS:power_state"
@@ -87,4 +107,8 @@ package struct ServerView: Decodable, Sendable {
     package let addresses: [String: [ServerAddress]]
     package let metadata: [String: String]
     package let volumes: [Volume]
+    package let flavor: Flavor
+    package let image: Image
+
+    package var bootsFromVolume: Bool { image.id == nil }
 }

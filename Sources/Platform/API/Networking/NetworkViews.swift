@@ -74,14 +74,14 @@ package struct PortView: NetworkResource {
 
     private enum CodingKeys: String, CodingKey {
         case id, name, projectID, networkID, macAddress, deviceID, deviceOwner, dnsName, status, adminStateUp
-        case portSecurityEnabled, securityGroups, trunkDetails
+        case description, portSecurityEnabled, securityGroups, trunkDetails
         case fixedIPs = "fixed_ips"
         case host = "binding:host_id"
     }
 
     package static let name = "port"
 
-    package let id, name, projectID, networkID, macAddress, deviceID, deviceOwner, dnsName: String
+    package let id, name, description, projectID, networkID, macAddress, deviceID, deviceOwner, dnsName: String
     package let status: Status
     package let adminStateUp, portSecurityEnabled: Bool
     package let fixedIPs: [FixedIP]
@@ -96,7 +96,7 @@ package struct PortView: NetworkResource {
 /// A floating IP, as other services see it.
 package struct FloatingIPView: NetworkResource {
     private enum CodingKeys: String, CodingKey {
-        case id, floatingNetworkID, portID
+        case id, floatingNetworkID, portID, portForwardings
         case address = "floating_ip_address"
         case fixedAddress = "fixed_ip_address"
     }
@@ -105,6 +105,7 @@ package struct FloatingIPView: NetworkResource {
 
     package let id, address, floatingNetworkID: String
     package let portID, fixedAddress: String?
+    package let portForwardings: [PortForwardingView]
 }
 
 /// A security group, as other services see it.
@@ -120,13 +121,13 @@ package struct SecurityGroupRuleView: NetworkResource {
     package enum Direction: String, StoredValue { case ingress, egress }
 
     private enum CodingKeys: String, CodingKey {
-        case id, securityGroupID, direction, `protocol`, remoteGroupID, portRangeMin, portRangeMax
+        case id, description, securityGroupID, direction, `protocol`, remoteGroupID, portRangeMin, portRangeMax
         case remotePrefix = "remote_ip_prefix"
     }
 
     package static let name = "security_group_rule"
 
-    package let id, securityGroupID: String
+    package let id, description, securityGroupID: String
     package let direction: Direction
     /// A name or a number.
     package let `protocol`: JSONValue?

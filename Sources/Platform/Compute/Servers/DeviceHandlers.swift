@@ -146,7 +146,7 @@ struct DeviceHandlers: Sendable {
             try server.require(
                 [.active, .stopped, .resized] + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
             guard disk.state == .attached else {
-                throw Fault.invalid("Invalid volume: It is being attached or detached.")
+                throw Fault.invalid("Invalid volume: It is being attached or detached.").with(ServerFault.busy)
             }
             server.disks.update(where: { $0.volumeID == disk.volumeID }) { $0.state = .detaching }
             return DetachVolume(header: header, replaced: [disk.volumeID])
@@ -250,7 +250,9 @@ struct DeviceHandlers: Sendable {
                 throw Fault.notFound("Port", call["port"])
             }
             try server.require([.active, .stopped], to: "detach_interface", call)
-            guard interface.isInGuest else { throw Fault.conflict("The port is being attached or detached.") }
+            guard interface.isInGuest else {
+                throw Fault.conflict("The port is being attached or detached.").with(ServerFault.busy)
+            }
             server.interfaces.update(where: { $0.portID == interface.portID }) { $0.isInGuest = false }
             return DetachPort(header: header, portID: call["port"])
         }

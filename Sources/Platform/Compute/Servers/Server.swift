@@ -94,11 +94,15 @@ struct Server: Record {
         try requireUnlocked(call)
         func refusal(_ what: String) -> Fault { .conflict("Cannot '\(action)' instance \(id) while it is in \(what)") }
         guard states.contains(vmState) else { throw refusal("vm_state \(vmState.rawValue)") }
-        if let taskState, !tasks.contains(taskState) { throw refusal("task_state \(taskState.rawValue)") }
+        if let taskState, !tasks.contains(taskState) {
+            throw refusal("task_state \(taskState.rawValue)").with(ServerFault.busy)
+        }
         guard launchedAt != nil else {
             throw Fault.conflict("Cannot '\(action)' instance \(id): it was never launched")
         }
-        guard taskState != nil || jobID == nil else { throw refusal("an operation that has not finished") }
+        guard taskState != nil || jobID == nil else {
+            throw refusal("an operation that has not finished").with(ServerFault.busy)
+        }
     }
 
     func requireUnlocked(_ call: Call) throws {

@@ -27,7 +27,7 @@ struct Previews {
         let named = request.stack
         var stack = Stack(
             id: "None", name: named.name, projectID: named.projectID, rootID: "None", owner: named.owner,
-            baseURL: named.baseURL)
+            baseURL: named.baseURL, startedAt: named.startedAt, createdAt: named.createdAt)
         (stack.tags, stack.timeoutMinutes, stack.rollsBack) = (named.tags, named.timeoutMinutes, named.rollsBack)
         let scope = try Scope(
             stack, request.scope.definition, library: request.scope.context.library, session: request.scope.session)

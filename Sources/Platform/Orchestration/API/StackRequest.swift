@@ -28,12 +28,13 @@ struct StackRequest {
             "adopt_stack_data", "show_nested",
         ])
         let name = try existing?.name ?? (isValidation ? "validation" : Self.name(body["stack_name"] ?? .null))
-        let id = UUIDText.make()
+        let id = session.store.world.newID()
+        let now = session.store.now
         stack =
             existing
             ?? Stack(
                 id: id, name: name, projectID: call["project"], rootID: id, owner: call.caller?.user.name ?? "",
-                baseURL: call.base)
+                baseURL: call.base, startedAt: now, createdAt: now)
         let old = try existing.map { stack in
             try session.store.database.read { try session.store.definition(of: stack.id, in: $0) }
         }

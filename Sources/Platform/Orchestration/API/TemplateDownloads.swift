@@ -5,12 +5,16 @@ import Synchronization
 /// Fetches `template_url`. A download holds a request thread, so only a few run at a time.
 final class TemplateDownloads: Sendable {
     private static let maxRunning = 2
-    private static let timeout = 30 * microsecondsPerSecond
+    private static let timeout = Duration.seconds(30)
 
     private let pages: any WebPages
+    private let world: World
     private let running = Atomic<Int>(0)
 
-    init(pages: any WebPages) { self.pages = pages }
+    init(pages: any WebPages, world: World) {
+        self.pages = pages
+        self.world = world
+    }
 
     func text(at url: String) throws -> String {
         guard pages.isAddress(url) else { throw Fault.invalid("template_url must be an http or https URL.") }
@@ -18,7 +22,7 @@ final class TemplateDownloads: Sendable {
         guard running.add(1, ordering: .relaxed).newValue <= Self.maxRunning else {
             throw Fault(503, "Too many templates are being downloaded. Try again later.")
         }
-        let deadline = Operation.clock + Self.timeout
+        let deadline = world.now + Self.timeout.microseconds
         let bytes = try at("template_url") {
             try pages.read(url, token: nil) { next in
                 var bytes: [UInt8] = []
@@ -27,7 +31,7 @@ final class TemplateDownloads: Sendable {
                     guard bytes.count <= Limits.documentBytes else {
                         throw Fault.invalid("A template has at most \(Limits.documentBytes >> 10) KiB.")
                     }
-                    guard Operation.clock < deadline else { throw Fault.invalid("The download took too long.") }
+                    guard world.now < deadline else { throw Fault.invalid("The download took too long.") }
                 }
                 return bytes
             }

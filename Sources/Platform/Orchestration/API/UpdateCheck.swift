@@ -135,7 +135,8 @@ struct UpdateCheck {
                 if scope == nil, let sample = try subject.desired.type.sample?(subject.desired, context),
                     sample.copies > 0, kept == nil
                 {
-                    let stack = context.stack.child(id: "None", name: "None", resource: subject.entry.name)
+                    let stack = context.stack.child(
+                        id: "None", name: "None", resource: subject.entry.name, at: context.store.now)
                     scope = try context.nestedScope(sample.0, for: subject.desired, stack: stack)
                 }
                 child = try scope.map { ($0, try Plan($0)) }

@@ -15,7 +15,7 @@ extension Engine {
             outcome.gauges[.operations] = Double(rows.count)
             let overdue = rows.filter { row in
                 guard let start = row.integer("started_at") else { return false }
-                let minutes = (now - Int(start)) / (60 * microsecondsPerSecond)
+                let minutes = (store.now - Int(start)) / (60 * microsecondsPerSecond)
                 let timeout = row.integer("timeout_minutes").map { Int($0) } ?? Limits.defaultTimeoutMinutes
                 return minutes - Self.graceMinutes >= timeout
             }.compactMap { $0.text("id") }

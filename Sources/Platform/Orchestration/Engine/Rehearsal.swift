@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Tries the last steps of an update, also in nested stacks, as dry runs. It comes before the cleanup, so a step that
 /// a service refuses fails the update while nothing is destroyed and a rollback is still possible.
@@ -51,20 +52,15 @@ struct Rehearsal {
     }
 
     /// Whether the cleanup deletes a floating IP, or all that it leads to.
-    private func willBeFreed(_ address: JSONValue, _ session: Session) throws -> Bool {
+    private func willBeFreed(_ address: FloatingIPView, _ session: Session) throws -> Bool {
         func isDoomed(port id: String) throws -> Bool {
-            guard !doomed.contains(id), let port = try session.show(id, in: .ports) else { return true }
+            guard !doomed.contains(id), let port = try session.port(id) else { return true }
             // A server's own port has the id of the server's row as its description.
-            if let owner = port["description"]?.string, doomed.contains(owner) { return true }
-            guard let device = port["device_id"]?.string, device.hasPrefix("lb-") else { return false }
-            return doomed.contains(String(device.dropFirst("lb-".count)))
+            if doomed.contains(port.description) { return true }
+            return port.deviceID.hasPrefix("lb-") && doomed.contains(String(port.deviceID.dropFirst("lb-".count)))
         }
-        guard let id = address["id"]?.string, !doomed.contains(id) else { return true }
-        if let port = address["port_id"]?.string { return try doomed.contains("\(id):\(port)") || isDoomed(port: port) }
-        let forwardings = try session.send("GET", .floatingIPs, [id, "port_forwardings"])["port_forwardings"]
-        return try (forwardings?.elements ?? []).allSatisfy { forwarding in
-            try doomed.contains(forwarding["id"]?.plainText ?? id)
-                || isDoomed(port: forwarding["internal_port_id"]?.plainText ?? id)
-        }
+        guard !doomed.contains(address.id) else { return true }
+        if let port = address.portID { return try doomed.contains("\(address.id):\(port)") || isDoomed(port: port) }
+        return try address.portForwardings.allSatisfy { try doomed.contains($0.id) || isDoomed(port: $0.portID) }
     }
 }

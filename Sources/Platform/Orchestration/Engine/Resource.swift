@@ -29,8 +29,7 @@ final class Resource: @unchecked Sendable {
         var requires: JSONValue = []
         var deletionPolicy = Desired.DeletionPolicy.delete
         var sealed = ""
-        var startedAt = now
-        var createdAt = now
+        var startedAt, createdAt: Int
 
         var state: String { "\(action.rawValue)_\(status.rawValue)" }
     }
@@ -55,6 +54,8 @@ final class Resource: @unchecked Sendable {
     var released: Set<Claim> = []
     /// What it is letting go of. That is no action of its own, so its state stays as it is.
     var releasing: Set<Claim>?
+    /// Since when the services that its step needs have responded only with 503.
+    var outageStart: Int?
     /// The reason to record when its action completes, if there is something to say.
     var remark: String?
     /// True between recording the intent to create it and the first request.
@@ -72,7 +73,9 @@ final class Resource: @unchecked Sendable {
         row.physicalID != nil && row.action != .delete && (row.action != .create || row.status == .complete)
     }
     /// Since the current action began.
-    var elapsedSeconds: Double { Double(now - row.startedAt) / Double(microsecondsPerSecond) }
+    var elapsedSeconds: Double { Double(context.store.now - row.startedAt) / Double(microsecondsPerSecond) }
+    /// What a call may change while an action is in progress.
+    var progress: JSONValue { [JSONValue(row.physicalID), data, .integer(changed.count), .integer(released.count)] }
     /// The `name` property, or the generated name.
     var name: String { string("name").flatMap { $0.isEmpty ? nil : $0 } ?? row.physicalName }
 
@@ -85,6 +88,7 @@ final class Resource: @unchecked Sendable {
         resolvedProperties = state["resolved"] ?? [:]
         before = state[given: "before"].map { Settings(given: $0["given"] ?? [:], resolved: $0["resolved"] ?? [:]) }
         isInLastStep = state["is_in_last_step"] == true
+        outageStart = state["outage_start"]?.integer
         released = Set((state["released"]?.elements ?? []).compactMap(Claim.init(stored:)))
         // A release without last steps has left this update unfinished, perhaps before a server's rebuild.
         if state["resolved"] == .none, row.action == .update,
@@ -98,15 +102,18 @@ final class Resource: @unchecked Sendable {
     /// A resource that nothing was done for yet.
     convenience init(_ entry: Plan.Entry, _ context: StackContext) throws {
         let letters = Array("abcdefghijklmnopqrstuvwxyz0123456789")
-        let suffix = String((0..<12).compactMap { _ in letters.randomElement() })
+        let world = context.store.world
+        let suffix = String((0..<12).map { _ in letters[Int(world.randomByte()) % letters.count] })
+        let now = context.store.now
         // 63 bytes of ASCII are valid as the name of anything, including a host.
         let parts = [context.stack.name, entry.name].map { name in
             String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") ? $0 : "-" })
         }
         let own = parts[1].prefix(max(24, 49 - parts[0].count))
         var row = Row(
-            id: UUIDText.make(), stackID: context.stack.id, name: entry.name, typeName: entry.desired.typeName,
-            kind: entry.desired.type.name, physicalName: "\(parts[0].prefix(49 - own.count))-\(own)-\(suffix)")
+            id: world.newID(), stackID: context.stack.id, name: entry.name, typeName: entry.desired.typeName,
+            kind: entry.desired.type.name, physicalName: "\(parts[0].prefix(49 - own.count))-\(own)-\(suffix)",
+            startedAt: now, createdAt: now)
         row.requires = JSONValue(strings: entry.requires.sorted())
         try self.init(row, context)
     }
@@ -173,11 +180,12 @@ final class Resource: @unchecked Sendable {
     func forgetReads() { (nested, shown) = (nil, .none) }
 
     func save(in rows: SQLConnection) throws {
-        let state: JSONValue = [
+        var state: JSONValue = [
             "properties": properties, "metadata": metadata, "update_policy": updatePolicy, "data": data,
             "changed": JSONValue(strings: changed), "resolved": resolvedProperties, "before": before?.stored ?? .null,
             "is_in_last_step": .bool(isInLastStep), "released": .array(released.map(\.stored)),
         ]
+        if let outageStart { state[given: "outage_start"] = .integer(outageStart) }
         let isNew = row.sealed.isEmpty
         row.sealed = try context.store.seal(state, for: row.id)
         try isNew ? row.insert(in: rows) : row.update(in: rows)

@@ -18,6 +18,8 @@ final class Session: Sendable {
     let engine: Engine
     private let rights: Rights
     private let requestID: String
+    /// `nil` for a request.
+    private let operation: (stack: Stack, lease: StackLease)?
     private let spent = Atomic<Int>(0)
     private let ids = Mutex<[[String]: String]>([:])
     private let missingName = Mutex<String?>(nil)
@@ -25,8 +27,33 @@ final class Session: Sendable {
 
     var store: Store { engine.store }
 
-    init(_ engine: Engine, _ rights: Rights, requestID: String = "req-\(UUIDText.make())") {
-        (self.engine, self.rights, self.requestID) = (engine, rights, requestID)
+    init(
+        _ engine: Engine, _ rights: Rights, requestID: String? = nil,
+        running operation: (stack: Stack, lease: StackLease)? = nil
+    ) {
+        self.engine = engine
+        self.rights = rights
+        self.requestID = requestID ?? "req-\(engine.world.newID())"
+        self.operation = operation
+    }
+
+    /// A transaction. That of an operation commits only under the stack's lease.
+    func write(_ body: (SQLConnection) throws -> Void) throws {
+        guard let operation else { return try store.database.write(body) }
+        try operation.lease.write(body)
+    }
+
+    /// Makes a request of another service. An operation changes something there only under the stack's lease.
+    func request<Response>(_ method: String, _ path: [String], isDryRun: Bool = false, _ send: () throws -> Response)
+        throws -> Response
+    {
+        guard let operation, method != "GET", method != "HEAD", !isDryRun else { return try send() }
+        try operation.lease.requireForRequest()
+        let step = "\(method) \(path.joined(separator: "/"))"
+        try engine.world.checkpoint(operation.stack.checkpoint(at: step, hasActed: false))
+        let response = try send()
+        try engine.world.checkpoint(operation.stack.checkpoint(at: step, hasActed: true))
+        return response
     }
 
     /// Counts computed values against the limit, which bounds both memory and time.
@@ -53,6 +80,7 @@ final class Session: Sendable {
 
     /// A token from the trust of the session's stack, or else of `rootID`.
     func token(rootID fallback: String?) throws -> String {
+        let now = store.now
         if let known = latestToken.withLock({ $0 }), now - known.time < Self.tokenLifetime { return known.text }
         let rootID = if case .stack(let id) = rights { id } else { fallback ?? "" }
         guard let trust = try store.database.read({ try Stack.find(rootID, in: $0)?.trustID }),
@@ -78,12 +106,12 @@ final class Session: Sendable {
         let isImagePatch = method == "PATCH" && collection.service == APICollection.images.service
         // The compute service finds an entry of a server's action log by its request id.
         let isAction = method != "GET" && collection.service == APICollection.servers.service
-        return try service.send(
-            method, collection.path + path, query: query, version: version ?? Self.versions[collection.service],
-            body: body,
-            as: caller(), requestID: isAction ? "req-\(UUIDText.make())" : requestID, isByService: isImagePatch,
-            isDryRun: isDryRun
-        ).body ?? .null
+        return try request(method, collection.path + path, isDryRun: isDryRun) {
+            try service.send(
+                method, collection.path + path, query: query, version: version ?? Self.versions[collection.service],
+                body: body, as: caller(), requestID: isAction ? "req-\(engine.world.newID())" : requestID,
+                isByService: isImagePatch, isDryRun: isDryRun)
+        }.body ?? .null
     }
 
     /// The same, but what does not exist is no error.

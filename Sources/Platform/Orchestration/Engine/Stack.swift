@@ -1,4 +1,3 @@
-import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -12,8 +11,6 @@ enum Status: String, StoredValue {
     case inProgress = "IN_PROGRESS", complete = "COMPLETE", failed = "FAILED"
 }
 
-/// Microseconds since 1970.
-var now: Int { Int(WallClock.system.ticks) * 10 }
 let microsecondsPerSecond = 1_000_000
 
 /// A root stack, or one that a resource of another stack owns.
@@ -53,8 +50,8 @@ struct Stack: Record {
     var parentGeneration = 0
     var cancellation: Cancellation?
     var cleanup: Cleanup?
-    var startedAt = now
-    var createdAt = now
+    /// Microseconds since 1970.
+    var startedAt, createdAt: Int
     var updatedAt, deletedAt: Int?
 
     var state: String { "\(action.rawValue)_\(status.rawValue)" }
@@ -77,11 +74,20 @@ struct Stack: Record {
         return Event("orchestration.stack.\(action.rawValue.lowercased()).\(step)", payload, isError: status == .failed)
     }
 
+    /// A moment in its present operation.
+    func checkpoint(at step: String, hasActed: Bool) -> Checkpoint {
+        Checkpoint(
+            operation: id, kind: "stack \(action.rawValue)", step: step, isUndoing: action == .rollback,
+            hasActed: hasActed)
+    }
+
     func url(base: String) -> String { "\(base)/v1/\(projectID)/stacks/\(RequestTarget.encoded(name))/\(id)" }
 
     /// A stack that one of this stack's resources will own. It is not stored yet.
-    func child(id: String, name: String, resource: String) -> Stack {
-        var child = Stack(id: id, name: name, projectID: projectID, rootID: rootID, owner: owner, baseURL: baseURL)
+    func child(id: String, name: String, resource: String, at now: Int) -> Stack {
+        var child = Stack(
+            id: id, name: name, projectID: projectID, rootID: rootID, owner: owner, baseURL: baseURL, startedAt: now,
+            createdAt: now)
         (child.parentID, child.parentResource, child.depth, child.timeoutMinutes) = (
             self.id, resource, depth + 1, timeoutMinutes
         )
@@ -134,7 +140,9 @@ struct StackContext: Sendable {
         try session.spend(definition.template.size())
         try definition.bind(library, allowingMissing: allowingMissing, session: stack == nil ? nil : session)
         let child =
-            stack ?? self.stack.child(id: "None", name: "\(self.stack.name)-\(resource.name)", resource: resource.name)
+            stack
+            ?? self.stack.child(
+                id: "None", name: "\(self.stack.name)-\(resource.name)", resource: resource.name, at: store.now)
         return try Scope(child, definition, library: library, session: session)
     }
 }

@@ -5,10 +5,8 @@ import SQL
 /// What one resource needs next.
 enum Step {
     case done
-    /// For a hook to be cleared, or for the work of another job on the same resource.
+    /// For a hook to be cleared, a nested stack to clean up, or the work of another job on the same resource.
     case wait
-    /// Its nested stack is cleaning up.
-    case waitForNested
     /// Its action is in progress; `Steps.perform` advances it.
     case work(Resource)
 }
@@ -44,7 +42,6 @@ final class Steps {
     private var progress: [String: JSONValue] = [:]
 
     var batchSize: Int { plan == nil ? .max : scope.definition.batchSize }
-    var pause: Int { plan == nil ? 0 : scope.definition.pause }
     var hasChanges: Bool { !unsaved.isEmpty || !removed.isEmpty || !events.isEmpty }
     private var store: Store { scope.context.store }
 
@@ -65,6 +62,9 @@ final class Steps {
             all[resource.row.name, default: []].append(resource)
             if resource.row.isCurrent { scope.resources[resource.row.name] = resource }
             if !isWanted(resource) || isRolledBack(resource) { holders.add(resource) }
+            if resource.row.status == .inProgress || !resource.released.isEmpty {
+                progress[resource.row.id] = resource.progress
+            }
         }
     }
 
@@ -140,7 +140,7 @@ final class Steps {
     private func startCleanup() throws -> [Job] {
         let jobs = firstOfCleanup()
         guard [.create, .update].contains(stack.action), try needsCleanup() else { return jobs }
-        try store.database.write { rows in
+        try scope.session.write { rows in
             var current = try unsuperseded(in: rows)
             current.cleanup = .started
             try current.update(in: rows)
@@ -295,14 +295,14 @@ final class Steps {
             return .done
         }
         guard child.status != .failed else { throw Fault.conflict(child.reason) }
-        guard child.status == .complete else { return .waitForNested }
-        try store.database.write { rows in
+        guard child.status == .complete else { return .wait }
+        try scope.session.write { rows in
             _ = try unsuperseded(in: rows)
             guard var child = try Stack.find(child.id, in: rows), child.cleanup == .deferred else { return }
             try store.begin(.update, on: &child, cleanup: .started, in: rows)
         }
         scope.session.engine.wake(child.id)
-        return .waitForNested
+        return .wait
     }
 
     private func act(on resource: Resource) throws -> Step {
@@ -383,6 +383,51 @@ final class Steps {
         }
     }
 
+    // MARK: Times
+
+    /// When the pause of a rolling update ends that follows this operation's work on a resource, if there is one.
+    func endOfPause(after name: String) throws -> Int? {
+        guard plan != nil, scope.definition.pause > 0 else { return nil }
+        let nested = "SELECT physical_id FROM resource WHERE stack_id = ? AND name = ?"
+        let key: [SQLValue] = [.text(stack.id), .text(name)]
+        let condition = "action <> 'SIGNAL' AND (stack_id = ? AND name = ? OR stack_id IN (\(nested)))"
+        return try eventTime("max", where: condition, key + key).map {
+            $0 + scope.definition.pause * microsecondsPerSecond
+        }
+    }
+
+    /// When the first resource failed in this operation, if that is recorded yet.
+    func firstFailure() throws -> Int? {
+        try eventTime("min", where: "stack_id = ? AND status = 'FAILED'", [.text(stack.id)])
+    }
+
+    private func eventTime(_ aggregate: String, where condition: String, _ values: [SQLValue]) throws -> Int? {
+        let query = "SELECT \(aggregate)(created_at) AS moment FROM event WHERE \(condition) AND created_at > ?"
+        let start = SQLValue.integer(Int64(stack.startedAt))
+        return try store.database.read { try $0.row(query, values + [start])?.integer("moment") }.map { Int($0) }
+    }
+
+    /// Since when a job's calls have met only outages. It is stored with the resource that the job works on.
+    func startOfOutage(of working: Resource?, named name: String) -> Int {
+        guard let resource = working ?? scope.resources[name] else { return stack.startedAt }
+        if let start = resource.outageStart, start >= stack.startedAt { return start }
+        let now = store.now
+        resource.outageStart = now
+        unsaved[resource.row.id] = resource
+        return now
+    }
+
+    /// After a decision. It says nothing about the calls for a resource that is in progress.
+    func endOutages(named name: String, except working: Resource?) {
+        for resource in all[name] ?? [] where resource !== working { endOutage(of: resource) }
+    }
+
+    func endOutage(of resource: Resource) {
+        guard resource.outageStart != nil else { return }
+        resource.outageStart = nil
+        unsaved[resource.row.id] = resource
+    }
+
     // MARK: Records
 
     @discardableResult
@@ -410,7 +455,9 @@ final class Steps {
 
     private func start(_ action: Action, _ resource: Resource, isLastStep: Bool = false) -> Step {
         resource.isInLastStep = isLastStep
-        (resource.row.action, resource.row.generation, resource.row.startedAt) = (action, stack.generation, now)
+        resource.row.action = action
+        resource.row.generation = stack.generation
+        resource.row.startedAt = store.now
         set(resource, .inProgress, "state changed")
         return .work(resource)
     }
@@ -425,10 +472,7 @@ final class Steps {
     /// Saves a resource that is still in progress, if the last call has changed it. Returns whether it has.
     @discardableResult
     func noteProgress(_ resource: Resource) -> Bool {
-        let state: JSONValue = [
-            JSONValue(resource.row.physicalID), resource.data, .integer(resource.changed.count),
-            .integer(resource.released.count),
-        ]
+        let state = resource.progress
         guard progress.updateValue(state, forKey: resource.row.id) != state else { return false }
         unsaved[resource.row.id] = resource
         return true
@@ -452,8 +496,10 @@ final class Steps {
     }
 
     private func dropOldRequirements(of resource: Resource) {
-        guard let requires = entries[resource.row.name] else { return }
-        resource.row.requires = JSONValue(strings: requires.sorted())
+        guard let requires = entries[resource.row.name]?.sorted(), requires != resource.row.requires.strings else {
+            return
+        }
+        resource.row.requires = JSONValue(strings: requires)
         unsaved[resource.row.id] = resource
     }
 

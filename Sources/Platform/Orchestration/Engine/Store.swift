@@ -20,13 +20,18 @@ final class Store: Sendable {
     private static let maxLibraries = 16
 
     let database: Database
+    let world: World
     private let publisher: String
     private let box: SealedBox
     private let signer: MessageAuthenticator
     /// By the id and generation of the root stack.
     private let libraries = Mutex<[String: Library]>([:])
 
-    init(path: String, key: ClusterKey, host: String) throws {
+    /// Microseconds since 1970.
+    var now: Int { Int(world.now) }
+
+    init(path: String, key: ClusterKey, host: String, world: World) throws {
+        self.world = world
         publisher = "orchestration.\(host)"
         database = try Database(path: path, migrations: Schema.migrations)
         box = SealedBox(key: key.derive("stacks"))
@@ -193,7 +198,7 @@ final class Store: Sendable {
     }
 
     func add(_ event: StackEvent, in rows: SQLConnection) throws {
-        let id = UUIDText.make()
+        let id = world.newID()
         let keepsProperties = try event.properties != [:] && event.properties.size() <= Self.maxEventProperties
         let texts = [
             id, event.stackID, event.name, event.typeName, event.physicalID, event.action.rawValue,

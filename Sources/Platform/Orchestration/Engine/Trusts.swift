@@ -11,13 +11,14 @@ struct Trusts {
     let engine: Engine
 
     private var database: Database { engine.store.database }
+    private var now: Int { engine.store.now }
 
     /// The caller is also the trustee, so no service account exists whose password would unlock the trust.
     func make(for call: Call) throws -> String {
         guard let caller = call.caller, let identity = engine.configuration.service("identity") else {
             throw Fault.unauthorized
         }
-        let id = UUIDText.make().filter { $0 != "-" }
+        let id = engine.world.newID().filter { $0 != "-" }
         try database.write { try markLoose(id, until: now + Self.grace, in: $0) }
         let trust: JSONValue = [
             "id": .string(id), "trustor_user_id": .string(caller.user.id), "trustee_user_id": .string(caller.user.id),

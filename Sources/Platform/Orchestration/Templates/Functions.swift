@@ -60,8 +60,7 @@ struct Function: Sendable {
         },
         "Fn::GetAZs": Function("Lists the availability zones.", until: "2014-10-16") { _, scope in
             try scope.session.spend(Limits.totalValueSize / (8 * Limits.resources))
-            let zones = try scope.session.send("GET", .zones)["availabilityZoneInfo"]?.elements ?? []
-            return .array(zones.compactMap { $0["zoneName"] })
+            return JSONValue(strings: try scope.session.zones())
         },
         "Fn::MemberListToMap": Function("Turns a member list into a map.", until: "2014-10-16", memberMap),
         "Fn::Join": Function("Joins a list into a string.", until: "2014-10-16", join),

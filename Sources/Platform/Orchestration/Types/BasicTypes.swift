@@ -1,3 +1,4 @@
+import Cryptography
 import JSON
 import PlatformKit
 
@@ -35,6 +36,11 @@ extension ResourceType {
         ]
     }()
 
+    /// From libcrypto, because the randomness of a `World` is not for secrets.
+    private static func secretIndex(below count: Int) throws -> Int {
+        Int(try RandomBytes.makeUInt64() % UInt64(count))
+    }
+
     private static let randomString: ResourceType = {
         func className(_ name: String) -> Property {
             .string(name).oneOf(
@@ -71,13 +77,16 @@ extension ResourceType {
             type.create = { resource in
                 let sources = sources(resource.properties)
                 let all = Array(Set(sources.flatMap(\.characters)))
-                var characters = sources.flatMap { source in
-                    (0..<source.minimum).compactMap { _ in source.characters.randomElement() }
+                var characters = try sources.flatMap { source in
+                    try (0..<source.minimum).map { _ in
+                        source.characters[try secretIndex(below: source.characters.count)]
+                    }
                 }
-                characters += (characters.count..<max(characters.count, resource.integer("length") ?? 0)).compactMap {
-                    _ in all.randomElement()
+                while characters.count < resource.integer("length") ?? 0 {
+                    characters.append(all[try secretIndex(below: all.count)])
                 }
-                resource.data = ["value": .string(String(characters.shuffled()))]
+                for index in characters.indices { characters.swapAt(index, try secretIndex(below: index + 1)) }
+                resource.data = ["value": .string(String(characters))]
                 return resource.row.physicalName
             }
             type.reference = { $0.data["value"] ?? .null }

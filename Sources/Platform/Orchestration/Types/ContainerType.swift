@@ -79,8 +79,9 @@ extension Resource {
     {
         let path = "/v1/AUTH_\(context.stack.projectID)/\(RequestTarget.encoded(row.physicalID ?? name))\(suffix)"
         let token = try session.token(rootID: context.stack.rootID)
-        let response = try session.engine.configuration.objectStore(
-            method, path, headers.merging(["X-Auth-Token": token]) { $1 })
+        let response = try session.request(method, [path]) {
+            try session.engine.configuration.objectStore(method, path, headers.merging(["X-Auth-Token": token]) { $1 })
+        }
         guard response.status >= 300 else { return response }
         guard response.status != 404 else { return nil }
         let reason =

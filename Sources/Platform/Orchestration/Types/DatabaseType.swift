@@ -1,10 +1,11 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 extension ResourceType {
     static let databaseInstance: ResourceType = {
         var api = RESTResource(
-            collection: .databaseInstances, status: ("status", ["active", "restart_required", "blocked"]),
+            collection: .databaseInstances, status: Condition.ofDatabaseInstance,
             special: ["flavor", "size", "databases", "users"])
         api.adjust = { instance, body in
             guard instance.isCreating else { return }
@@ -38,12 +39,12 @@ extension ResourceType {
             $0.lastStep = LastStep(properties: ["databases", "users"], apply: dropContents)
             $0.choice = { instance, property in
                 guard property == "availability_zone" else { return .none }
-                let zones = try instance.session.send("GET", .zones)["availabilityZoneInfo"]?.elements ?? []
-                return zones.count == 1 ? zones[0]["zoneName"] : .none
+                let zones = try instance.session.zones()
+                return zones.count == 1 ? .some(.string(zones[0])) : .none
             }
             $0.vet = { new, old, changed in
                 guard changed.contains("size"), let size = new.integer("size"),
-                    let present = try old?.show()["volume"]?["size"]?.integer, size < present
+                    let present = try old?.view(DatabaseInstanceView.self)?.volume.size, size < present
                 else { return }
                 throw Fault.unsupported("Shrinking a database instance from \(present) to \(size) GiB")
             }
@@ -71,17 +72,17 @@ extension ResourceType {
             }
         }
         guard let property = instance.changed.min() else { return true }
-        let shown = try instance.session.show(instance.id, in: .databaseInstances) ?? .null
+        let shown = try instance.existing(DatabaseInstanceView.self, in: .databaseInstances)
         var resize: JSONValue?
-        if property == "size", let size = instance["size"], size != shown["volume"]?["size"] {
-            let present = shown["volume"]?["size"]?.integer ?? 0
-            if size.integer ?? 0 < present, try instance.context.isRollingBack() {
+        if property == "size", let size = instance.integer("size"), size != shown.volume.size {
+            let present = shown.volume.size
+            if size < present, try instance.context.isRollingBack() {
                 instance.remark = "The instance keeps its size of \(present) GiB: it cannot shrink."
             } else {
-                resize = ["volume": ["size": size]]
+                resize = ["volume": ["size": .integer(size)]]
             }
         } else if property == "flavor", let id = try instance.reference(property, in: .flavors),
-            shown["flavor"]?["id"]?.string != id
+            shown.flavor.id != id
         {
             resize = ["flavorRef": .string(id)]
         } else if property == "databases" || property == "users" {
@@ -90,7 +91,7 @@ extension ResourceType {
         guard let resize else { return instance.changed.remove(property) != nil && instance.changed.isEmpty }
         let attempt: JSONValue = [.integer(instance.row.generation), resize]
         guard instance.data["requested"] != attempt else {
-            throw Fault.conflict("The \(property) could not be changed: \(shown["fault"]?["message"]?.string ?? "")")
+            throw Fault.conflict("The \(property) could not be changed: \(shown.fault?.message ?? "")")
         }
         try instance.session.send("POST", .databaseInstances, [instance.id, "action"], body: ["resize": resize])
         instance.data[given: "requested"] = attempt

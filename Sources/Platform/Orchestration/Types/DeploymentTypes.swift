@@ -66,7 +66,7 @@ enum Deployment {
         type.cleanUp = { deployment in
             guard let server = try server(of: deployment) else { return true }
             let key: [SQLValue] = [.text(server.id), .text(deployment.row.id)]
-            try deployment.context.store.database.write { rows in
+            try deployment.session.write { rows in
                 try rows.run("DELETE FROM signal WHERE resource_id = ? AND id = ?", key)
             }
             return true
@@ -197,7 +197,7 @@ enum Deployment {
     private static func publish(_ entry: JSONValue, of deployment: Resource, to server: Resource.Row) throws {
         let store = deployment.context.store
         let body: JSONValue = ["entry": entry, "masked": deployment.context.secrets.masking(entry)]
-        try store.database.write { rows in
+        try deployment.session.write { rows in
             try store.record(signal: deployment.row.id, body, for: server.id, in: rows)
             let sizes = try rows.rows(
                 "SELECT length(sealed) AS size FROM signal WHERE resource_id = ?", [.text(server.id)])

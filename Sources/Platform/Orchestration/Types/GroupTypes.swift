@@ -192,7 +192,8 @@ extension ResourceType {
             }
             for resource in [policy, group] {
                 let last = try store.signals(of: resource.row.id, in: rows).last?.time ?? 0
-                guard Double(now - last) >= (resource["cooldown"]?.double ?? 0) * Double(microsecondsPerSecond) else {
+                guard Double(store.now - last) >= (resource["cooldown"]?.double ?? 0) * Double(microsecondsPerSecond)
+                else {
                     return "No scaling: cooldown"
                 }
             }
@@ -257,7 +258,7 @@ extension Resource {
         let failed = Set(all.filter { scope?.resources[$0]?.row.status == .failed })
         let kept = Set((all.filter(failed.contains) + all.filter { !failed.contains($0) }).suffix(size))
         let existing = try Array(departingMembers(besides: all).suffix(size - kept.count)) + all.filter(kept.contains)
-        let names = existing + (existing.count..<size).map { _ in String(UUIDText.make().suffix(12)) }
+        let names = existing + (existing.count..<size).map { _ in String(context.store.world.newID().suffix(12)) }
         let batches: JSONValue = isRolling ? self["rolling_updates"] ?? ["max_batch_size": 1] : [:]
         return try Definition(members: names, batches: batches) { _ in self["resource"] ?? .null }
     }

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 extension ResourceType {
     private static let imageFields: [Property] = [
@@ -44,7 +45,7 @@ extension ResourceType {
             let (present, wanted) = (try shown(image), try fields(image))
             if image.isCreating {
                 image.data[given: "fields"] = JSONValue(strings: wanted.entries.map(\.name))
-                return try isImported(image, present)
+                return try isImported(image, present.read(ImageClient.Image.self).status)
             }
             let gone = (image.data["fields"]?.strings ?? []).filter {
                 wanted[$0] == .none && present[$0]?.string != nil
@@ -67,11 +68,11 @@ extension ResourceType {
         type.check = { try shown($0) != .null }
     }
 
-    private static func isImported(_ image: Resource, _ present: JSONValue) throws -> Bool {
-        guard present["status"] == "queued" else { return present["status"] == "active" }
-        let tasks = try image.session.send("GET", .images, [image.id, "tasks"])["tasks"]?.elements ?? []
-        if let failed = tasks.first(where: { $0["status"] == "failure" }) {
-            throw Fault.conflict(failed["message"]?.plainText ?? "The import has failed.")
+    private static func isImported(_ image: Resource, _ status: ImageClient.Image.Status) throws -> Bool {
+        guard status == .queued else { return status == .active }
+        let tasks = try image.session.send("GET", .images, [image.id, "tasks"]).read([ImageTaskView].self, "tasks")
+        if let failed = tasks.first(where: { $0.status == .failure }) {
+            throw Fault.conflict(failed.message ?? "The import has failed.")
         }
         guard tasks.isEmpty else { return false }
         let method: JSONValue = ["name": "web-download", "uri": image["location"] ?? .null]

@@ -58,6 +58,6 @@ extension ResourceType {
     private static func balancing(
         _ collection: APICollection, parent: (property: String, collection: APICollection)? = nil
     ) -> RESTResource {
-        RESTResource(collection: collection, status: ("provisioning_status", ["active"]), parent: parent)
+        RESTResource(collection: collection, status: Condition.ofLoadBalancer, parent: parent)
     }
 }

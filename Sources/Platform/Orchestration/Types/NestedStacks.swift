@@ -106,10 +106,10 @@ extension Resource {
             return stored.status == .complete
         }
         if stored?.deletedAt != nil { return true }
-        let child = stored ?? parent.child(id: id, name: row.physicalName, resource: row.name)
+        let child = stored ?? parent.child(id: id, name: row.physicalName, resource: row.name, at: context.store.now)
         let start = try prepare(child)
         let timeout = (type.name == ResourceType.stack.name ? integer("timeout") : nil) ?? parent.timeoutMinutes
-        try database.write { rows in
+        try session.write { rows in
             var child = try Stack.find(id, in: rows) ?? child
             guard child.parentGeneration < parent.generation else { return }
             (child.parentGeneration, child.timeoutMinutes) = (parent.generation, timeout)

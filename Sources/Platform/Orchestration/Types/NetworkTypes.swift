@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 extension ResourceType {
     static let networks = [
@@ -77,7 +78,7 @@ extension ResourceType {
         type.lastStep = LastStep(
             properties: [gatewayInfo.name], isFirst: true,
             rehearse: { try setGateway(of: $0, mayDropAddress: true, isDryRun: true) },
-            obstacles: { try $0.session.list(.floatingIPs, where: [("router_id", $0.id)]) },
+            obstacles: { try $0.session.floatingIPs(where: [("router_id", $0.id)]) },
             apply: { try setGateway(of: $0, mayDropAddress: true) })
     }
 
@@ -88,24 +89,25 @@ extension ResourceType {
 
     private static func setGateway(of router: Resource, mayDropAddress: Bool, isDryRun: Bool = false) throws -> Bool {
         guard router.before != nil, mayDropAddress || router.changed.contains(gatewayInfo.name) else { return true }
-        let present = try router.show()[given: gatewayInfo.name]
+        let present = try router.view(RouterView.self)?.externalGatewayInfo
         let given = JSONValue(pairs: [(gatewayInfo.name, try router.resolved(gatewayInfo.name) ?? .null)])
         var wanted = try Property.apiBody(given, [gatewayInfo], router.session)[gatewayInfo.name] ?? [:]
         if let present {
-            let addresses = present["external_fixed_ips"]?.elements ?? []
+            let addresses = present.fixedIPs.map(\.stored)
             let requests = wanted["external_fixed_ips"]?.elements ?? []
             let areMet = requests.allSatisfy { request in
                 addresses.contains { address in request.entries.allSatisfy { address[$0.name] == $0.value } }
             }
-            if wanted["network_id"] == present["network_id"], areMet, [0, addresses.count].contains(requests.count) {
-                guard wanted["enable_snat"] ?? true != present["enable_snat"] else { return true }
+            if wanted["network_id"]?.string == present.networkID, areMet, [0, addresses.count].contains(requests.count)
+            {
+                guard wanted["enable_snat"]?.bool ?? true != present.enableSnat else { return true }
                 wanted[given: "external_fixed_ips"] = .array(addresses)
             } else if !mayDropAddress {
                 return true
             }
         }
         let body: JSONValue = ["router": ["external_gateway_info": wanted]]
-        if present != .none || wanted != [:] {
+        if present != nil || wanted != [:] {
             try router.session.send("PUT", .routers, [router.id], body: body, isDryRun: isDryRun)
         }
         return true
@@ -130,12 +132,10 @@ extension ResourceType {
         }
         @Sendable func find(_ resource: Resource) throws -> String? {
             let (id, router, _, value) = try identify(resource)
-            let ports = try resource.session.list(.ports, where: [("device_id", router)]).filter {
-                $0["device_owner"] != "network:router_gateway"
-            }
-            return ports.contains {
-                $0["id"]?.string == value
-                    || $0["fixed_ips"]?.elements.contains { $0["subnet_id"]?.string == value } == true
+            let ports = try resource.session.ports(where: "device_id", is: router)
+            return ports.contains { port in
+                port.deviceOwner != "network:router_gateway"
+                    && (port.id == value || port.fixedIPs.contains { $0.subnetID == value })
             } ? id : nil
         }
         (type.service, type.hasNaturalKey, type.find) = ("networking", true, find)
@@ -177,8 +177,8 @@ extension ResourceType {
             )
         }
         @Sendable func gateway(_ resource: Resource) throws -> String? {
-            let router = try resource.session.show(ends(resource).router, in: .routers)
-            return router?["external_gateway_info"]?["network_id"]?.string
+            let router = try resource.session.find(RouterView.self, ends(resource).router, in: .routers)
+            return router?.externalGatewayInfo?.networkID
         }
         @Sendable func find(_ resource: Resource) throws -> String? {
             let (router, network) = try ends(resource)
@@ -207,7 +207,7 @@ extension ResourceType {
         }
         type.lastStep = LastStep(
             properties: ["network"], isFirst: true, rehearse: { try move($0, isDryRun: true) },
-            obstacles: { try $0.session.list(.floatingIPs, where: [("router_id", ends($0).router)]) },
+            obstacles: { try $0.session.floatingIPs(where: [("router_id", ends($0).router)]) },
             apply: { try move($0, isDryRun: false) })
         type.follows = [subnet.name]
         type.create = { resource in
@@ -263,11 +263,11 @@ extension ResourceType {
         type.choice = { address, property in
             guard property == "floating_subnet" else { return .none }
             // Only administrators see the address's port.
-            let port = try address.session.list(.ports, where: [("device_id", address.id)]).first
-            if let subnet = port?["fixed_ips"]?.elements.first?["subnet_id"] { return subnet }
-            let network = try address.session.show(address.resolvedID("floating_network"), in: .networks)
-            let subnets = network?["subnets"]?.elements ?? []
-            return subnets.count == 1 ? subnets.first : .none
+            let port = try address.session.ports(where: "device_id", is: address.id).first
+            if let subnet = port?.fixedIPs.first?.subnetID { return .string(subnet) }
+            let id = try address.resolvedID("floating_network")
+            let subnets = try address.session.find(NetworkView.self, id, in: .networks)?.subnets ?? []
+            return subnets.count == 1 ? .some(.string(subnets[0])) : .none
         }
     }
 
@@ -296,7 +296,7 @@ extension ResourceType {
         }
         type.delete = { resource in
             let id = resource.string("floatingip_id") ?? ""
-            guard let port = try resource.session.show(id, in: .floatingIPs)?["port_id"]?.string,
+            guard let port = try resource.session.floatingIP(id)?.portID,
                 resource.id.hasSuffix(port), try !isAssociated(id, with: port, besides: resource)
             else { return true }
             try resource.session.sendUnlessGone("PUT", .floatingIPs, [id], body: ["floatingip": ["port_id": .null]])

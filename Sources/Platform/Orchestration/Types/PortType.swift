@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// `OS::Neutron::Port`. During an update it has its old addresses beside the new ones, and gives them up last.
 ///
@@ -20,7 +21,9 @@ extension ResourceType {
         api.adjust = { port, body in
             guard port.isCreating else {
                 let hasLostGroups = port.changed.contains("security_groups") && port["security_groups"] == .none
-                if hasLostGroups, try (port["port_security_enabled"] ?? port.show()["port_security_enabled"]) != false {
+                if hasLostGroups,
+                    try (port["port_security_enabled"]?.bool ?? port.view(PortView.self)?.portSecurityEnabled) != false
+                {
                     body[given: "security_groups"] = try port.defaultSecurityGroups()
                 }
                 return
@@ -72,10 +75,10 @@ extension ResourceType {
 
     private static func portAttribute(_ port: Resource, _ name: String, _ path: [JSONValue]) throws -> JSONValue? {
         if name == "network" {
-            return try port.session.show(port.show()["network_id"]?.plainText ?? "", in: .networks)?.following(path)
+            return try port.session.show(port.view(PortView.self)?.networkID ?? "", in: .networks)?.following(path)
         }
         guard name == "subnets" else { return .none }
-        let ids = try port.show()["fixed_ips"]?.elements.compactMap { $0["subnet_id"]?.string } ?? []
+        let ids = try port.view(PortView.self)?.fixedIPs.map(\.subnetID) ?? []
         return JSONValue.array(try ids.compactMap { try port.session.show($0, in: .subnets) }).following(path)
     }
 
@@ -102,12 +105,12 @@ extension ResourceType {
         return true
     }
 
-    private static func floatingIPs(on port: Resource) throws -> [JSONValue] {
-        let leaving = port.data["leaving"]?.elements.compactMap { $0["ip_address"] } ?? []
-        return try port.session.list(.floatingIPs, where: []).filter { address in
-            let targets = address["port_id"]?.string == port.id ? [address["fixed_ip_address"]] : []
-            let forwarded = address["port_forwardings"]?.elements.map { $0["internal_ip_address"] } ?? []
-            return (targets + forwarded).contains { $0.map(leaving.contains) == true }
+    private static func floatingIPs(on port: Resource) throws -> [FloatingIPView] {
+        let leaving = try port.data["leaving"]?.read([PortView.FixedIP].self).map(\.ipAddress) ?? []
+        return try port.session.floatingIPs(where: []).filter { address in
+            let target = address.portID == port.id ? address.fixedAddress : nil
+            return leaving.contains { $0 == target }
+                || address.portForwardings.contains { leaving.contains($0.address) }
         }
     }
 
@@ -138,8 +141,9 @@ extension ResourceType {
         return Claim(.portAddress, "\(network.plainText) \(text.lowercased())")
     }
 
+    /// In the form that the entries of a template's `fixed_ips` have in a request.
     private static func addresses(of port: Resource) throws -> [JSONValue] {
-        try port.row.physicalID.flatMap { try port.session.show($0, in: .ports) }?["fixed_ips"]?.elements ?? []
+        try port.row.physicalID.flatMap { try port.session.port($0) }?.fixedIPs.map(\.stored) ?? []
     }
 
     private static func setAddresses(_ addresses: [JSONValue], of port: Resource, isDryRun: Bool = false) throws {

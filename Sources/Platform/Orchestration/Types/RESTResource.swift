@@ -13,8 +13,8 @@ struct RESTResource: Sendable {
 
     var collection: APICollection
     var identity = Identity.marker("name")
-    /// For a service that works asynchronously: the field to watch, and its values when nothing is in progress.
-    var status: (field: String, settled: [String])?
+    /// For a service that works asynchronously.
+    var status: Condition.Reader?
     /// The property that names the item whose id is part of the path.
     var parent: (property: String, collection: APICollection)?
     /// Properties that `extra` applies in an update.
@@ -40,20 +40,23 @@ struct RESTResource: Sendable {
 
     func show(_ resource: Resource) throws -> JSONValue? {
         let item = try resource.session.show(resource.id, in: collection(of: resource))
-        return item.flatMap { state(of: $0) == "deleted" ? .none : .some($0) }
+        return try item.flatMap { try status?($0).phase == .deleted ? .none : .some($0) }
     }
 
     /// Throws if the item is gone or has failed.
-    func isSettled(_ resource: Resource) throws -> Bool {
-        guard let item = try show(resource) else {
+    func isSettled(_ resource: Resource) throws -> Bool { try isSettled(resource, shownAs: show(resource) ?? .null) }
+
+    /// The same for an item that has been read already.
+    func isSettled(_ resource: Resource, shownAs item: JSONValue) throws -> Bool {
+        guard item != .null else {
             throw Fault.unhealthy("The \(collection.singular) \(resource.id) does not exist.")
         }
-        guard !state(of: item).hasPrefix("error") else {
-            let cause = item["fault"]?["message"]?.string.map { ": \($0)" } ?? "."
-            throw Fault.unhealthy(
-                "The \(collection.singular) went to status \(item[status?.field ?? ""]?.plainText ?? "")\(cause)")
+        guard let condition = try status?(item) else { return true }
+        guard condition.phase != .failed else {
+            let cause = condition.cause.map { ": \($0)" } ?? "."
+            throw Fault.unhealthy("The \(collection.singular) went to status \(condition.status)\(cause)")
         }
-        return status?.settled.contains(state(of: item)) ?? true
+        return condition.phase == .settled
     }
 
     func create(_ resource: Resource) throws -> String {
@@ -129,20 +132,15 @@ struct RESTResource: Sendable {
     }
 
     func delete(_ resource: Resource) throws -> Bool {
-        if status != nil {
+        if let status {
             guard let item = try show(resource) else { return true }
-            let state = state(of: item)
-            if ["creating", "downloading", "deleting", "detaching"].contains(state) || state.hasPrefix("pending") {
-                return false
-            }
+            guard try status(item).phase != .unready else { return false }
         }
         do { try send("DELETE", resource, [resource.id], .null) } catch let fault as Fault where fault.status == 404 {
             return true
         }
         return status == nil
     }
-
-    private func state(of item: JSONValue) -> String { status.flatMap { item[$0.field]?.string?.lowercased() } ?? "" }
 
     private func collection(of resource: Resource) throws -> APICollection {
         guard let parent else { return collection }
@@ -165,11 +163,6 @@ struct RESTResource: Sendable {
     private func send(_ method: String, _ resource: Resource, _ path: [String], _ fields: JSONValue) throws -> JSONValue
     {
         let body = fields == .null ? fields : JSONValue(pairs: [(collection.singular, fields)])
-        do {
-            return try resource.session.send(method, collection(of: resource), path, body: body)
-        } catch let fault as Fault where fault.status == 409 && fault.message.contains("immutable") && status != nil {
-            // A load balancer takes one change at a time.
-            throw Wait(for: "the load balancer")
-        }
+        return try resource.session.send(method, collection(of: resource), path, body: body)
     }
 }

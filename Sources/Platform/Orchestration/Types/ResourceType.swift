@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// A kind of resource: its schema, and the calls that manage one. Most types are made by `RESTResource`.
 ///
@@ -18,7 +19,7 @@ struct ResourceType: Sendable {
         /// Makes its request as a dry run. Returns false while the resource is busy.
         var rehearse: Progress = { _ in true }
         /// The floating IPs because of which the service refuses it.
-        var obstacles: @Sendable (Resource) throws -> [JSONValue] = { _ in [] }
+        var obstacles: @Sendable (Resource) throws -> [FloatingIPView] = { _ in [] }
         let apply: Progress
     }
 

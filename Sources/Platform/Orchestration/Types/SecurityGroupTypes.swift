@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 extension ResourceType {
     private static let ruleProperties: [Property] = [
@@ -45,15 +46,15 @@ extension ResourceType {
                 ("\(group.row.physicalName) \(group.context.store.signature(of: "rule " + $0.text).prefix(8))", $0)
             }
         ) { $1 }
-        for rule in try group.show()["security_group_rules"]?.elements ?? [] {
-            let description = rule["description"]?.plainText ?? ""
+        for rule in try group.view(SecurityGroupView.self)?.securityGroupRules ?? [] {
+            let description = rule.description
             let isDefault =
-                description.isEmpty && rule["direction"] == "egress"
-                && ["protocol", "remote_ip_prefix", "remote_group_id"].allSatisfy { rule[given: $0] == .none }
+                description.isEmpty && rule.direction == .egress
+                && rule.protocol ?? .null == .null && rule.remotePrefix == nil && rule.remoteGroupID == nil
             guard missing.removeValue(forKey: description) == .none,
                 description.hasPrefix(group.row.physicalName) || isDefault && hasEgress
             else { continue }
-            try group.session.sendUnlessGone("DELETE", .securityRules, [rule["id"]?.plainText ?? ""])
+            try group.session.sendUnlessGone("DELETE", .securityRules, [rule.id])
         }
         for (description, rule) in missing {
             let body = rule.with([
@@ -61,7 +62,7 @@ extension ResourceType {
             ])
             do {
                 try group.session.send("POST", .securityRules, body: ["security_group_rule": body])
-            } catch let fault as Fault where fault.name == "SecurityGroupRuleExists" {}
+            } catch NetworkFault.ruleExists {}
         }
         return true
     }

@@ -1,19 +1,20 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// The changes that a server takes in place. A rebuild erases its disk, so it is the last step of an update.
 extension Server {
     static let lastStep = ResourceType.LastStep(
         properties: ["networks", "image", "user_data", "admin_pass"], isFirst: true,
         rehearse: { server in
-            guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
+            guard try isReady(server) else { return false }
             guard let request = try rebuildRequest(server, server.deferredChanges()) else { return true }
             try server.session.send(
                 "POST", .servers, [server.id, "action"], body: ["rebuild": request], isDryRun: true)
             return true
         },
         apply: { server in
-            guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
+            guard try isReady(server) else { return false }
             guard try rebuild(server, server.deferredChanges()) else { return false }
             return try dropUnwantedPorts(of: server)
         })
@@ -34,17 +35,15 @@ extension Server {
         guard hasNewImage || changed.contains("user_data") && new["user_data_update_policy"] == "REBUILD" else {
             return
         }
-        guard try old.show()["image"] != "" else {
+        guard try old.view(ServerView.self)?.bootsFromVolume != true else {
             throw Fault.unsupported("Rebuilding a server that boots from a volume")
         }
         // The rebuild comes too late for a rollback, so what it would refuse is refused here.
-        guard hasNewImage, let image = try item("image", of: new, in: .images) else { return }
-        guard image["status"] == "active" else { throw Fault.invalid("image: The image is not active.") }
-        guard let flavor = try item("flavor", of: new, in: .flavors) else { return }
-        let disk = flavor["disk"]?.integer ?? 0
-        let bytes = image["virtual_size"]?.integer ?? image["size"]?.integer ?? 0
-        guard image["min_ram"]?.integer ?? 0 <= flavor["ram"]?.integer ?? 0,
-            disk == 0 || image["min_disk"]?.integer ?? 0 <= disk && bytes <= disk << 30
+        guard hasNewImage, let image = try item(ImageClient.Image.self, "image", of: new, in: .images) else { return }
+        guard image.status == .active else { throw Fault.invalid("image: The image is not active.") }
+        guard let flavor = try item(FlavorView.self, "flavor", of: new, in: .flavors) else { return }
+        let bytes = image.virtualSize ?? image.size ?? 0
+        guard image.minRAM <= flavor.ram, flavor.disk == 0 || image.minDisk <= flavor.disk && bytes <= flavor.disk << 30
         else { throw Fault.invalid("image: The flavor has too little memory or disk for the image.") }
     }
 
@@ -70,20 +69,18 @@ extension Server {
 
     private static func resize(_ server: Resource) throws -> Bool {
         let id = try server.session.id(of: server.resolved("flavor")?.plainText ?? "", in: .flavors)
-        guard let flavor = try server.session.show(id, in: .flavors), let present = try server.show()["flavor"] else {
+        guard let flavor = try server.session.find(FlavorView.self, id, in: .flavors) else {
             throw Fault.notFound("Flavor", id)
         }
+        let shown = try view(of: server)
+        let present = shown.flavor
         // A replaced flavor may have the name of the old one.
         guard
-            present["original_name"] != flavor["name"]
-                || ["vcpus", "ram", "disk"].contains(where: { present[$0] != flavor[$0] })
+            (present.originalName, present.vcpus, present.ram, present.disk)
+                != (flavor.name, flavor.vcpus, flavor.ram, flavor.disk)
         else { return true }
-        let hasLocalDisk = try server.show()["image"] != ""
-        if hasLocalDisk, flavor["disk"]?.integer ?? 0 < present["disk"]?.integer ?? 0,
-            try server.context.isRollingBack()
-        {
-            server.remark =
-                "The server keeps the flavor \(present["original_name"]?.plainText ?? ""): its disk cannot shrink."
+        if !shown.bootsFromVolume, flavor.disk < present.disk, try server.context.isRollingBack() {
+            server.remark = "The server keeps the flavor \(present.originalName): its disk cannot shrink."
             return true
         }
         return try actOnce(server, ["resize": ["flavorRef": .string(id)]])
@@ -93,8 +90,7 @@ extension Server {
     private static func rebuild(_ server: Resource, _ changed: Set<String>) throws -> Bool {
         let generation = JSONValue.integer(server.row.generation)
         guard server.data["rebuilt"] != generation else {
-            guard let action = try lastAction(of: server), action["action"] == "rebuild",
-                let problem = action["message"]?.string
+            guard let action = try lastAction(of: server), action.action == "rebuild", let problem = action.message
             else { return true }
             throw Fault.conflict("The rebuild failed: \(problem)")
         }
@@ -117,7 +113,7 @@ extension Server {
 
     /// `nil` if no rebuild is due.
     private static func rebuildRequest(_ server: Resource, _ changed: Set<String>) throws -> JSONValue? {
-        let present = try server.show()["image"]?["id"]
+        let present = try view(of: server).image.id.map(JSONValue.string)
         let image = try (changed.contains("image") ? imageID(of: server) : .none) ?? present
         let hasNewUserData = changed.contains("user_data") && server["user_data_update_policy"] == "REBUILD"
         guard let image, image != present || hasNewUserData else { return .none }
@@ -132,18 +128,18 @@ extension Server {
         try server.resolved("image").map { JSONValue.string(try server.session.id(of: $0.plainText, in: .images)) }
     }
 
-    private static func item(_ property: String, of server: Resource, in collection: APICollection) throws -> JSONValue?
-    {
-        guard let id = try server.resolved(property), id != .unknown else { return .none }
-        return try server.session.show(id.plainText, in: collection)
+    private static func item<View: Decodable>(
+        _ type: View.Type, _ property: String, of server: Resource, in collection: APICollection
+    ) throws -> View? {
+        guard let id = try server.resolved(property), id != .unknown else { return nil }
+        return try server.session.find(type, id.plainText, in: collection)
     }
 
     private static func requireZone(of server: Resource) throws {
         guard server["availability_zone"] != .unknown,
             let zone = server.string("availability_zone")?.pieces(separatedBy: ":").first, !["", "nova"].contains(zone)
         else { return }
-        let zones = try server.session.send("GET", .zones)["availabilityZoneInfo"]?.elements ?? []
-        guard zones.contains(where: { $0["zoneName"]?.string == zone }) else {
+        guard try server.session.zones().contains(zone) else {
             throw Fault.invalid("availability_zone: No zone has the name \"\(zone.prefix(255))\".")
         }
     }

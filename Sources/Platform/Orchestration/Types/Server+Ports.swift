@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// A server's own ports have the id of its resource as their description. None is deleted before an update's last step.
 ///
@@ -11,12 +12,12 @@ extension Server {
     /// An entry of `networks` with ids for its names, and the port that it stands for.
     private typealias Match = (entry: JSONValue, id: String?)
 
-    static func ownPorts(of server: Resource) throws -> [JSONValue] {
-        try server.session.has("networking") ? server.session.list(.ports, where: [("description", server.row.id)]) : []
+    static func ownPorts(of server: Resource) throws -> [PortView] {
+        try server.session.has("networking") ? server.session.ports(where: "description", is: server.row.id) : []
     }
 
     static func attachedPorts(of server: Resource) throws -> [String] {
-        try server.session.has("networking") ? server.session.list(.ports, where: [("device_id", server.id)]).ids : []
+        try server.session.has("networking") ? server.session.ports(where: "device_id", is: server.id).map(\.id) : []
     }
 
     static func givenPorts(in networks: JSONValue?) -> [String] {
@@ -29,28 +30,29 @@ extension Server {
         let own = try ownPorts(of: server)
         return try matches(of: server).map { entry, known in
             if let known {
-                let port = own.first { $0["id"]?.string == known }
-                if let port, entry["port"] == .none, port["name"]?.string != portName(for: entry, of: server) {
+                let port = own.first { $0.id == known }
+                if let port, entry["port"] == .none, port.name != portName(for: entry, of: server) {
                     try configure(port, as: entry, of: server)
                 }
                 return known
             }
             let networkID =
-                try entry["network"] ?? session.show(entry["subnet"]?.plainText ?? "", in: .subnets)?["network_id"]
-            if let port = try releasedPort(for: entry, on: networkID, of: server), let id = port["id"]?.string {
+                try entry["network"]?.plainText
+                ?? session.find(SubnetView.self, entry["subnet"]?.plainText ?? "", in: .subnets)?.networkID
+            if let port = try releasedPort(for: entry, on: networkID, of: server) {
                 try configure(port, as: entry, of: server)
-                return id
+                return port.id
             }
             var port = fields(for: entry, of: server)
             var address: JSONValue = [:]
             address[given: "subnet_id"] = entry["subnet"]
             address[given: "ip_address"] = entry["fixed_ip"]
-            port[given: "network_id"] = networkID
+            port[given: "network_id"] = networkID.map(JSONValue.string)
             if address != [:] { port[given: "fixed_ips"] = [address] }
             if port["port_security_enabled"] != false {
                 port[given: "security_groups"] = try securityGroups(of: server)
             }
-            return try session.send("POST", .ports, body: ["port": port])["port"]?["id"]?.plainText ?? ""
+            return try session.send("POST", .ports, body: ["port": port]).read(PortView.self, "port").id
         }
     }
 
@@ -70,7 +72,7 @@ extension Server {
             server.data[given: "given_ports"] = JSONValue(strings: given.sorted())
             return false
         }
-        let known = try given.union(ownPorts(of: server).ids).subtracting(server.data.list("automatic_ports"))
+        let known = try given.union(ownPorts(of: server).map(\.id)).subtracting(server.data.list("automatic_ports"))
         let kept = try keptPorts(of: server)
         if let extra = attached.first(where: { known.contains($0) && !kept.contains($0) }) {
             return try detach(port: extra, from: server)
@@ -94,7 +96,7 @@ extension Server {
     }
 
     static func deletePorts(of server: Resource, except kept: [String]) throws {
-        for id in try ownPorts(of: server).ids where !kept.contains(id) {
+        for id in try ownPorts(of: server).map(\.id) where !kept.contains(id) {
             try server.session.sendUnlessGone("DELETE", .ports, [id])
         }
     }
@@ -119,11 +121,11 @@ extension Server {
         let session = server.session
         let groups = try securityGroups(of: server) ?? server.defaultSecurityGroups()
         let automatic = server.data.list("automatic_ports")
-        let attached = try session.list(.ports, where: [("device_id", server.id)]).filter { port in
-            server["networks"] == .none || automatic.contains(port["id"]?.plainText ?? "")
+        let attached = try session.ports(where: "device_id", is: server.id).filter { port in
+            server["networks"] == .none || automatic.contains(port.id)
         }
-        let secured = try (attached + ownPorts(of: server)).filter { $0["port_security_enabled"] != false }
-        for id in Set(secured.ids) {
+        let secured = try (attached + ownPorts(of: server)).filter(\.portSecurityEnabled)
+        for id in Set(secured.map(\.id)) {
             try session.send("PUT", .ports, [id], body: ["port": ["security_groups": groups]])
         }
     }
@@ -137,7 +139,7 @@ extension Server {
             if let address = entry["floating_ip"]?.string, let port { wanted[given: address] = .string(port) }
         }
         for old in server.data["floating_ips"]?.entries ?? [] where wanted[old.name] == .none {
-            guard try session.show(old.name, in: .floatingIPs)?["port_id"] == old.value else { continue }
+            guard try session.floatingIP(old.name)?.portID == old.value.plainText else { continue }
             try session.send("PUT", .floatingIPs, [old.name], body: ["floatingip": ["port_id": .null]])
         }
         server.data[given: "floating_ips"] = wanted
@@ -162,18 +164,18 @@ extension Server {
         }
         guard !matches.isEmpty else { return [] }
         let original = server.data.list("original_ports")
-        let automatic = try server.data.list("automatic_ports").compactMap { try server.session.show($0, in: .ports) }
+        let automatic = try server.data.list("automatic_ports").compactMap { try server.session.port($0) }
         let candidates = try ownPorts(of: server) + automatic
         // The most specific entries choose first: among the original ports, and those that have their options already.
         for key in ["fixed_ip", "subnet", "network"] {
             for (needsOriginal, needsName) in [(true, true), (true, false), (false, true), (false, false)] {
                 for (index, (entry, known)) in matches.enumerated() where known == nil && entry[key] != .none {
-                    let name = JSONValue.string(portName(for: entry, of: server))
+                    let name = portName(for: entry, of: server)
                     let fitting = candidates.filter { port in
-                        fits(port, entry) && (!needsName || port["name"] == name)
-                            && (entry["port_extra_properties"] == .none || !automatic.contains(port))
+                        fits(port, entry) && (!needsName || port.name == name)
+                            && (entry["port_extra_properties"] == .none || !automatic.contains { $0.id == port.id })
                     }
-                    matches[index].id = fitting.ids.filter { id in
+                    matches[index].id = fitting.map(\.id).filter { id in
                         (!needsOriginal || original.contains(id)) && !matches.contains { $0.id == id }
                     }.min()
                 }
@@ -182,29 +184,26 @@ extension Server {
         return matches
     }
 
-    private static func fits(_ port: JSONValue, _ entry: JSONValue) -> Bool {
-        func agrees(_ wanted: JSONValue?, _ actual: JSONValue?) -> Bool {
-            wanted == .none || wanted?.plainText.lowercased() == actual?.plainText
+    private static func fits(_ port: PortView, _ entry: JSONValue) -> Bool {
+        func agrees(_ wanted: JSONValue?, _ actual: String?) -> Bool {
+            wanted == .none || wanted?.plainText.lowercased() == actual
         }
-        let addresses: [JSONValue] = (port["fixed_ips"]?.elements ?? []) + [[:]]
-        return agrees(entry["network"], port["network_id"])
-            && agrees(entry["port_extra_properties"]?["mac_address"], port["mac_address"])
-            && addresses.contains {
-                agrees(entry["subnet"], $0["subnet_id"]) && agrees(entry["fixed_ip"], $0["ip_address"])
-            }
+        let addresses: [PortView.FixedIP?] = port.fixedIPs + [nil]
+        return agrees(entry["network"], port.networkID)
+            && agrees(entry["port_extra_properties"]?["mac_address"], port.macAddress)
+            && addresses.contains { agrees(entry["subnet"], $0?.subnetID) && agrees(entry["fixed_ip"], $0?.ipAddress) }
     }
 
     /// The port with a new server's fixed address, if an old server of the stack has let go of it.
-    private static func releasedPort(for entry: JSONValue, on network: JSONValue?, of server: Resource) throws
-        -> JSONValue?
+    private static func releasedPort(for entry: JSONValue, on network: String?, of server: Resource) throws -> PortView?
     {
         guard server.isCreating, let address = entry["fixed_ip"]?.string, let network else { return .none }
         let query = [
-            (name: "network_id", value: network.plainText), (name: "fixed_ips", value: "ip_address=\(address)"),
+            (name: "network_id", value: network), (name: "fixed_ips", value: "ip_address=\(address)"),
         ]
-        guard let port = try server.session.send("GET", .ports, query: query)["ports"]?.elements.first,
-            port["device_id"] == "", fits(port, entry),
-            let row = try server.context.row(withID: port["description"]?.plainText ?? "", among: [type]),
+        guard let port = try server.session.send("GET", .ports, query: query).read([PortView].self, "ports").first,
+            port.deviceID.isEmpty, fits(port, entry),
+            let row = try server.context.row(withID: port.description, among: [type]),
             row.stackID == server.row.stackID, try !Resource(row, server.context).released.isEmpty
         else { return .none }
         return port
@@ -226,12 +225,12 @@ extension Server {
     }
 
     /// Makes an existing port the server's own, with the options that a new one would get.
-    private static func configure(_ port: JSONValue, as entry: JSONValue, of server: Resource) throws {
+    private static func configure(_ port: PortView, as entry: JSONValue, of server: Resource) throws {
         let session = server.session
-        let network = try session.show(port["network_id"]?.plainText ?? "", in: .networks)
+        let network = try session.find(NetworkView.self, port.networkID, in: .networks)
         let defaults: JSONValue = [
             "admin_state_up": true, "allowed_address_pairs": [], "qos_policy_id": .null,
-            "port_security_enabled": network?["port_security_enabled"] ?? true,
+            "port_security_enabled": .bool(network?.portSecurityEnabled ?? true),
         ]
         var update = defaults.with(fields(for: entry, of: server).entries)
         var groups: JSONValue = []
@@ -239,7 +238,7 @@ extension Server {
             groups = try securityGroups(of: server) ?? server.defaultSecurityGroups()
         }
         update[given: "security_groups"] = groups
-        try session.send("PUT", .ports, [port["id"]?.plainText ?? ""], body: ["port": update])
+        try session.send("PUT", .ports, [port.id], body: ["port": update])
     }
 
     private static func securityGroups(of server: Resource) throws -> JSONValue? {

@@ -1,12 +1,13 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// An old server hands its ports, fixed addresses and volumes to its successor, and takes them back in a rollback.
 ///
 /// What it is to get back is in `Resource.data` before it is detached: `lent_ports`, `lent_volumes` and `was_running`.
 extension Server {
-    private static let rootDevice: JSONValue = "/dev/vda"
+    private static let rootDevice = "/dev/vda"
     /// The first with which an attachment's `delete_on_termination` can be changed.
     private static let attachmentVersion = Microversion(2, 85)
 
@@ -20,16 +21,13 @@ extension Server {
     }
 
     static func holdings(_ server: Resource) throws -> Set<Claim> {
-        let addresses = try ownPorts(of: server).flatMap { $0["fixed_ips"]?.elements ?? [] }
-        return Set(
-            addresses.compactMap { $0["ip_address"]?.string }.map { Claim(.serverAddress, $0) } + [
-                Claim(.guest, server.id)
-            ])
+        let addresses = try ownPorts(of: server).flatMap(\.addresses)
+        return Set(addresses.map { Claim(.serverAddress, $0) } + [Claim(.guest, server.id)])
     }
 
     static func yielding(_ server: Resource, _ claims: Set<Claim>) throws -> Yielding {
         guard server.isEstablished, try !server.context.isRollingBack(),
-            try volumes(of: server, among: claims).contains(where: { $0["device"] == rootDevice })
+            try volumes(of: server, among: claims).contains(where: { $0.device == rootDevice })
         else { return .setAside }
         throw server.cannotMakeRoom(
             "That server boots from the same volume, which cannot be detached. To keep the server, undo the change "
@@ -38,48 +36,45 @@ extension Server {
     }
 
     static func release(_ server: Resource, _ claims: Set<Claim>) throws -> Bool {
-        guard server.row.physicalID != nil, let shown = try api.show(server) else { return true }
+        guard server.row.physicalID != nil, let shown = try api.show(server)?.read(ServerView.self) else { return true }
         guard try isIdle(server, shown) else { return false }
         let volumes = try volumes(of: server, among: claims)
         // `yielding` lets only a server get here that no successful update has left in the stack.
-        if volumes.contains(where: { $0["device"] == rootDevice }) {
+        if volumes.contains(where: { $0.device == rootDevice }) {
             return try delete(server, keepsGivenVolumes: true)
         }
         // All its ports go and return together, so that they keep their order.
         let movesPorts = claims.contains { [.port, .serverAddress].contains($0.kind) }
-        let named = try givenPorts(in: server.resolved("networks")) + ownPorts(of: server).ids
+        let named = try givenPorts(in: server.resolved("networks")) + ownPorts(of: server).map(\.id)
         let ports = try movesPorts ? interfaces(of: server).filter(named.contains) : []
         guard !ports.isEmpty || !volumes.isEmpty || claims.contains(Claim(.guest, server.id)) else { return true }
         // A guest unmounts its volumes when it shuts down, and configures its ports when it boots after a rollback.
         // A server in error lets go of nothing.
-        let stops = shown["status"] == "ERROR" || shown["status"] == "ACTIVE"
+        let stops = shown.state == .error || shown.state == .active
         let recorded = server.data
-        for (name, items) in [("lent_ports", ports.map(JSONValue.string)), ("lent_volumes", volumes)] {
-            let known = server.data[name]?.elements ?? []
-            server.data[given: name] = .array(known + items.filter { !known.contains($0) })
-        }
-        if stops, shown["status"] == "ACTIVE" { server.data[given: "was_running"] = true }
+        let lentPorts = server.data.list("lent_ports")
+        server.data[given: "lent_ports"] = JSONValue(strings: lentPorts + ports.filter { !lentPorts.contains($0) })
+        let lent = try lentVolumes(of: server)
+        server.data[given: "lent_volumes"] = (lent + volumes.filter { !lent.contains($0) }).stored
+        if shown.state == .active { server.data[given: "was_running"] = true }
         guard server.data.sortedByKey == recorded.sortedByKey else { return false }
         if stops { return try actOnce(server, ["os-stop": .null]) }
         if let port = ports.last { return try detach(port: port, from: server) }
-        guard let volume = volumes.last?["volumeId"]?.string else { return true }
+        guard let volume = volumes.last?.volumeID else { return true }
         return try once("detachment of volume \(volume)", on: server) {
             try $0.sendUnlessGone("DELETE", .servers, [server.id, "os-volume_attachments", volume])
         }
     }
 
     static func reclaim(_ server: Resource) throws -> Bool {
-        guard let shown = try api.show(server) else { return true }
+        guard let shown = try api.show(server)?.read(ServerView.self) else { return true }
         guard try isIdle(server, shown) else { return false }
         let session = server.session
         var ports: [String] = []
         for id in server.data.list("lent_ports") {
-            guard let port = try session.show(id, in: .ports), ["", server.id].contains(port["device_id"]?.string)
-            else {
-                continue
-            }
+            guard let port = try session.port(id), ["", server.id].contains(port.deviceID) else { continue }
             ports.append(id)
-            guard let owner = try server.context.row(withID: port["description"]?.plainText ?? "", among: [type]),
+            guard let owner = try server.context.row(withID: port.description, among: [type]),
                 owner.stackID == server.row.stackID, owner.id != server.row.id
             else { continue }
             // Its name is still the successor's, so `ports(of:)` gives it this server's options again.
@@ -91,17 +86,19 @@ extension Server {
                 return false
             }
         }
-        let attached = try attachments(of: server).compactMap { $0["volumeId"] }
-        if let volume = server.data["lent_volumes"]?.elements.first(where: { !attached.contains($0["volumeId"] ?? "") })
-        {
-            let fields = volume.entries.filter { ["volumeId", "delete_on_termination"].contains($0.name) }
-            return try once("attachment of volume \(volume["volumeId"]?.plainText ?? "")", on: server) {
+        let attached = try attachments(of: server).map(\.volumeID)
+        if let volume = try lentVolumes(of: server).first(where: { !attached.contains($0.volumeID) }) {
+            let fields: JSONValue = [
+                "volumeId": .string(volume.volumeID),
+                "delete_on_termination": .bool(volume.deleteOnTermination == true),
+            ]
+            return try once("attachment of volume \(volume.volumeID)", on: server) {
                 try $0.send(
                     "POST", .servers, [server.id, "os-volume_attachments"], version: attachmentVersion,
-                    body: ["volumeAttachment": .object(fields)])
+                    body: ["volumeAttachment": fields])
             }
         }
-        if server.data["was_running"] == true, shown["status"] == "SHUTOFF" {
+        if server.data["was_running"] == true, shown.state == .stopped {
             return try actOnce(server, ["os-start": .null])
         }
         for name in ["lent_ports", "lent_volumes", "was_running"] { server.data[given: name] = .none }
@@ -112,8 +109,8 @@ extension Server {
     /// whose own deletion policy decides, and if asked to, all that the server was given.
     static func keepVolumes(of server: Resource, includingGiven: Bool) throws {
         let given = try includingGiven ? claims(server) : []
-        for attachment in try attachments(of: server) where attachment["delete_on_termination"] == true {
-            guard let id = attachment["volumeId"]?.string else { continue }
+        for attachment in try attachments(of: server) where attachment.deleteOnTermination == true {
+            let id = attachment.volumeID
             let resources = try server.context.store.database.read { rows in
                 try Resource.Row.count(
                     where: "physical_id = ? AND stack_id IN (SELECT id FROM stack WHERE project_id = ?)",
@@ -126,20 +123,24 @@ extension Server {
         }
     }
 
-    private static func attachments(of server: Resource) throws -> [JSONValue] {
+    private static func attachments(of server: Resource) throws -> [ServerVolumeView] {
         let path = [server.id, "os-volume_attachments"]
-        return try server.session.sendUnlessGone("GET", .servers, path, version: attachmentVersion)?[
-            "volumeAttachments"]?.elements ?? []
+        return try server.session.sendUnlessGone("GET", .servers, path, version: attachmentVersion)?
+            .read([ServerVolumeView].self, "volumeAttachments") ?? []
     }
 
-    private static func volumes(of server: Resource, among claims: Set<Claim>) throws -> [JSONValue] {
+    private static func lentVolumes(of server: Resource) throws -> [ServerVolumeView] {
+        try server.data["lent_volumes"]?.read([ServerVolumeView].self) ?? []
+    }
+
+    private static func volumes(of server: Resource, among claims: Set<Claim>) throws -> [ServerVolumeView] {
         guard claims.contains(where: { $0.kind == .volume }) else { return [] }
-        return try attachments(of: server).filter { claims.contains(Claim(.volume, $0["volumeId"]?.plainText ?? "")) }
+        return try attachments(of: server).filter { claims.contains(Claim(.volume, $0.volumeID)) }
     }
 
     /// The ids of its ports, in the guest's order.
     private static func interfaces(of server: Resource) throws -> [String] {
-        let list = try server.session.send("GET", .servers, [server.id, "os-interface"])["interfaceAttachments"]
-        return list?.elements.compactMap { $0["port_id"]?.string } ?? []
+        try server.session.send("GET", .servers, [server.id, "os-interface"])
+            .read([ServerPortView].self, "interfaceAttachments").map(\.portID)
     }
 }

@@ -1,11 +1,11 @@
 import Encoding
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// `OS::Nova::Server`. It creates the ports that its `networks` do not name, so that it can change them in place.
 enum Server {
-    static let api = RESTResource(
-        collection: .servers, status: ("status", ["active", "shutoff", "suspended", "paused", "verify_resize"]))
+    static let api = RESTResource(collection: .servers, status: Condition.ofServer)
 
     static let network: [Property] = [
         .string("network").naming(.networks).formerly("uuid"), .string("subnet").naming(.subnets),
@@ -154,8 +154,8 @@ enum Server {
     }
 
     private static func converge(_ server: Resource) throws -> Bool {
-        guard try api.isSettled(server), try isIdle(server, server.show()) else { return false }
-        if try server.show()["status"] == "VERIFY_RESIZE" { return try act(server, ["confirmResize": .null]) }
+        guard try isReady(server) else { return false }
+        if try view(of: server).state == .resized { return try act(server, ["confirmResize": .null]) }
         if server.isCreating { server.changed = ["tags"] }
         for property in ["name", "tags", "metadata", "networks", "security_groups", "flavor", "image"]
         where server.changed.contains(property) {
@@ -167,11 +167,11 @@ enum Server {
     }
 
     static func delete(_ server: Resource, keepsGivenVolumes: Bool) throws -> Bool {
-        guard let shown = try api.show(server) else { return true }
-        guard shown["OS-EXT-STS:task_state"] != "deleting" else { return false }
+        guard let shown = try api.show(server)?.read(ServerView.self) else { return true }
+        guard shown.task != .deleting else { return false }
         let attempt: JSONValue = [.integer(server.context.stack.generation), "delete"]
-        guard server.data["requested"] != attempt || shown["status"] != "ERROR" else {
-            throw Fault.conflict("The server could not be deleted: \(shown["fault"]?["message"]?.plainText ?? "")")
+        guard server.data["requested"] != attempt || shown.state != .error else {
+            throw Fault.conflict("The server could not be deleted: \(shown.fault?.message ?? "")")
         }
         try keepVolumes(of: server, includingGiven: keepsGivenVolumes)
         try server.waitingForServer { try $0.sendUnlessGone("DELETE", .servers, [server.id]) }
@@ -180,10 +180,8 @@ enum Server {
     }
 
     private static func pause(_ server: Resource, isSuspending: Bool) throws -> Bool {
-        guard try api.isSettled(server), try server.show()[given: "OS-EXT-STS:task_state"] == .none else {
-            return false
-        }
-        guard try server.show()["status"] == (isSuspending ? "ACTIVE" : "SUSPENDED") else { return true }
+        guard try api.isSettled(server, shownAs: server.show()) else { return false }
+        guard try view(of: server).state == (isSuspending ? .active : .suspended) else { return true }
         return try actOnce(server, isSuspending ? ["suspend": .null] : ["resume": .null])
     }
 
@@ -204,7 +202,7 @@ enum Server {
     static func once(_ work: String, on server: Resource, _ request: (Session) throws -> Void) throws -> Bool {
         let attempt: JSONValue = [.integer(server.context.stack.generation), .string(work)]
         guard server.data["requested"] != attempt else {
-            let cause = try lastAction(of: server)?["message"]?.string ?? "See the server's action log."
+            let cause = try lastAction(of: server)?.message ?? "See the server's action log."
             throw Fault.conflict("The \(work) of server \(server.id) failed: \(cause)")
         }
         try server.waitingForServer(request)
@@ -212,20 +210,25 @@ enum Server {
         return false
     }
 
-    /// Attaching and detaching set no task state, so only the action log tells whether they have ended.
-    static func isIdle(_ server: Resource, _ shown: JSONValue) throws -> Bool {
-        guard shown["status"] != "BUILD", shown[given: "OS-EXT-STS:task_state"] == .none else { return false }
-        let isBeingCreated = server.isCreating && server.row.status == .inProgress && server.releasing == nil
-        guard !isBeingCreated, let id = try lastAction(of: server)?["request_id"]?.string
-        else { return true }
-        let action = try server.session.sendUnlessGone("GET", .servers, [server.id, "os-instance-actions", id])
-        return action?["instanceAction"]?["events"]?.elements.allSatisfy { $0[given: "result"] != .none } ?? true
+    static func view(of server: Resource) throws -> ServerView { try server.existing(ServerView.self, in: .servers) }
+
+    /// Whether it takes a change now. Throws if it is gone or in error.
+    static func isReady(_ server: Resource) throws -> Bool {
+        try api.isSettled(server, shownAs: server.show()) && isIdle(server, view(of: server))
     }
 
-    static func lastAction(of server: Resource) throws -> JSONValue? {
-        let path = [server.id, "os-instance-actions"]
-        return try server.session.send("GET", .servers, path, query: [("limit", "1")])["instanceActions"]?.elements
-            .first
+    /// Attaching and detaching set no task state, so only the action log tells whether they have ended.
+    static func isIdle(_ server: Resource, _ shown: ServerView) throws -> Bool {
+        guard shown.state != .building, shown.task == nil else { return false }
+        let isBeingCreated = server.isCreating && server.row.status == .inProgress && server.releasing == nil
+        guard !isBeingCreated, let id = try lastAction(of: server)?.requestID else { return true }
+        let action = try server.session.sendUnlessGone("GET", .servers, [server.id, "os-instance-actions", id])
+        return try action?.read(ServerActionView.self, "instanceAction").events?.allSatisfy { $0.result != nil } ?? true
+    }
+
+    static func lastAction(of server: Resource) throws -> ServerActionView? {
+        try server.session.send("GET", .servers, [server.id, "os-instance-actions"], query: [("limit", "1")])
+            .read([ServerActionView].self, "instanceActions").first
     }
 
     private static func attribute(_ server: Resource, _ name: String, _ path: [JSONValue]) throws -> JSONValue? {
@@ -234,15 +237,16 @@ enum Server {
         let networks = try server.show()["addresses"]?.entries ?? []
         if name == "first_address" { return networks.first?.value.elements.first?["addr"] ?? "" }
         // Each network is listed under its name and under its id.
-        let ports = try server.session.list(.ports, where: [("device_id", server.id)])
+        let ports = try server.session.ports(where: "device_id", is: server.id)
         var result: JSONValue = [:]
         for network in networks {
             var id: String?
-            let addresses = network.value.elements.map { address -> JSONValue in
-                let port = ports.first { $0["mac_address"] == address["OS-EXT-IPS-MAC:mac_addr"] }
-                id = port?["network_id"]?.string ?? id
+            let addresses = try network.value.elements.map { shown -> JSONValue in
+                let address = try shown.read(ServerAddress.self)
+                let port = ports.first { $0.macAddress == address.macAddress }
+                id = port?.networkID ?? id
                 return name == "networks"
-                    ? address["addr"] ?? .null : address.with([JSONMember("port", port?["id"] ?? .null)])
+                    ? .string(address.address) : shown.with([JSONMember("port", JSONValue(port?.id))])
             }
             for key in [network.name, id ?? network.name] { result[given: key] = .array(addresses) }
         }

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 extension ResourceType {
     static let servers = [Server.type, keyPair, serverGroup, flavor]
@@ -166,11 +167,6 @@ extension Resource {
 
     /// Makes a request that a server refuses while it is busy with another task, and waits in that case.
     func waitingForServer(_ request: (Session) throws -> Void) throws {
-        do { try request(session) } catch let fault as Fault
-            where ["task_state", "has not finished", "being attached or detached"].contains(
-                where: fault.message.contains)
-        {
-            throw Wait(for: "the server")
-        }
+        do { try request(session) } catch ServerFault.busy { throw Wait(for: "the server") }
     }
 }

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 extension ResourceType {
     static let volumes = [volume, volumeAttachment, volumeType]
@@ -9,7 +10,7 @@ extension ResourceType {
 
     private static let volume: ResourceType = {
         var api = RESTResource(
-            collection: .volumes, status: ("status", ["available", "in-use", "reserved"]),
+            collection: .volumes, status: Condition.ofVolume,
             special: ["size", "volume_type", "read_only"])
         api.adjust = { _, body in body[given: "metadata"] = body["metadata"]?.withStringValues }
         api.extra = changeVolume
@@ -34,7 +35,7 @@ extension ResourceType {
             }
             type.vet = { new, old, changed in
                 guard changed.contains("size"), let size = new.integer("size"),
-                    let present = try old?.show()["size"]?.integer, size < present
+                    let present = try old?.view(VolumeView.self)?.size, size < present
                 else { return }
                 throw Fault.unsupported("Shrinking a volume from \(present) to \(size) GiB")
             }
@@ -64,18 +65,19 @@ extension ResourceType {
     private static func changeVolume(_ volume: Resource) throws -> Bool {
         if volume.isCreating { volume.changed.formIntersection(["read_only"]) }
         guard let property = volume.changed.min() else { return true }
-        let (session, shown) = (volume.session, try volume.show())
+        let session = volume.session
+        let shown = try volume.existing(VolumeView.self, in: .volumes)
         var action: JSONValue?
         if property == "read_only" {
             action = ["os-update_readonly_flag": ["readonly": volume["read_only"] ?? false]]
-        } else if property == "size", let size = volume["size"], size != shown["size"] {
-            if size.integer ?? 0 < shown["size"]?.integer ?? 0, try volume.context.isRollingBack() {
-                volume.remark = "The volume keeps its size of \(shown["size"]?.plainText ?? "") GiB: it cannot shrink."
+        } else if property == "size", let size = volume.integer("size"), size != shown.size {
+            if size < shown.size, try volume.context.isRollingBack() {
+                volume.remark = "The volume keeps its size of \(shown.size) GiB: it cannot shrink."
             } else {
-                action = ["os-extend": ["new_size": size]]
+                action = ["os-extend": ["new_size": .integer(size)]]
             }
         } else if property == "volume_type", let id = try volume.reference(property, in: .volumeTypes),
-            shown["volume_type_id"]?.string != id
+            shown.volumeTypeID != id
         {
             action = ["os-retype": ["new_type": .string(id), "migration_policy": "on-demand"]]
         }
@@ -97,11 +99,11 @@ extension ResourceType {
             try volume.session.send("POST", .backups, body: ["backup": backup])
             return false
         }
-        let backup = try volume.session.show(id, in: .backups)
-        guard backup?["status"] != "error" else {
-            throw Fault.conflict("The backup failed: \(backup?["fail_reason"]?.plainText ?? "")")
+        let backup = try volume.session.find(BackupView.self, id, in: .backups)
+        guard backup?.status != .error else {
+            throw Fault.conflict("The backup failed: \(backup?.failReason ?? "")")
         }
-        return backup?["status"] == "available"
+        return backup?.status == .available
     }
 
     private static let volumeType = RESTResource(
@@ -152,8 +154,9 @@ extension ResourceType {
         @Sendable func path(_ resource: Resource) throws -> [String] {
             try [resource.resolvedID("instance_uuid"), "os-volume_attachments", resource.resolvedID("volume_id")]
         }
-        @Sendable func status(_ resource: Resource) throws -> String {
-            try resource.session.show(path(resource)[2], in: .volumes)?["status"]?.string ?? ""
+        @Sendable func status(_ resource: Resource) throws -> VolumeStatus? {
+            let volume = try resource.session.find(VolumeView.self, path(resource)[2], in: .volumes)
+            return volume?.status
         }
         @Sendable func show(_ resource: Resource) throws -> JSONValue? {
             try resource.session.sendUnlessGone("GET", .servers, path(resource))?["volumeAttachment"]
@@ -162,9 +165,8 @@ extension ResourceType {
         type.claims = { [$0.succession, Claim(.volume, try $0.resolvedID("volume_id"))] }
         // A server that is being replaced shuts down before it loses the volume.
         type.earlierClaims = { resource in
-            let volume = try resource.session.show(resource.resolvedID("volume_id"), in: .volumes)
-            let servers = volume?["attachments"]?.elements.compactMap { $0["server_id"]?.string } ?? []
-            return volume?["multiattach"] == true ? [] : Set(servers.map { Claim(.guest, $0) })
+            let volume = try resource.session.find(VolumeView.self, resource.resolvedID("volume_id"), in: .volumes)
+            return Set((volume?.attachments ?? []).compactMap(\.serverID).map { Claim(.guest, $0) })
         }
         type.find = { try show($0) == .none ? nil : path($0)[2] }
         type.create = { resource in
@@ -177,11 +179,11 @@ extension ResourceType {
         }
         type.converge = { resource in
             guard try show(resource) != .none else { throw Fault.unhealthy("The volume is not attached.") }
-            return try status(resource) == "in-use"
+            return try status(resource) == .inUse
         }
         type.check = type.converge
         type.delete = { resource in
-            guard try status(resource) != "detaching" else { return false }
+            guard try status(resource) != .detaching else { return false }
             guard try show(resource) != .none else { return true }
             try resource.waitingForServer { try $0.sendUnlessGone("DELETE", .servers, path(resource)) }
             return false
