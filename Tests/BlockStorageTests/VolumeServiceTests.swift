@@ -51,7 +51,10 @@ final class VolumeServiceTests: Sendable {
                 guard !isImageDeleted.withLock({ $0 }) else { throw Fault(404, "No image.") }
                 return Reply(
                     200,
-                    ["id": .string(call["id"]), "status": "active", "disk_format": "raw", "container_format": "bare"])
+                    [
+                        "id": .string(call["id"]), "status": "active", "disk_format": "raw", "container_format": "bare",
+                        "created_at": "2026-01-01T00:00:00Z", "updated_at": "2026-01-01T00:00:00Z",
+                    ])
             },
             Route("GET", "/v2/images/{id}/file", .anybody("get")) { [unowned self] _ in
                 let bytes = imageBytes.withLock { $0 }

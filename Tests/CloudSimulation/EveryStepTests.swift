@@ -5,67 +5,24 @@ import Testing
 
 @testable import BlockStorage
 @testable import Compute
-@testable import SQL
 
 /// Fails, crashes and repeats every step of every operation, including those that it starts in other services.
 struct EveryStepTests {
-    private enum Interruption: CaseIterable {
-        /// The process is killed, and a new one takes over.
-        case crash
-        /// The database is unreachable for a moment, so the same process repeats the step.
-        case outage
-        /// A crash, after which the operations are stored as release 0.9 would have left them.
-        case upgrade
-    }
-
-    /// Runs a scenario once, and returns its steps in the order in which they were reached.
-    ///
-    /// Each step and undo is interrupted once after it has acted. The one at `failing` fails instead.
-    @discardableResult
-    private func trial(_ scenario: Scenario, _ tenant: Tenant, _ interruption: Interruption, failing: String? = nil)
-        throws -> [String]
-    {
-        let cloud = tenant.cloud
-        let request = try scenario.prepare(tenant)
-        var seen: Set<String> = []
-        var points: [String] = []
-        var failures: [String] = []
-        cloud.inject = { point, node in
-            let name = "\(point.kind) \(point.hasActed ? "after" : "before") \(point.step ?? "fail")"
-            guard seen.insert("\(point.operation) \(name) \(point.isUndoing)").inserted else { return }
-            if point.isUndoing { failures.append(name) } else if !points.contains(name) { points.append(name) }
-            if name == failing, !point.isUndoing { throw Fault(500, "Injected.") }
-            guard point.hasActed else { return }
-            guard interruption != .outage else { throw SQLFailure(kind: .unreachable, message: "injected") }
-            if interruption == .upgrade { try node.storeOperationsAsReleased() }
-            try node.kill()
-            try node.start()
-            throw Fault.ending
-        }
-        try request()
-        try cloud.finishOperations()
-        cloud.inject = { _, _ in }
-        let context: Comment = "\(interruption), failing \(failing ?? "nothing")"
-        #expect(failing.map(points.contains) ?? failures.isEmpty, context)
-        let inconsistencies = try cloud.inconsistencies()
-        #expect(inconsistencies == [], context)
-        let leaks = try cloud.leaks(keeping: tenant.image)
-        try #require(leaks == [], context)
-        return points
-    }
-
     @Test(arguments: Scenario.all)
     func anOperationSurvivesAFaultAtEachStep(_ scenario: Scenario) throws {
         let tenant = try Tenant(seed: TestRun.seed)
-        defer { tenant.cloud.close() }
-        let points = try trial(scenario, tenant, TestRun.isFull ? .crash : .upgrade)
-        #expect(points.contains { $0.hasPrefix("\(scenario.kind) ") })
-        if TestRun.isFull { try trial(scenario, tenant, .upgrade) }
-        // A step that fails after it has acted leaves more to undo than one that fails before.
-        for point in points where TestRun.isFull || point.contains(" after ") {
-            for interruption in TestRun.isFull ? Interruption.allCases : [.outage] {
-                try trial(scenario, tenant, interruption, failing: point)
-            }
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        try StepFaults.everywhere(in: scenario.kind) { faults in
+            let request = try scenario.prepare(tenant)
+            cloud.inject = faults.inject
+            try request()
+            try cloud.finishOperations()
+            cloud.inject = { _, _ in }
+            let inconsistencies = try cloud.inconsistencies()
+            #expect(inconsistencies == [], faults.comment)
+            let leaks = try cloud.leaks(keeping: tenant.image)
+            try #require(leaks == [], faults.comment)
         }
         let objects = try tenant.cloud.leakedObjects(deleting: tenant.image)
         #expect(objects == [])

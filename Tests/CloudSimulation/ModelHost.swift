@@ -8,6 +8,9 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         didSet { cloud.notePortChange() }
     }
 
+    /// When each guest was last booted, as a number that no other boot has.
+    private(set) var boots: [String: Int] = [:]
+
     private let name: String
     private unowned let cloud: SimulatedCloud
     private var receiver: @Sendable (HypervisorEvent) -> Void = { _ in }
@@ -48,6 +51,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         try mayFail()
         guard domains[guest.id]?.isAlive != true else { return }
         try open(guest.disks)
+        boots[guest.id] = Int(cloud.time.now)
         define(guest, as: .running)
     }
 
@@ -109,6 +113,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
             destination.domains[guest]?.state == .incoming
         else { throw HypervisorError.failed("the destination does not expect the guest") }
         set(guest, to: .migrated)
+        destination.boots[guest] = boots[guest]
         destination.set(guest, to: state)
     }
 

@@ -1,11 +1,10 @@
-import Glibc
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 import TestRun
 import TestWorld
 import Testing
-import ServiceAPI
 
 @testable import BlockStorage
 @testable import Compute
@@ -13,10 +12,7 @@ import ServiceAPI
 /// Mixes users' requests with failing steps and calls, and with lost processes, hosts, leases and signals.
 struct RandomTests {
     private static let requests = 60
-    private static let seeds: [UInt64] = {
-        let count = getenv("SEEDS").flatMap { UInt64(String(cString: $0)) } ?? (TestRun.isFull ? 100 : 3)
-        return (0..<count).map { TestRun.seed + $0 }
-    }()
+    private static let seeds = SimulatedCloud.seeds(quick: 3, full: 100)
 
     @Test(arguments: seeds)
     func theCloudRecovers(seed: UInt64) throws {
@@ -24,26 +20,16 @@ struct RandomTests {
         let (cloud, time) = (tenant.cloud, tenant.cloud.time)
         defer { cloud.close() }
         cloud.isUnlucky = { time.random(below: 60) == 0 }
-        cloud.inject = { point, node in
-            switch time.random(below: 120) {
-            case 0, 1: if !point.isUndoing { throw Fault(500, "Injected.") }
-            case 2: try node.loseLeases()
-            case 3:
-                try node.kill()
-                try node.start()
-                throw Fault.ending
-            default: break
-            }
-        }
+        cloud.inject = cloud.randomFaults(oneIn: 100)
         for _ in 0..<Self.requests {
             // Many requests are refused, because their server is busy or in another state.
             do { try request(tenant) } catch is Fault {}
             time.run(upTo: .milliseconds([0, 2, 10, 100, 100, 2000][time.random(below: 6)]))
-            if time.random(below: 25) == 0 { try toggleHost(cloud) }
+            if time.random(below: 25) == 0 { try cloud.toggleHost() }
         }
         cloud.isUnlucky = { false }
         cloud.inject = { _, _ in }
-        if cloud.nodes.contains(where: { !$0.isUp }) { try toggleHost(cloud) }
+        if cloud.nodes.contains(where: { !$0.isUp }) { try cloud.toggleHost() }
         let inconsistencies = try cloud.inconsistencies()
         #expect(inconsistencies == [])
         let leaks = try cloud.leaks(keeping: tenant.image)
@@ -52,27 +38,8 @@ struct RandomTests {
         #expect(objects == [])
     }
 
-    /// Brings back the host that is down, or else loses one: with its guests, or only cut off from the others.
-    private func toggleHost(_ cloud: SimulatedCloud) throws {
-        if let node = cloud.nodes.first(where: { !$0.isUp }) {
-            cloud.trace("host \(node.name) is back")
-            try node.start()
-            return try cloud.force(node.name, down: false)
-        }
-        let node = cloud.nodes[cloud.time.random(below: cloud.nodes.count)]
-        let losesPower = cloud.time.random(below: 2) == 0
-        cloud.trace("host \(node.name) \(losesPower ? "loses its power" : "is cut off")")
-        try node.kill()
-        if losesPower { node.host.crashGuests() }
-        try cloud.force(node.name, down: true)
-    }
-
     private func request(_ tenant: Tenant) throws {
         let (cloud, time) = (tenant.cloud, tenant.cloud.time)
-        func pick<Item>(_ items: [Item]) throws -> Item {
-            guard !items.isEmpty else { throw Fault.invalid("There is none.") }
-            return items[time.random(below: items.count)]
-        }
         let servers = try cloud.servers()
         let volumes = try cloud.readVolumes {
             try Volume.all(where: "project_id = ? ORDER BY id", [.text(SimulatedCloud.project)], in: $0)
@@ -81,25 +48,26 @@ struct RandomTests {
             try tenant.launch(fromVolume: time.random(below: 3) == 0)
             return
         }
-        let server = try pick(servers)
+        let server = try cloud.pick(servers)
         let path = "v2.1/servers/\(server.id)"
         switch time.random(below: 20) {
         case 0: try cloud.send("compute", "DELETE", path)
         case 1: try cloud.create("volume", "v3/volumes", "volume", ["size": 1])
         case 2:
-            let fields: JSONValue = ["volumeId": .string(try pick(volumes).id)]
+            let fields: JSONValue = ["volumeId": .string(try cloud.pick(volumes).id)]
             try cloud.create("compute", "\(path)/os-volume_attachments", "volumeAttachment", fields)
         case 3:
-            try cloud.send("compute", "DELETE", "\(path)/os-volume_attachments/\(pick(Array(server.disks)).volumeID)")
+            try cloud.send(
+                "compute", "DELETE", "\(path)/os-volume_attachments/\(cloud.pick(Array(server.disks)).volumeID)")
         case 4:
             try cloud.create(
                 "compute", "\(path)/os-interface", "interfaceAttachment", ["net_id": .string(tenant.network)])
-        case 5: try cloud.send("compute", "DELETE", "\(path)/os-interface/\(pick(server.portIDs))")
+        case 5: try cloud.send("compute", "DELETE", "\(path)/os-interface/\(cloud.pick(server.portIDs))")
         case 6:
-            let volume = try pick(volumes)
+            let volume = try cloud.pick(volumes)
             try cloud.act(onVolume: volume.id, "os-extend", ["new_size": .integer(volume.size + 1)])
         default:
-            let (name, arguments) = try pick(actions(for: server, tenant))
+            let (name, arguments) = try cloud.pick(actions(for: server, tenant))
             try cloud.act(on: server.id, name, arguments)
         }
     }

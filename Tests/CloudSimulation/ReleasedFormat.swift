@@ -4,6 +4,7 @@ import SQL
 
 @testable import BlockStorage
 @testable import Compute
+@testable import Databases
 
 extension SimulatedNode {
     /// The members that release 0.9 stored with every operation of a service, with the values of those that it did not use.
@@ -19,13 +20,21 @@ extension SimulatedNode {
         "backup_id": .null, "archive": .null, "image_id": .null, "image_format": .null, "image_checksum": .null,
         "restores_name": false, "is_forced": false, "has_image_base": false,
     ]
+    private static let instanceMembers: JSONValue = [
+        "id": "", "kind": "", "instance_id": "", "project_id": "", "request_id": "", "snapshot_id": "",
+        "predecessor": .null, "sealed_contents": .null, "backup_id": .null, "former_primary": .null, "image_id": .null,
+        "version_id": .null, "flavor": .null, "size": 0, "previous_access": .null,
+    ]
 
     /// Gives the unfinished operations exactly those members, and takes away the columns that were added since.
     func storeOperationsAsReleased() throws {
         guard let run else { return }
-        let services = [
+        var services = [
             (run.compute.context.database, Self.serverMembers), (run.volumes.context.database, Self.volumeMembers),
         ]
+        if let service = cloud.databases?.services[name] {
+            services.append((service.context.database, Self.instanceMembers))
+        }
         for (database, unused) in services {
             try database.write { rows in
                 for row in try rows.rows("SELECT id, input FROM workflow") {

@@ -1,6 +1,7 @@
 import JSON
 import NIOCore
 import PlatformKit
+import TestWorld
 
 @testable import Compute
 
@@ -8,7 +9,7 @@ import PlatformKit
 extension SimulatedCloud {
     static let project = "project"
 
-    private static var user: Caller {
+    static var user: Caller {
         let named = Caller.Named(id: project, name: project)
         return Caller(
             user: named, domain: named, scope: .project(named, domain: named), roles: ["admin", "member", "reader"])
@@ -47,11 +48,11 @@ extension SimulatedCloud {
         return id
     }
 
-    func newImage() throws -> String {
+    func newImage(properties: [JSONMember] = []) throws -> String {
         let fields: JSONValue = [
             "name": "image", "disk_format": "raw", "container_format": "bare", "visibility": "public",
         ]
-        let id = try send("image", "POST", "v2/images", fields).field("id")
+        let id = try send("image", "POST", "v2/images", fields.with(properties)).field("id")
         var bytes: ByteBuffer? = ByteBuffer(repeating: 7, count: 4096)
         try send("image", "PUT", "v2/images/\(id)/file", upload: { bytes.take() })
         return id
@@ -74,6 +75,42 @@ extension SimulatedCloud {
         let id = try readCompute { try Host.find(named: host, in: $0)?.id } ?? ""
         _ = try withoutFaults { try send("compute", "PUT", "v2.1/os-services/\(id)", ["forced_down": .bool(down)]) }
     }
+
+    /// Brings back the host that is down, or else loses one: with its guests, or only cut off from the others.
+    func toggleHost(mayLosePower: Bool = true) throws {
+        if let node = nodes.first(where: { !$0.isUp }) {
+            trace("host \(node.name) is back")
+            try node.start()
+            return try force(node.name, down: false)
+        }
+        let node = nodes[time.random(below: nodes.count)]
+        let losesPower = mayLosePower && time.random(below: 2) == 0
+        trace("host \(node.name) \(losesPower ? "loses its power" : "is cut off")")
+        try node.kill()
+        if losesPower { node.host.crashGuests() }
+        try force(node.name, down: true)
+    }
+
+    /// Throws a `Fault` if there is nothing to choose from.
+    func pick<Item>(_ items: [Item]) throws -> Item {
+        guard !items.isEmpty else { throw Fault.invalid("There is none.") }
+        return items[time.random(below: items.count)]
+    }
+
+    /// At one in so many checkpoints each: a failure, lost leases, and a crash.
+    func randomFaults(oneIn count: Int) -> (Checkpoint, SimulatedNode) throws -> Void {
+        { [time] point, node in
+            switch time.random(below: count) {
+            case 0: if !point.isUndoing { throw Fault(500, "Injected.") }
+            case 1: try node.loseLeases()
+            case 2:
+                try node.kill()
+                try node.start()
+                throw Fault.ending
+            default: break
+            }
+        }
+    }
 }
 
 /// A cloud with what every server needs.
@@ -82,9 +119,9 @@ struct Tenant {
     let image: String
     let network: String
 
-    init(seed: UInt64) throws {
+    init(seed: UInt64, imageProperties: [JSONMember] = []) throws {
         cloud = try SimulatedCloud(seed: seed)
-        image = try cloud.newImage()
+        image = try cloud.newImage(properties: imageProperties)
         network = try cloud.newNetwork()
     }
 

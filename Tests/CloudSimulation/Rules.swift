@@ -74,7 +74,7 @@ extension SimulatedCloud {
 
     private func operations() throws -> [String] {
         func list(_ rows: SQLConnection) throws -> [SQLRow] { try rows.rows("SELECT step, problem FROM workflow") }
-        return try (readCompute(list) + readVolumes(list)).map {
+        return try (readCompute(list) + readVolumes(list) + (databases?.read(list) ?? [])).map {
             "\($0.text("step") ?? "fail") \($0.text("problem") ?? "")"
         }
     }
@@ -85,7 +85,7 @@ extension SimulatedCloud {
     }
 
     /// Gives reconcilers and sweepers time, and returns what is still wrong then.
-    private func settle(_ problems: () throws -> [String]) throws -> [String] {
+    func settle(_ problems: () throws -> [String]) throws -> [String] {
         for seconds in [0, 1, 2] + Array(repeating: 10, count: Self.repairSeconds / 10) {
             time.run(upTo: .seconds(seconds))
             try finishOperations()
@@ -198,7 +198,7 @@ extension SimulatedCloud {
         return try problems + inconsistencies() + settle(leftovers)
     }
 
-    private func leftovers() throws -> [String] {
+    func leftovers() throws -> [String] {
         var found = try servers().map { "server \($0.id) is left" }
         found += try send("networking", "GET", "v2.0/ports").items("ports").map { "port \($0.field("id")) is left" }
         for table in ["volume", "snapshot", "attachment", "backup", "archive_lock", "garbage"] {

@@ -6,6 +6,7 @@ import Logging
 import NIOCore
 import Placement
 import SQL
+import TestRun
 import TestWorld
 import VirtualDisk
 
@@ -36,6 +37,8 @@ final class SimulatedCloud: @unchecked Sendable {
     var protectedVolumes: [String: (server: String, volumes: [String])] = [:]
     /// Only in the tests of stacks.
     var stacks: SimulatedStacks?
+    /// Only in the tests of databases.
+    var databases: SimulatedDatabases?
     private var isOVNPending = false
 
     init(seed: UInt64) throws {
@@ -71,6 +74,21 @@ final class SimulatedCloud: @unchecked Sendable {
             for suffix in ["", "-wal", "-shm"] { unlink("\(directory)/\(name).db\(suffix)") }
         }
         for folder in nodes.flatMap({ ["/\($0.name)/scratch", "/\($0.name)"] }) + [""] { rmdir(directory + folder) }
+    }
+
+    /// The seeds of a random test. The variable SEEDS says how many.
+    static func seeds(quick: UInt64, full: UInt64) -> [UInt64] {
+        let count = getenv("SEEDS").flatMap { UInt64(String(cString: $0)) } ?? (TestRun.isFull ? full : quick)
+        return (0..<count).map { TestRun.seed + $0 }
+    }
+
+    func run(_ chores: [Chore], in process: SimulatedProcess) {
+        for chore in chores {
+            _ = process.runRepeatedly { [unowned self] in
+                do { try chore.run { process.isAlive } } catch { trace("\(chore.name): \(error)") }
+                return .seconds(chore.seconds)
+            }
+        }
     }
 
     /// A node that is up. One always is.

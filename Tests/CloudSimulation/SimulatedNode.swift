@@ -10,6 +10,7 @@ import TestWorld
 
 @testable import BlockStorage
 @testable import Compute
+@testable import Databases
 
 /// A machine that runs the compute and block storage services and a hypervisor. Its guests outlive its process.
 final class SimulatedNode: @unchecked Sendable {
@@ -26,7 +27,7 @@ final class SimulatedNode: @unchecked Sendable {
     private(set) var run: Run?
     /// As other services call them.
     private(set) var services: [String: LocalService] = [:]
-    private unowned let cloud: SimulatedCloud
+    unowned let cloud: SimulatedCloud
 
     init(name: String, cloud: SimulatedCloud) {
         self.name = name
@@ -62,7 +63,9 @@ final class SimulatedNode: @unchecked Sendable {
         let volumes = try BlockStorageService(storage, logger: cloud.logger)
         let configuration = ComputeConfiguration(
             database: "\(cloud.directory)/compute.db", nodeID: name, hostName: name, address: name, clusterKey: key,
-            channel: { _, _, _, _ in .null }, service: { [unowned self] in services[$0] }, caller: { _ in nil },
+            channel: { [unowned cloud] request, server, address, _ in
+                try cloud.databases?.engines.exchange(request, with: server, at: address) ?? .null
+            }, service: { [unowned self] in services[$0] }, caller: { _ in nil },
             bus: { [unowned cloud] in ModelBus(cloud: cloud) }, publish: { _ in true }, work: process.work, world: world
         )
         let compute = try ComputeService(configuration, logger: cloud.logger)
@@ -74,20 +77,16 @@ final class SimulatedNode: @unchecked Sendable {
         compute.use { agent.handle($0) }
         let housekeeping = Compute.Housekeeping(context: compute.context)
         housekeeping.listen()
-        for chore in housekeeping.chores + agent.chores + compute.hostChores
-            + BlockStorage.Housekeeping(context: volumes.context).chores
-        {
-            _ = process.runRepeatedly { [unowned cloud] in
-                do { try chore.run { process.isAlive } } catch { cloud.trace("\(chore.name): \(error)") }
-                return .seconds(chore.seconds)
-            }
-        }
+        cloud.run(housekeeping.chores + agent.chores + compute.hostChores, in: process)
+        cloud.run(BlockStorage.Housekeeping(context: volumes.context).chores, in: process)
         run = Run(process: process, world: world, compute: compute, volumes: volumes)
         try cloud.stacks?.start(on: self)
+        try cloud.databases?.start(on: self)
     }
 
     func stop() {
         cloud.stacks?.stop(on: self)
+        cloud.databases?.stop(on: self)
         run?.process.end()
         run?.compute.use(agent: nil)
         run?.compute.close()
@@ -105,7 +104,8 @@ final class SimulatedNode: @unchecked Sendable {
     /// The leases stay taken until they expire or the node restarts, but no longer pass a check.
     func loseLeases() throws {
         try cloud.stacks?.loseLeases(of: self)
-        for database in [run?.compute.context.database, run?.volumes.context.database] {
+        let ofInstances = cloud.databases?.services[name]?.context.database
+        for database in [run?.compute.context.database, run?.volumes.context.database, ofInstances] {
             try database?.write { try $0.run("UPDATE lease SET fence = -abs(fence) WHERE node = ?", [.text(name)]) }
         }
     }

@@ -43,12 +43,7 @@ final class SimulatedStacks: @unchecked Sendable {
             publish: { _ in true }, world: world)
         let service = try OrchestrationService(configuration, logger: cloud.logger)
         try service.engine.start()
-        for chore in service.engine.chores {
-            _ = process.runRepeatedly { [unowned cloud] in
-                do { try chore.run { process.isAlive } } catch { cloud.trace("\(chore.name): \(error)") }
-                return .seconds(chore.seconds)
-            }
-        }
+        cloud.run(service.engine.chores, in: process)
         services[node.name] = service
     }
 

@@ -1,4 +1,3 @@
-import Glibc
 import JSON
 import PlatformKit
 import TestRun
@@ -11,10 +10,7 @@ import Testing
 /// Mixes stack updates with users' requests, failing steps and calls, and lost processes, hosts, leases and signals.
 struct StackRandomTests {
     private static let requests = TestRun.isFull ? 25 : 8
-    private static let seeds: [UInt64] = {
-        let count = getenv("SEEDS").flatMap { UInt64(String(cString: $0)) } ?? (TestRun.isFull ? 20 : 1)
-        return (0..<count).map { TestRun.seed + $0 }
-    }()
+    private static let seeds = SimulatedCloud.seeds(quick: 1, full: 20)
 
     @Test(arguments: seeds)
     func aStackRecovers(seed: UInt64) throws {
@@ -25,29 +21,24 @@ struct StackRandomTests {
         try owner.create(StackDesign())
         try #require(try owner.finish().state == "CREATE_COMPLETE")
         cloud.isUnlucky = { time.random(below: 100) == 0 }
+        let fault = cloud.randomFaults(oneIn: 200)
         cloud.inject = { point, node in
             if point.kind.hasPrefix("stack ") { try owner.observe() }
-            switch time.random(below: 200) {
-            case 0: if !point.isUndoing { throw Fault(500, "Injected.") }
-            case 1: try node.loseLeases()
-            case 2:
-                try node.kill()
-                try node.start()
-                throw Fault.ending
-            default: break
-            }
+            try fault(point, node)
         }
         for _ in 0..<Self.requests {
             // Many requests are refused, because the stack or the server is busy or in another state.
             do { try request(owner) } catch is Fault {}
             time.run(upTo: .milliseconds([0, 10, 50, 200, 2000, 5000][time.random(below: 6)]))
-            if time.random(below: cloud.nodes.allSatisfy(\.isUp) ? 20 : 3) == 0 { try toggleHost(cloud) }
+            if time.random(below: cloud.nodes.allSatisfy(\.isUp) ? 20 : 3) == 0 {
+                try cloud.toggleHost(mayLosePower: false)
+            }
         }
         cloud.isUnlucky = { false }
         cloud.inject = { point, _ in
             if point.kind.hasPrefix("stack ") { try owner.observe() }
         }
-        if !cloud.nodes.allSatisfy(\.isUp) { try toggleHost(cloud) }
+        if !cloud.nodes.allSatisfy(\.isUp) { try cloud.toggleHost(mayLosePower: false) }
         try owner.finish()
         try cloud.finishOperations()
         for server in try cloud.servers() where server.name == "server" {
@@ -60,30 +51,18 @@ struct StackRandomTests {
         #expect(objects == [])
     }
 
-    /// Brings back the host that is down, or else cuts one off.
-    private func toggleHost(_ cloud: SimulatedCloud) throws {
-        let node = cloud.nodes.first { !$0.isUp } ?? cloud.nodes[cloud.time.random(below: cloud.nodes.count)]
-        cloud.trace("host \(node.name) \(node.isUp ? "is cut off" : "is back")")
-        try node.isUp ? node.kill() : node.start()
-        try cloud.force(node.name, down: !node.isUp)
-    }
-
     private func request(_ owner: StackOwner) throws {
         let cloud = owner.cloud
-        func pick<Item>(_ items: [Item]) throws -> Item {
-            guard !items.isEmpty else { throw Fault.invalid("There is none.") }
-            return items[cloud.time.random(below: items.count)]
-        }
         switch cloud.time.random(below: 10) {
-        case 0: try owner.act(pick(["cancel_update", "cancel_without_rollback", "check"]))
+        case 0: try owner.act(cloud.pick(["cancel_update", "cancel_without_rollback", "check"]))
         case 1: try owner.tenant.launch()
         case 2:
             let actions: [(String, JSONValue)] = [
                 ("os-stop", .null), ("os-start", .null), ("reboot", ["type": "HARD"]),
                 ("os-migrateLive", Scenario.liveMigration),
             ]
-            let (name, arguments) = try pick(actions)
-            try cloud.act(on: pick(cloud.servers()).id, name, arguments)
+            let (name, arguments) = try cloud.pick(actions)
+            try cloud.act(on: cloud.pick(cloud.servers()).id, name, arguments)
         default:
             var design = owner.design
             for _ in 0...cloud.time.random(below: 2) { change(&design, cloud.time) }

@@ -214,7 +214,9 @@ class SingleNodeTests(Exporting, unittest.TestCase):
             self.assertEqual(second.io("read -P 1 0 64k"), "")
             self.assertEqual([path for path in second.open_files() if ".db" in path], [])
             self.assertEqual(second.stop(), 0, second.tail())
-            done = ringfort("volume", "export", "lost", "--data", self.store.data, "--socket", first.socket, check=False)
+            done = ringfort(
+                "volume", "export", "lost", "--data", self.store.data, "--socket", first.socket, check=False
+            )
             self.assertIn("lost could not be found", done.stderr)
         finally:
             self.store.start()

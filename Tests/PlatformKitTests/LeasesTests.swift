@@ -58,7 +58,9 @@ final class LeasesTests: Sendable {
     @Test func theOutboxKeepsEventsUntilTheyArePublished() throws {
         let leases = try start("a")
         try database.write { rows in
-            for type in ["one", "two", "three"] { try Outbox.add(Event(type, .null), from: "volume.a", in: rows) }
+            for type in ["one", "two", "three"] {
+                try Outbox.add(Event(type, .null), from: "volume.a", .system(), in: rows)
+            }
         }
         var published: [String] = []
         for limit in [1, 9, 9] {

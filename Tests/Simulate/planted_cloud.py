@@ -12,7 +12,7 @@ import sys
 from planted import COPY, ROOT, SWITCH, prepare, run
 
 BUILD = ROOT / ".build/planted/cloud"
-STEPS, RANDOM = "EveryStepTests", "RandomTests"
+STEPS, RANDOM, STACKS, DATABASES = "EveryStepTests", "RandomTests", "StackStepTests", "DatabaseStepTests"
 # Name, the tests that must find it, the file below Sources/Platform, what is there, and what takes its place.
 BUGS = [
     (
@@ -79,6 +79,21 @@ BUGS = [
         "{ try common.hasHappened($0) }",
         "{ try !PLANTED && common.hasHappened($0) }",
     ),
+    (
+        "a stack deletes a resource before it makes its replacement",
+        STACKS,
+        "Orchestration/Engine/Steps.swift",
+        "let new = try current.row.action == .initial",
+        "if PLANTED, current.row.physicalID != nil { return start(.delete, current) }\n"
+        "let new = try current.row.action == .initial",
+    ),
+    (
+        "a replica is promoted before it has caught up",
+        DATABASES,
+        "Databases/Operations/PromoteReplica.swift",
+        "where replica.id != formerPrimary {",
+        "where replica.id != formerPrimary && !PLANTED {",
+    ),
 ]
 
 
@@ -103,7 +118,7 @@ def first_failure(program, number, tests):
         "swift-testing",
         "--no-parallel",
         "--filter",
-        f"CloudSimulation.*({tests})",
+        f"CloudSimulation\\.({tests})",
     ]
     environment = {**os.environ, "PLANTED": str(number), "NO_COLOR": "1", "SWIFT_DETERMINISTIC_HASHING": "1"}
     with subprocess.Popen(

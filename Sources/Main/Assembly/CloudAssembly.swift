@@ -78,7 +78,8 @@ final class CloudAssembly: Sendable {
         let service = identity.service
         let turns = try Turns(named: "import")
         self.turns = turns
-        let events = try EventPost(host: places.host, logger: logger, settingsOf: proxy)
+        let world = World.system()
+        let events = try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
         self.events = events
         var imagesService: Service
         var started: [any ServiceAssembly] = []
@@ -86,7 +87,7 @@ final class CloudAssembly: Sendable {
             let protections = try Self.protections("\(own)/property-protections.conf", logger: logger)
             images = try ImagesService(
                 path: Self.database(of: "images", directory, server: database),
-                node: try MemberFile.openOrCreate(directory).node, stores: proxy.stores(in: "images"),
+                node: try MemberFile.openOrCreate(directory).node, world: world, stores: proxy.stores(in: "images"),
                 pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
                 services: { [identity] in try identity.url(of: "image", $1, in: $0) },
                 mirror: { [weak proxy] in proxy?.imageCatalog },
@@ -105,7 +106,7 @@ final class CloudAssembly: Sendable {
             let context = try ServiceContext(
                 proxy: proxy, directory: directory, address: places.host, server: database,
                 authentication: imagesService, trustToken: { try identity.token(ofTrust: $0) }, group: group,
-                events: events, hostStart: hostStart, health: health, logger: logger)
+                events: events, world: world, hostStart: hostStart, health: health, logger: logger)
             [service, imagesService].forEach(context.register)
             for type in serviceAssemblies {
                 let assembly = try type.init(context)

@@ -9,13 +9,14 @@ import Synchronization
 /// Brings what services tell of their changes to who listens: at a message broker where one is set, or else in this process.
 final class EventPost: Sendable {
     private let host: String
+    private let world: World
     private let broker: @Sendable () -> BrokerAddress?
     private let local: LocalBus
     private let distant: BrokerBus
     private let relay = Mutex<EventRelay?>(nil)
 
     /// Follows the proxy's settings, which may change.
-    init(host: String, logger: Logger, settingsOf proxy: ProxyAssembly) throws {
+    init(host: String, world: World, logger: Logger, settingsOf proxy: ProxyAssembly) throws {
         let broker: @Sendable () -> BrokerAddress? = { [weak proxy] in proxy?.cloudBroker }
         let durability: @Sendable () -> BrokerBus.Durability = { [weak proxy] in
             switch proxy?.cloudBrokerQueues ?? .transient {
@@ -25,6 +26,7 @@ final class EventPost: Sendable {
             }
         }
         self.host = host
+        self.world = world
         self.broker = broker
         local = LocalBus(logger: logger)
         distant = try BrokerBus(durability: durability(), logger: logger, broker)
@@ -57,7 +59,7 @@ final class EventPost: Sendable {
     func use(_ relay: EventRelay) { self.relay.withLock { $0 = relay } }
 
     func tell(_ event: Event, of service: String) {
-        let notification = event.notification(from: "\(service).\(host)", time: WallClock.system.seconds)
+        let notification = event.notification(from: "\(service).\(host)", in: world)
         _ = relay.withLock { $0 }?.offer(notification, to: [.metering])
         bus.notify(notification)
     }

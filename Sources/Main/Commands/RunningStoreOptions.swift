@@ -62,7 +62,8 @@ extension ChangeResult {
         }
         if waiting > 0 {
             Swift.print(
-                "\(waiting) partitions must wait: an earlier change moved them, and their data may still be in transit.")
+                "\(waiting) partitions must wait: an earlier change moved them, and their data may still be in transit."
+            )
         }
         if left + waiting > 0 {
             Swift.print("They will move automatically: `ringfort rebalance status --watch` shows the progress.")

@@ -19,7 +19,7 @@ final class ServiceContext: Sendable {
     /// Events and calls between nodes.
     let events: EventPost
     let logger: Logger
-    let world = World.system()
+    let world: World
     /// The event loops of the node's listeners.
     let group: any EventLoopGroup
     /// Issues a token with the rights of a trust; `nil` if the trust is gone.
@@ -40,7 +40,7 @@ final class ServiceContext: Sendable {
     init(
         proxy: ProxyAssembly, directory: ClusterDirectory, address: String, server: String?, authentication: Service,
         trustToken: @escaping @Sendable (String) throws -> String?, group: any EventLoopGroup,
-        events: EventPost, hostStart: HostStart, health: HealthMonitor, logger: Logger
+        events: EventPost, world: World, hostStart: HostStart, health: HealthMonitor, logger: Logger
     ) throws {
         self.hostStart = hostStart
         self.health = health
@@ -53,6 +53,7 @@ final class ServiceContext: Sendable {
         self.server = server
         self.authentication = authentication
         self.events = events
+        self.world = world
         self.logger = logger
         nodeID = try MemberFile.openOrCreate(directory).node
         state = Mutex(State(host: try hostStart.settings()))

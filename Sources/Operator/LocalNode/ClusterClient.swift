@@ -90,7 +90,8 @@ package struct ClusterClient {
             }
         }
         guard old.isEmpty else {
-            throw CommandError("these nodes do not support \(subject): \(old.joined(separator: ", ")). Upgrade them first")
+            throw CommandError(
+                "these nodes do not support \(subject): \(old.joined(separator: ", ")). Upgrade them first")
         }
     }
 
@@ -123,6 +124,7 @@ extension ClusterClient {
 
 extension ClusterMap {
     fileprivate var erasureWarnings: [String] {
-        policies.indices.flatMap { index in weaknesses(ofPolicy: index).map { "Policy \(policies[index].name): \($0)" } }
+        policies.indices.flatMap { index in weaknesses(ofPolicy: index).map { "Policy \(policies[index].name): \($0)" }
+        }
     }
 }

@@ -36,7 +36,7 @@ struct Change {
             "availability_zone": .string(HostService.zone),
         ]
         let event = Event("\(Item.table).\(event)", payload.with(item.usage.members ?? []))
-        try Outbox.add(event, from: publisher, in: rows)
+        try Outbox.add(event, from: publisher, world, in: rows)
     }
 
     /// Has a disk or snapshot deleted in the background.

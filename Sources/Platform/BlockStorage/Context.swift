@@ -57,7 +57,7 @@ final class Context: Sendable {
         case .operation: try read { try !Operations.isRunning(signal.id, in: $0) }
         case .lease: try read { try !leases.isTaken(signal.id, in: $0) }
         case .node: try signal.id == configuration.nodeID || isGone(node: signal.id)
-        case .volume, .server, .port, .command: true
+        case .volume, .server, .port, .command, .guest: true
         }
     }
 

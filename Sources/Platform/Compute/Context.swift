@@ -154,7 +154,7 @@ struct Change {
 
     func notify(_ event: String, of server: Server) throws {
         let event = Event("compute.instance.\(event)", server.notification, isError: event.hasSuffix(".error"))
-        try Outbox.add(event, from: publisher, in: rows)
+        try Outbox.add(event, from: publisher, world, in: rows)
     }
 
     /// The next of a series of integer ids, which older microversions show. None is used twice.

@@ -21,6 +21,8 @@ package struct DatabaseServiceConfiguration: Sendable {
     let caller: @Sendable (_ token: String) throws -> Caller?
     /// Returns whether the notification was delivered.
     let publish: @Sendable (JSONValue) -> Bool
+    /// For operations, and for the monitor's probes, which wait for guests.
+    let work, probes: LongWork
     let world: World
     let objectStore: ObjectStore
 
@@ -28,17 +30,18 @@ package struct DatabaseServiceConfiguration: Sendable {
         database: String, nodeID: String, hostName: String, clusterKey: ClusterKey,
         service: @escaping @Sendable (_ name: String) -> LocalService?,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?,
-        publish: @escaping @Sendable (JSONValue) -> Bool, world: World, objectStore: @escaping ObjectStore
+        publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork, probes: @escaping LongWork,
+        world: World, objectStore: @escaping ObjectStore
     ) {
         (self.database, self.nodeID, self.hostName, self.clusterKey) = (database, nodeID, hostName, clusterKey)
         (self.service, self.caller, self.publish, self.objectStore) = (service, caller, publish, objectStore)
-        self.world = world
+        (self.work, self.probes, self.world) = (work, probes, world)
     }
 }
 
 /// OpenStack's database API (Trove 1.0).
 package final class DatabaseService: Sendable {
-    private let context: Context
+    let context: Context
 
     /// Opens the tables.
     package init(_ configuration: DatabaseServiceConfiguration, logger: Logger) throws {
@@ -65,15 +68,22 @@ package final class DatabaseService: Sendable {
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
-        context.operations.listen(to: [.operation], context.plan)
-        return try [
+        context.operations.listen(to: Self.signals, context.plan)
+        return try chores.start(logger: context.logger)
+    }
+
+    /// What operations wait for.
+    static let signals: Set<Signal.Kind> = [.operation, .server, .volume]
+
+    var chores: [Chore] {
+        [
             Chore("database-jobs", everySeconds: 1) { [context] _ in try context.operations.resume(context.plan) },
             Chore("database-monitor", everySeconds: 1) { [context] _ in try Monitor(context: context).probeAllDue() },
             Chore("database-events", everySeconds: 1) { [context] _ in
                 try Outbox.deliver(
                     from: context.database, leases: context.leases, publish: context.configuration.publish)
             },
-        ].start(logger: context.logger)
+        ]
     }
 
     /// Operations that are stuck.

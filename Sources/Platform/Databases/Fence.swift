@@ -32,7 +32,7 @@ struct Fence: Sendable {
         try write { rows in
             guard var instance = try Instance.find(id, in: rows) else { return }
             try change(&instance)
-            try instance.save(in: rows)
+            try instance.save(at: context.now, in: rows)
         }
     }
 

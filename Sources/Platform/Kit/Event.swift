@@ -1,3 +1,4 @@
+import Daemon
 package import JSON
 
 /// Something that a service has done, for others to hear: metering, audits, caches.
@@ -19,13 +20,13 @@ package struct Event: Sendable {
     /// - Parameters:
     ///   - publisher: the service and where it runs, `image.host1`.
     ///   - time: seconds since 1970.
-    package func notification(from publisher: String, time: Int64) -> JSONValue {
-        let moment = Moment.text(time, hasFraction: true).dropLast().replacing("T", with: " ")
+    package func notification(from publisher: String, in world: World) -> JSONValue {
+        let moment = Moment.text(world.clock.seconds, hasFraction: true).dropLast().replacing("T", with: " ")
         return [
-            "message_id": .string(UUIDText.make()), "publisher_id": .string(publisher),
+            "message_id": .string(world.newID()), "publisher_id": .string(publisher),
             "event_type": .string(type), "priority": isError ? "ERROR" : "INFO", "payload": payload,
             "timestamp": .string(String(moment)),
-            "_unique_id": .string(UUIDText.make()),
+            "_unique_id": .string(world.newID()),
         ]
     }
 }

@@ -13,10 +13,10 @@ package enum Outbox {
     private static let batchSize = 100
 
     /// Records an event. `publisher` is the service and its host, such as `volume.host1`.
-    package static func add(_ event: Event, from publisher: String, in rows: SQLConnection) throws {
+    package static func add(_ event: Event, from publisher: String, _ world: World, in rows: SQLConnection) throws {
         try rows.lockCounters()
         let number = (try rows.row("SELECT max(number) AS last FROM outbox")?.integer("last") ?? 0) + 1
-        let notification = event.notification(from: publisher, time: WallClock.system.seconds)
+        let notification = event.notification(from: publisher, in: world)
         try rows.run("INSERT INTO outbox VALUES (?, ?)", [.integer(number), .text(notification.text)])
         try rows.run("DELETE FROM outbox WHERE number <= ?", [.integer(number - capacity)])
     }

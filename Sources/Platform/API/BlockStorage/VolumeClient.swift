@@ -33,8 +33,9 @@ package struct VolumeClient: Sendable {
     }
 
     /// The first page of the caller's project's resources.
-    package func list<View: VolumeResource>(_ type: View.Type) throws -> [View] {
-        try send("GET", [View.name + "s", "detail"]).read([View].self, View.name + "s")
+    package func list<View: VolumeResource>(_ type: View.Type, named name: String? = nil) throws -> [View] {
+        let query = name.map { [(name: "name", value: $0)] } ?? []
+        return try send("GET", [View.name + "s", "detail"], query: query).read([View].self, View.name + "s")
     }
 
     /// Returns the resource with the request's id, after creating it if there is none.
@@ -57,6 +58,38 @@ package struct VolumeClient: Sendable {
         let query = isForced ? [(name: "force", value: "true")] : []
         return try unlessMissing { try send("DELETE", [View.name + "s", id], query: query) } != nil
     }
+
+    /// Starts to delete a volume in any status together with its snapshots, unless it is gone.
+    package func purge(volume id: String) throws {
+        _ = try unlessMissing { try send("DELETE", ["volumes", id], query: [("force", "true"), ("cascade", "true")]) }
+    }
+
+    /// Starts to back a snapshot up. The service chooses the id, so a repeated call makes a second backup.
+    package func backUp(snapshot: String, of volume: String, named name: String, isIncremental: Bool) throws {
+        let fields: JSONValue = [
+            "volume_id": .string(volume), "snapshot_id": .string(snapshot), "name": .string(name),
+            "incremental": .bool(isIncremental),
+        ]
+        try send("POST", ["backups"], body: ["backup": fields])
+    }
+
+    /// Starts to grow a volume to a size in GiB.
+    package func extend(_ volume: String, to size: Int) throws {
+        try send("POST", ["volumes", volume, "action"], body: ["os-extend": ["new_size": .integer(size)]])
+    }
+
+    package func reset(_ volume: String, to status: VolumeStatus) throws {
+        try send("POST", ["volumes", volume, "action"], body: ["os-reset_status": ["status": status.stored]])
+    }
+
+    /// Lets a project have any amount of volumes, snapshots and backups.
+    package func liftQuotas(of project: String) throws {
+        let limits = unlimited("volumes", "snapshots", "gigabytes", "backups", "backup_gigabytes")
+        try send("PUT", ["os-quota-sets", project], body: ["quota_set": limits])
+    }
+
+    /// The caller's volume types, to be passed on to a user.
+    package func types() throws -> [JSONValue] { try send("GET", ["types"]).read([JSONValue].self, "volume_types") }
 
     /// Says where an attachment is used. A volume is `attaching` until `complete`.
     package func connect(attachment: String, host: String?, device: String) throws {

@@ -20,14 +20,35 @@ package enum SnapshotStatus: String, StoredValue {
     case errorDeleting = "error_deleting"
 }
 
+/// What a backup is doing.
+package enum BackupStatus: String, StoredValue {
+    case creating, available, restoring, deleting, error
+    case errorDeleting = "error_deleting"
+}
+
 /// A resource of the block storage service.
 package protocol VolumeResource: Decodable, Sendable {
     /// Its member in requests and responses. The plural is its path.
     static var name: String { get }
 }
 
+/// A volume, a snapshot or a backup. The signal `.volume` is raised when an operation on it ends.
+package protocol VolumeData: VolumeResource {
+    var id: String { get }
+    var condition: VolumeCondition { get }
+}
+
+/// What the statuses of volumes, snapshots and backups have in common.
+package enum VolumeCondition: Sendable {
+    case available, deleting, failed
+    /// An operation of the block storage service is at work on it.
+    case busy
+    /// A server or a transfer has it, or is about to get it or give it up.
+    case taken
+}
+
 /// A volume, as other services see it.
-package struct VolumeView: VolumeResource {
+package struct VolumeView: VolumeData {
     /// An attachment that is complete.
     package struct Attachment: Decodable, Sendable {
         package let attachmentID: String
@@ -57,10 +78,20 @@ package struct VolumeView: VolumeResource {
     package let volumeImageMetadata: [String: String]?
 
     package var isReadOnly: Bool { metadata["readonly"] == "True" }
+
+    package var condition: VolumeCondition {
+        switch status {
+        case .available: .available
+        case .deleting: .deleting
+        case .error, .errorDeleting, .errorExtending, .errorRestoring: .failed
+        case .creating, .extending, .retyping, .uploading, .downloading, .reverting, .backingUp, .restoringBackup: .busy
+        case .reserved, .attaching, .inUse, .detaching, .maintenance, .awaitingTransfer: .taken
+        }
+    }
 }
 
 /// A snapshot, as other services see it.
-package struct SnapshotView: VolumeResource {
+package struct SnapshotView: VolumeData {
     package static let name = "snapshot"
 
     package let id, volumeID, createdAt: String
@@ -68,6 +99,35 @@ package struct SnapshotView: VolumeResource {
     package let status: SnapshotStatus
     /// In GiB.
     package let size: Int
+
+    package var condition: VolumeCondition {
+        switch status {
+        case .available: .available
+        case .deleting: .deleting
+        case .error, .errorDeleting: .failed
+        case .creating, .restoring, .backingUp: .busy
+        }
+    }
+}
+
+/// A backup, as other services see it.
+package struct BackupView: VolumeData {
+    package static let name = "backup"
+
+    package let id: String
+    package let status: BackupStatus
+    /// Of its volume, in GiB.
+    package let size: Int
+    package let failReason: String?
+
+    package var condition: VolumeCondition {
+        switch status {
+        case .available: .available
+        case .deleting: .deleting
+        case .error, .errorDeleting: .failed
+        case .creating, .restoring: .busy
+        }
+    }
 }
 
 /// An attachment, as other services see it.

@@ -44,3 +44,21 @@ package struct ServerActionView: Decodable, Sendable {
 package struct ComputeZoneView: Decodable, Sendable {
     package let zoneName: String
 }
+
+/// A flavor, as other services see it.
+package struct FlavorView: Decodable, Sendable {
+    private enum CodingKeys: String, ExactKey {
+        case id, name, ram, vcpus, disk
+        case ephemeral = "OS-FLV-EXT-DATA:ephemeral"
+    }
+
+    package let id, name: String
+    /// Memory is in MiB, and the disks in GiB.
+    package let ram, vcpus, disk, ephemeral: Int
+}
+
+/// A server group, as other services see it.
+package struct ServerGroupView: Decodable, Sendable {
+    package let id, name: String
+    package let members: [String]
+}

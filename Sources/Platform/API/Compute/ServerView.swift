@@ -89,7 +89,7 @@ package struct ServerView: Decodable, Sendable {
     }
 
     private enum CodingKeys: String, ExactKey {
-        case id, name, status, fault, addresses, metadata, flavor, image
+        case id, name, status, fault, addresses, metadata, flavor, image, tags
         case state = "OS-EXT-STS:vm_state"
         case task = "OS-EXT-STS:task_state"
         case power = "OS-EXT-STS:power_state"
@@ -109,6 +109,9 @@ package struct ServerView: Decodable, Sendable {
     package let volumes: [Volume]
     package let flavor: Flavor
     package let image: Image
+    package let tags: [String]
 
+    /// Whether an operation is at work on it.
+    package var isBusy: Bool { task != nil || state == .building }
     package var bootsFromVolume: Bool { image.id == nil }
 }

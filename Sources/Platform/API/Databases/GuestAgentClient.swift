@@ -10,10 +10,11 @@ package struct GuestAgentClient: Sendable {
 
     private let service: LocalService
     private let server, requestID: String
+    private let world: World
 
     /// `service` is the compute service. Acts with a service's rights: the caller has authorized the work.
-    package init(_ service: LocalService, server: String, requestID: String) {
-        (self.service, self.server, self.requestID) = (service, server, requestID)
+    package init(_ service: LocalService, server: String, requestID: String, world: World) {
+        (self.service, self.server, self.requestID, self.world) = (service, server, requestID, world)
     }
 
     /// Returns the result, which is an object without NUL characters and otherwise untrusted. Blocks.
@@ -21,7 +22,7 @@ package struct GuestAgentClient: Sendable {
     /// - Throws: a `Fault`. After a 503 the request may still take effect.
     @discardableResult
     package func send(_ method: String, _ arguments: JSONValue, seconds: Int) throws -> JSONValue {
-        let request: JSONValue = ["id": .string(UUIDText.make()), "method": .string(method), "arguments": arguments]
+        let request: JSONValue = ["id": .string(world.newID()), "method": .string(method), "arguments": arguments]
         let response: JSONValue?
         do {
             response = try service.send(

@@ -12,6 +12,19 @@ package struct ImageClient: Sendable {
         }
 
         private struct Managed: Decodable {
+            /// Exact, because users choose the names of the properties beside them.
+            enum CodingKeys: String, ExactKey {
+                case id, status, name, checksum, size
+                case createdAt = "created_at"
+                case updatedAt = "updated_at"
+                case diskFormat = "disk_format"
+                case containerFormat = "container_format"
+                case osHashValue = "os_hash_value"
+                case virtualSize = "virtual_size"
+                case minDisk = "min_disk"
+                case minRAM = "min_ram"
+            }
+
             let id, createdAt, updatedAt: String
             let status: Status
             let name, diskFormat, containerFormat, osHashValue, checksum: String?

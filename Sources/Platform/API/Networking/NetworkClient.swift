@@ -41,7 +41,7 @@ package struct NetworkClient: Sendable {
     package func list<View: NetworkResource>(_ type: View.Type, where field: String, in values: some Sequence<String>)
         throws -> [View]
     {
-        let values = Array(Set(values))
+        let values = Set(values).sorted()
         return try stride(from: 0, to: values.count, by: Self.batchSize).flatMap { start in
             try list(type, values[start...].prefix(Self.batchSize).map { (name: field, value: $0) })
         }
@@ -78,6 +78,12 @@ package struct NetworkClient: Sendable {
         struct Topology: Decodable { let id: String }
         return try unlessMissing { try send("GET", ["auto-allocated-topology", project]) }?
             .read(Topology.self, "auto_allocated_topology").id
+    }
+
+    /// Lets a project have any number of ports, floating IPs, security groups and rules.
+    package func liftQuotas(of project: String) throws {
+        let limits = unlimited("port", "floatingip", "security_group", "security_group_rule")
+        try send("PUT", ["quotas", project], body: ["quota": limits])
     }
 
     // MARK: Bindings for live migration. All are safe to repeat.

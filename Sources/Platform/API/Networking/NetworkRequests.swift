@@ -25,12 +25,14 @@ package struct PortFields: NetworkFields {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case name, networkID, projectID, deviceID, deviceOwner, dnsName, securityGroups
+        case name, description, networkID, projectID, deviceID, deviceOwner, dnsName, securityGroups
+        case portSecurityEnabled
         case fixedIPs = "fixed_ips"
         case host = "binding:host_id"
     }
 
-    package var name, networkID, projectID, deviceID, deviceOwner, host, dnsName: String?
+    package var name, description, networkID, projectID, deviceID, deviceOwner, host, dnsName: String?
+    package var portSecurityEnabled: Bool?
     package var fixedIPs: [FixedIP]?
     package var securityGroups: [String]?
 
@@ -51,16 +53,20 @@ package struct FloatingIPFields: NetworkFields {
     package typealias View = FloatingIPView
 
     private enum CodingKeys: String, CodingKey {
-        case floatingNetworkID, portID
+        case floatingNetworkID, portID, description
         case fixedAddress = "fixed_ip_address"
     }
 
-    private var floatingNetworkID, fixedAddress: String?
+    private var floatingNetworkID, fixedAddress, description: String?
     /// Null takes the address away from its port.
     private var portID: JSONValue?
 
     /// A new address from a network.
-    package init(networkID: String) { floatingNetworkID = networkID }
+    package init(networkID: String, portID: String? = nil, description: String? = nil) {
+        floatingNetworkID = networkID
+        self.portID = portID.map { .string($0) }
+        self.description = description
+    }
 
     /// Gives the address to a port, or to none.
     package init(portID: String?, fixedAddress: String? = nil) {
@@ -69,19 +75,29 @@ package struct FloatingIPFields: NetworkFields {
     }
 }
 
+/// A new security group.
+package struct SecurityGroupFields: NetworkFields {
+    package typealias View = SecurityGroupView
+
+    private let name, description: String
+
+    package init(name: String, description: String) { (self.name, self.description) = (name, description) }
+}
+
 /// A new rule that admits incoming packets.
 package struct IngressRuleFields: NetworkFields {
     package typealias View = SecurityGroupRuleView
 
     private enum CodingKeys: String, CodingKey {
         case securityGroupID, direction, ethertype, `protocol`, remoteGroupID, portRangeMin, portRangeMax
+        case description
         case remotePrefix = "remote_ip_prefix"
     }
 
     private let securityGroupID, ethertype: String
     private let direction = SecurityGroupRuleView.Direction.ingress
     private let remotePrefix: String?
-    package var `protocol`, remoteGroupID: String?
+    package var `protocol`, remoteGroupID, description: String?
     package var portRangeMin, portRangeMax: Int?
 
     package init(groupID: String, remotePrefix: String?) {

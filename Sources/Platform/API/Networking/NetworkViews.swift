@@ -20,13 +20,13 @@ package enum NetworkFault {
 /// A network, as other services see it.
 package struct NetworkView: NetworkResource {
     private enum CodingKeys: String, CodingKey {
-        case id, name, mtu, subnets, shared, adminStateUp, portSecurityEnabled
+        case id, name, projectID, mtu, subnets, shared, adminStateUp, portSecurityEnabled
         case isExternal = "router:external"
     }
 
     package static let name = "network"
 
-    package let id, name: String
+    package let id, name, projectID: String
     package let mtu: Int
     package let subnets: [String]
     package let shared, isExternal, adminStateUp, portSecurityEnabled: Bool

@@ -4,10 +4,7 @@ import SQL
 import ServiceAPI
 
 struct Backup: Resource {
-    enum Status: String, StoredValue {
-        case creating, available, restoring, deleting, error
-        case errorDeleting = "error_deleting"
-    }
+    typealias Status = BackupStatus
 
     static let (table, kind) = ("backup", "Backup")
 

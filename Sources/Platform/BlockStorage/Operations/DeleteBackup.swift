@@ -1,7 +1,8 @@
+import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 import VolumeBackups
-import JSON
 
 /// Deletes a backup, and the chunks that no other one needs.
 struct DeleteBackup: VolumeOperation {

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 import VolumeBackups
 
 /// Makes a backup that is in a backup target known to this cloud.

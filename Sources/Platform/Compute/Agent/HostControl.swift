@@ -141,7 +141,8 @@ struct HostControl: ControlPlane {
     }
 
     func activatePorts(of id: String, on host: String) throws {
-        for port in try server(id)?.portIDs ?? [] { try context.networks("").activateBinding(of: port, on: host) }
+        // A port that fails does not keep the others down. The migration's own step repeats all of them.
+        for port in try server(id)?.portIDs ?? [] { try? context.networks("").activateBinding(of: port, on: host) }
     }
 
     /// The work clones the root disk or takes snapshots of the volumes.

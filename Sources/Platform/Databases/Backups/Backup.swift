@@ -21,8 +21,8 @@ struct Backup: Owned {
     var usedBytes = 0
     var status = Status.new
     var volumeBackupID, fault: String?
-    var createdAt = Time.now
-    var updatedAt = Time.now
+    let createdAt: Int
+    var updatedAt: Int
 
     /// The payload of its events.
     func notification(state: String) -> JSONValue {

@@ -67,14 +67,15 @@ struct BackupHandlers: Sendable {
             try instance.requireIdle(healthy: true)
             try Usage.require(["backups": 1], in: instance.projectID, rows)
             let backup = Backup(
-                id: UUIDText.make(), projectID: instance.projectID, userID: call.userID,
+                id: context.world.newID(), projectID: instance.projectID, userID: call.userID,
                 name: try Validation.name(request.name), description: try Validation.description(request.description),
                 instanceID: instance.id, versionID: version.id,
                 parentID: try parent(request.parentID, isIncremental: request.incremental == true, of: instance, rows),
-                volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0)
+                volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0, createdAt: context.now,
+                updatedAt: context.now)
             let header = OperationHeader(for: instance, call.id, context.world)
             try backup.insert(in: rows)
-            try instance.begin(header, as: .backup, in: rows)
+            try instance.begin(header, as: .backup, at: context.now, in: rows)
             view = backup.view(of: version)
             return [CreateBackup(header: header, backupID: backup.id)]
         }
@@ -108,7 +109,7 @@ struct BackupHandlers: Sendable {
             guard try Instance.count(where: "backup_id = ?", [.text(backup.id)], in: rows) == 0 else {
                 throw Fault(422, "Backup \(backup.id) cannot be deleted because it is being restored.")
             }
-            (backup.status, backup.updatedAt) = (.deleting, Time.now)
+            (backup.status, backup.updatedAt) = (.deleting, context.now)
             try backup.update(in: rows)
             let header = OperationHeader(instance: backup.instanceID, project: backup.projectID, call.id, context.world)
             return [DeleteBackup(header: header, backupID: backup.id)]

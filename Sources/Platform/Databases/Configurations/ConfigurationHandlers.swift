@@ -54,9 +54,9 @@ struct ConfigurationHandlers: Sendable {
                 throw Fault(413, "A project has at most \(Limits.configurationGroups) configuration groups.")
             }
             let group = ConfigurationGroup(
-                id: UUIDText.make(), projectID: call.projectID, name: try Validation.name(fields.name ?? ""),
+                id: context.world.newID(), projectID: call.projectID, name: try Validation.name(fields.name ?? ""),
                 description: try Validation.description(fields.description), versionID: version.id,
-                settings: try version.engine.settings(fields.values), createdAt: Time.now, updatedAt: Time.now)
+                settings: try version.engine.settings(fields.values), createdAt: context.now, updatedAt: context.now)
             try group.insert(in: rows)
             return Reply(200, ["configuration": try group.view(in: rows)])
         }
@@ -72,15 +72,15 @@ struct ConfigurationHandlers: Sendable {
             group.settings = merges ? try engine.settings(group.settings.with(given.members ?? [])) : given
             group.name = try Validation.name(fields.name ?? group.name)
             (group.description, group.updatedAt) = (
-                try Validation.description(fields.description ?? group.description), Time.now
+                try Validation.description(fields.description ?? group.description), context.now
             )
             try group.update(in: rows)
             return try group.instances(in: rows)
         }
         // Clients expect the change at once. The monitor sees to the instances that are left out here.
-        let deadline = Time.monotonic + 20_000
+        let deadline = context.monotonic + 20_000
         var refusal: String?
-        for instance in instances where instance.isServing && Time.monotonic < deadline {
+        for instance in instances where instance.isServing && context.monotonic < deadline {
             refusal = apply(to: instance.id, call) ?? refusal
         }
         if let refusal { throw Fault.invalid("The group has been saved. \(refusal)") }
@@ -107,7 +107,7 @@ struct ConfigurationHandlers: Sendable {
                 throw Fault.invalid("Instance \(instance.id) already has a configuration group. Detach it first.")
             }
             instance.configurationID = id.isEmpty ? nil : try ConfigurationGroup.usable(id, by: instance, rows)
-            try instance.save(in: rows)
+            try instance.save(at: context.now, in: rows)
         }
         guard let refusal = apply(to: call["id"], call), !id.isEmpty else { return }
         try Fence(context).update(call["id"]) {

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What instances can be made of: datastores, their versions and parameters, flavors and volume types.
 struct DatastoreHandlers: Sendable {
@@ -23,15 +24,15 @@ struct DatastoreHandlers: Sendable {
             },
             Route("GET", "/flavors", .reader("flavor:index")) { try flavors($0, minRAM: 0) },
             Route("GET", "/flavors/{id}", .reader("flavor:show")) { call in
-                let flavor = try context.cloud(call).find(.compute, "flavors", call["id"])
-                guard flavor.has("id") else { throw Fault.notFound("Flavor", call["id"]) }
+                guard let flavor = try context.cloud(call).compute.find(flavor: call["id"]) else {
+                    throw Fault.notFound("Flavor", call["id"])
+                }
                 return Reply(200, ["flavor": view(flavor: flavor, call)])
             },
             Route("GET", nested + "/flavors", rule) { try flavors($0, minRAM: version($0).engine.minRAM) },
             Route("GET", nested + "/volume-types", rule) { call in
                 _ = try version(call)
-                return call.list(
-                    "volume_types", try context.cloud(call).send(.volume, "GET", ["types"]).items("volume_types"))
+                return call.list("volume_types", try context.cloud(call).volumes.types())
             },
         ]
         for path in [nested, "/datastores/versions/{version}"] {
@@ -87,17 +88,17 @@ struct DatastoreHandlers: Sendable {
     }
 
     private func flavors(_ call: Call, minRAM: Int) throws -> Reply {
-        let all = try context.cloud(call).send(.compute, "GET", ["flavors", "detail"]).items("flavors")
-        return call.list("flavors", all.filter { $0["ram"]?.integer ?? 0 >= minRAM }.map { view(flavor: $0, call) })
+        let all = try context.cloud(call).compute.flavors()
+        return call.list("flavors", all.filter { $0.ram >= minRAM }.map { view(flavor: $0, call) })
     }
 
-    private func view(flavor: JSONValue, _ call: Call) -> JSONValue {
-        let id = flavor.field("id")
+    private func view(flavor: FlavorView, _ call: Call) -> JSONValue {
+        let id = flavor.id
         let number = Int(id).flatMap { "\($0)" == id ? $0 : nil }
-        let view: JSONValue = [
+        return [
             "id": number.stored, "str_id": id.stored, "links": call.links("flavors", id),
-            "ephemeral": flavor["OS-FLV-EXT-DATA:ephemeral"].stored,
+            "ephemeral": flavor.ephemeral.stored, "name": flavor.name.stored, "ram": flavor.ram.stored,
+            "vcpus": flavor.vcpus.stored, "disk": flavor.disk.stored,
         ]
-        return view.with(["name", "ram", "vcpus", "disk"].map { JSONMember($0, flavor[$0].stored) })
     }
 }

@@ -57,10 +57,10 @@ struct DatastoreRegistration: Sendable {
         let engine = try Engine(of: DatastoreVersion.image(imageID, tags: tags, context.cloud(call)))
         try context.write { rows in
             let known = try Datastore.named(storeName, in: rows)
-            let store = known ?? Datastore(id: UUIDText.make(), name: storeName)
+            let store = known ?? Datastore(id: context.world.newID(), name: storeName)
             if known == nil { try store.insert(in: rows) }
             let version = DatastoreVersion(
-                id: UUIDText.make(), datastoreID: store.id, datastoreName: store.name,
+                id: context.world.newID(), datastoreID: store.id, datastoreName: store.name,
                 name: try Validation.name(fields.name ?? ""),
                 number: try Validation.name(fields.version ?? fields.name ?? "", "version"),
                 manager: try Validation.name(fields.datastoreManager ?? "", "datastore_manager"), imageID: imageID,

@@ -23,7 +23,7 @@ struct Guest {
     init(_ instance: Instance, _ context: Context, _ requestID: String) throws {
         guard let server = instance.serverID else { throw instance.notReady }
         let compute = try context.cloud(for: instance.projectID, requestID).service("compute")
-        agent = GuestAgentClient(compute, server: server, requestID: requestID)
+        agent = GuestAgentClient(compute, server: server, requestID: requestID, world: context.world)
     }
 
     @discardableResult

@@ -78,9 +78,9 @@ private struct GuestLog {
     }
 
     func publish(_ fence: Fence) throws {
-        let (progress, deadline) = (try progress(), Time.monotonic + Self.maxMilliseconds)
+        let (progress, deadline) = (try progress(), fence.context.monotonic + Self.maxMilliseconds)
         var (cursor, bytes) = (progress["cursor"].stored, [UInt8]())
-        while bytes.count < Limits.publishedLogBytes, Time.monotonic < deadline {
+        while bytes.count < Limits.publishedLogBytes, fence.context.monotonic < deadline {
             let result = try read(after: cursor, limit: 32768)
             bytes += result.field("text").utf8
             cursor = try Guest.token(result["cursor"].stored)
@@ -100,12 +100,14 @@ private struct GuestLog {
     }
 
     func discard(_ fence: Fence) throws {
-        let deadline = Time.monotonic + Self.maxMilliseconds
+        let deadline = fence.context.monotonic + Self.maxMilliseconds
         while true {
             let listing = try store("GET", "?format=json&limit=100&prefix=\(RequestTarget.encoded(prefix))")
             let objects = (try? JSONValue(parsing: listing))?.array ?? []
             if objects.isEmpty { break }
-            guard Time.monotonic < deadline else { throw Fault(503, "Not all of the log is discarded yet. Try again.") }
+            guard fence.context.monotonic < deadline else {
+                throw Fault(503, "Not all of the log is discarded yet. Try again.")
+            }
             for object in objects { try store("DELETE", "/" + RequestTarget.encoded(object.field("name"))) }
         }
         try fence.update(request.instance.id) { $0.publishedLogs += [key: [:]] }

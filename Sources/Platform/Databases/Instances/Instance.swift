@@ -24,7 +24,7 @@ struct Instance: Owned {
     static let table = "instance"
     static let kind = "Instance"
 
-    var id = UUIDText.make()
+    var id: String
     let projectID, userID: String
     var name, versionID, imageID: String
     var flavor: Flavor
@@ -39,7 +39,7 @@ struct Instance: Owned {
     var replicaOf, configurationID: String?
     /// The backup that is being restored.
     var backupID: String?
-    var volumeID = UUIDText.make()
+    var volumeID: String
     var serverID: String?
     var addresses: JSONValue = []
     var publicAddress: String?
@@ -64,7 +64,7 @@ struct Instance: Owned {
     var faultAt = 0
     var probedAt = 0
     var launchedAt: Int?
-    var createdAt = Time.now
+    let createdAt: Int
     var updatedAt = 0
 
     /// Its build has failed, so it holds nothing.
@@ -93,18 +93,18 @@ struct Instance: Owned {
     }
 
     /// Hands the instance to an operation, and saves it.
-    mutating func begin(_ operation: OperationHeader, as task: Task, in rows: SQLConnection) throws {
+    mutating func begin(_ operation: OperationHeader, as task: Task, at now: Int, in rows: SQLConnection) throws {
         (jobID, self.task) = (operation.id, task)
         if task != .delete { fault = nil }
-        try save(in: rows)
+        try save(at: now, in: rows)
     }
 
-    mutating func save(in rows: SQLConnection) throws {
-        updatedAt = max(Time.now, updatedAt + 1)
+    mutating func save(at now: Int, in rows: SQLConnection) throws {
+        updatedAt = max(now, updatedAt + 1)
         try update(in: rows)
     }
 
-    mutating func note(fault message: String) { (fault, faultAt) = (message, Time.now) }
+    mutating func note(fault message: String, at now: Int) { (fault, faultAt) = (message, now) }
 
     func version(in rows: SQLConnection) throws -> DatastoreVersion { try .require(versionID, in: rows) }
 

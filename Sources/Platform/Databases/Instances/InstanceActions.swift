@@ -46,19 +46,21 @@ struct InstanceActions: Sendable {
             try instance.requireIdle()
             let header = OperationHeader(for: instance, call.id, context.world)
             let operation = try prepare(&instance, header, rows)
-            try instance.begin(header, as: task, in: rows)
+            try instance.begin(header, as: task, at: context.now, in: rows)
             return [operation]
         }
     }
 
     /// Gives up a build, or forgets the fault of the last operation. Others end by their own timeouts.
     private func resetStatus(_ call: Call) throws {
-        try context.write { rows in
+        let cancelled = try context.write { rows in
             var instance = try call.find(Instance.self, in: rows)
             instance.isCancelled = instance.task == .build
             if instance.launchedAt != nil { instance.fault = nil }
-            try instance.save(in: rows)
+            try instance.save(at: context.now, in: rows)
+            return instance.isCancelled ? instance.jobID : nil
         }
+        if let cancelled { context.operations.wake(cancelled) }
     }
 
     // MARK: Sizes and images
@@ -102,7 +104,7 @@ struct InstanceActions: Sendable {
                 try instance.requireIdle()
                 try Usage.require(["volumes": size - instance.size], in: instance.projectID, rows)
                 instance.reservedSize = size
-                try instance.begin(header, as: .resize, in: rows)
+                try instance.begin(header, as: .resize, at: context.now, in: rows)
                 return ResizeVolume(header: header, size: size)
             }
         }
@@ -157,7 +159,7 @@ struct InstanceActions: Sendable {
                 try member.requireIdle(healthy: true)
                 // Whatever becomes of the operation, the primary must not stay read-only.
                 member.needsRole = member.id == primary
-                try member.begin(header, as: .promote, in: rows)
+                try member.begin(header, as: .promote, at: context.now, in: rows)
             }
             return [PromoteReplica(header: header, formerPrimary: primary)]
         }
@@ -181,7 +183,7 @@ struct InstanceActions: Sendable {
                 try member.requireIdle()
                 // Should the primary come back, no client may commit to it unnoticed.
                 if member.id == subject.id { member.access.allowedCIDRs = ["127.0.0.1/32"] }
-                try member.begin(header, as: .eject, in: rows)
+                try member.begin(header, as: .eject, at: context.now, in: rows)
             }
             return [EjectPrimary(header: header, previousAccess: subject.access)]
         }

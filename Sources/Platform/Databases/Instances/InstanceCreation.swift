@@ -58,12 +58,12 @@ struct InstanceCreation {
             let template = try admit(template, count: count, rows)
             return try (1...count).map { number -> any InstanceOperation in
                 var instance = template
-                (instance.id, instance.volumeID) = (UUIDText.make(), UUIDText.make())
+                (instance.id, instance.volumeID) = (context.world.newID(), context.world.newID())
                 if count > 1 { instance.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(number)" }
                 let header = OperationHeader(for: instance, call.id, context.world)
                 let sealed = try context.box.seal(contents.encoded, context: Array(header.id.utf8))
                 try instance.insert(in: rows)
-                try instance.begin(header, as: .build, in: rows)
+                try instance.begin(header, as: .build, at: context.now, in: rows)
                 if number == 1 { view = try instance.view(of: version, call, rows) }
                 return CreateInstance(
                     header: header, sealedContents: String(decoding: ByteText.base64(sealed), as: UTF8.self))
@@ -131,8 +131,7 @@ struct InstanceCreation {
             throw Fault.invalid("Volume type \(type.prefix(255)) cannot be found.")
         }
         if let zone = request.availabilityZone {
-            let zones = try cloud.send(.compute, "GET", ["os-availability-zone"]).items("availabilityZoneInfo")
-            guard zones.contains(where: { $0.field("zoneName") == zone }) else {
+            guard try cloud.compute.zones().contains(where: { $0.zoneName == zone }) else {
                 throw Fault.invalid("Availability zone \(zone.prefix(255)) cannot be found.")
             }
         }
@@ -140,55 +139,57 @@ struct InstanceCreation {
         let image = try DatastoreVersion.image(version.imageID, tags: version.imageTags, own)
         try Engine(of: image).requireData(of: version.engine)
         var instance = Instance(
-            projectID: call.projectID, userID: call.userID, name: try Validation.name(request.name),
+            id: context.world.newID(), projectID: call.projectID, userID: call.userID,
+            name: try Validation.name(request.name),
             versionID: version.id, imageID: image.id, flavor: flavor,
             size: try Validation.number(size, "volume size", in: (inherited ?? 1)...Limits.volumeSize),
             volumeType: request.volume?.type ?? primary?.volumeType, nic: try nic(beside: primary),
-            access: Instance.Access(allowedCIDRs: primary?.access.allowedCIDRs ?? []))
+            access: Instance.Access(allowedCIDRs: primary?.access.allowedCIDRs ?? []), volumeID: context.world.newID(),
+            createdAt: context.now)
         instance.access = try request.access?.applied(to: instance.access) ?? instance.access
         if instance.access.isPublic { _ = try own.externalNetwork(behind: instance.nic.networkID) }
         (instance.zone, instance.replicaOf, instance.backupID) = (request.availabilityZone, primary?.id, backup?.id)
         instance.locality = primary?.locality ?? request.locality?.rawValue
-        instance.serverGroup = primary?.serverGroup ?? request.locality.map { _ in UUIDText.make() }
+        instance.serverGroup = primary?.serverGroup ?? request.locality.map { _ in context.world.newID() }
         return instance
     }
 
     private func nic(beside primary: Instance?) throws -> Instance.NIC {
         struct Fields: Decodable { let networkID, subnetID, ipAddress: String? }
-        let (networks, nics) = (cloud.networks, try Validation.list(request.nics, "nics"))
+        let (networks, nics) = (try cloud.networks, try Validation.list(request.nics, "nics"))
         guard nics.count <= 1 else { throw Fault.invalid("nics", "An instance has one network.") }
         let olderNames = ["net-id": "network_id", "v4-fixed-ip": "ip_address"]
         let members = nics.first?.members?.map { JSONMember(olderNames[$0.name] ?? $0.name, $0.value) }
         let fields: Fields = try Validation.decode(members.map { JSONValue.object($0) } ?? nics.first ?? [:], "nics")
-        let subnet = try fields.subnetID.flatMap { try networks.find(.subnet, $0) } ?? .null
-        let id = try fields.networkID ?? subnet["network_id"]?.string ?? primary?.nic.networkID ?? onlyNetwork()
-        guard let network = try networks.find(.network, id) else {
+        let subnet = try fields.subnetID.flatMap { try networks.find(SubnetView.self, $0) }
+        let id = try fields.networkID ?? subnet?.networkID ?? primary?.nic.networkID ?? onlyNetwork()
+        guard let network = try networks.find(NetworkView.self, id) else {
             throw Fault.invalid("Network \(id.prefix(100)) cannot be found.")
         }
-        guard fields.subnetID == nil || subnet.field("network_id") == network.field("id") else {
+        guard fields.subnetID == nil || subnet?.networkID == network.id else {
             throw Fault.invalid("The subnet cannot be found on network \(id).")
         }
-        let isOwner = call.isAdmin || network.field("project_id") == call.projectID
-        guard isOwner || network["shared"]?.bool == true && fields.ipAddress == nil else {
+        let isOwner = call.isAdmin || network.projectID == call.projectID
+        guard isOwner || network.shared && fields.ipAddress == nil else {
             throw Fault(403, "Another project's network must be shared, and only its owner chooses addresses.")
         }
-        let subnets = try networks.list(.subnet, [("network_id", id)])
-        let ranges = subnets.filter { fields.subnetID ?? $0.field("id") == $0.field("id") }
-            .compactMap { IPPrefix($0.field("cidr")) }
+        let subnets = try networks.list(SubnetView.self, [("network_id", id)])
+        let ranges = subnets.filter { fields.subnetID ?? $0.id == $0.id }.compactMap { IPPrefix($0.cidr) }
         guard !ranges.isEmpty else { throw Fault.invalid("Network \(id) has no subnet.") }
         if let text = fields.ipAddress, !ranges.contains(where: { IPAddress(text).map($0.contains) ?? false }) {
             throw Fault.invalid("\(text.prefix(100)) is not an address of the network.")
         }
-        return Instance.NIC(networkID: network.field("id"), subnetID: fields.subnetID, ipAddress: fields.ipAddress)
+        return Instance.NIC(networkID: network.id, subnetID: fields.subnetID, ipAddress: fields.ipAddress)
     }
 
     private func onlyNetwork() throws -> String {
-        let own = try cloud.networks.list(.network, [("project_id", call.projectID), ("router:external", "false")])
-        let usable = own.isEmpty ? try cloud.networks.list(.network, [("shared", "true")]) : own
+        let own = try cloud.networks.list(
+            NetworkView.self, [("project_id", call.projectID), ("router:external", "false")])
+        let usable = own.isEmpty ? try cloud.networks.list(NetworkView.self, [("shared", "true")]) : own
         guard usable.count == 1 else {
             throw Fault.invalid("Name a network in nics: the project has \(usable.isEmpty ? "none" : "several").")
         }
-        return usable[0].field("id")
+        return usable[0].id
     }
 
     /// The checks that need the transaction in which the instances are recorded.

@@ -96,7 +96,7 @@ struct InstanceHandlers: Sendable {
             try instance.requireIdle()
             let operation = ChangeAccess(header: header, previousAccess: instance.access)
             instance.access = try request.applied(to: instance.access)
-            try instance.begin(header, as: .update, in: rows)
+            try instance.begin(header, as: .update, at: context.now, in: rows)
             return [operation]
         }
         // No status shows this operation, so clients expect it to be done. A slow one goes on in the background.
@@ -109,6 +109,7 @@ struct InstanceHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
+        var cancelled: String?
         try context.start { rows in
             var instance = try call.find(Instance.self, in: rows)
             guard instance.task != .delete else { return [] }
@@ -118,9 +119,11 @@ struct InstanceHandlers: Sendable {
             }
             let header = OperationHeader(for: instance, call.id, context.world)
             let operation = DeleteInstance(header: header, predecessor: instance.jobID)
-            try instance.begin(header, as: .delete, in: rows)
+            cancelled = instance.jobID
+            try instance.begin(header, as: .delete, at: context.now, in: rows)
             return [operation]
         }
+        if let cancelled { context.operations.wake(cancelled) }
         return .accepted
     }
 }

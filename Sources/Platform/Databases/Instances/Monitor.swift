@@ -16,21 +16,21 @@ struct Monitor: Sendable {
             try $0.rows(
                 """
                 SELECT id, project_id FROM instance
-                WHERE probed_at < ? AND launched_at IS NOT NULL AND (task IS NULL OR task = 'backup')
-                """, [.integer(Int64(Time.now - Self.interval))])
+                WHERE probed_at < ? AND launched_at IS NOT NULL AND (task IS NULL OR task = 'backup') ORDER BY id
+                """, [.integer(Int64(context.now - Self.interval))])
         }
         for row in due { submit(row.text("id") ?? "", of: row.text("project_id") ?? "") }
     }
 
     /// Has an instance probed soon, because a client is looking at it.
     func refresh(_ instance: Instance) {
-        guard instance.isServing, Time.now - instance.probedAt > Self.watchedInterval else { return }
+        guard instance.isServing, context.now - instance.probedAt > Self.watchedInterval else { return }
         submit(instance.id, of: instance.projectID)
     }
 
     private func submit(_ id: String, of project: String) {
         guard context.probing.withLock({ $0.insert(id).inserted }) else { return }
-        context.probes.submit(for: project) { _ in
+        context.configuration.probes(project) { _ in
             defer { context.probing.withLock { _ = $0.remove(id) } }
             do { try probe(id) } catch {
                 context.logger.debug("Failed to probe an instance", metadata: ["id": "\(id)", "reason": "\(error)"])
@@ -40,7 +40,7 @@ struct Monitor: Sendable {
 
     private func probe(_ id: String) throws {
         guard let known = try context.read({ try Instance.find(id, in: $0) }), known.isServing else { return }
-        let requestID = "req-\(UUIDText.make())"
+        let requestID = "req-\(context.world.newID())"
         let status = try? Guest(known, context, requestID).status()
         let isAwake = status?.state == .running || status?.state == .failed
         var needsSettings = false
@@ -49,14 +49,15 @@ struct Monitor: Sendable {
             guard var instance = try Instance.find(id, in: rows), instance.updatedAt == known.updatedAt else {
                 return []
             }
-            instance.health.observe(status)
-            instance.probedAt = Time.now
+            instance.health.observe(status, at: context.now)
+            instance.probedAt = context.now
             try instance.update(in: rows)
             needsSettings = try instance.settings(in: rows).text != instance.appliedSettings
-            guard isAwake, instance.needsRole, instance.task == nil, Time.now - instance.faultAt > Self.repairInterval
+            guard isAwake, instance.needsRole, instance.task == nil,
+                context.now - instance.faultAt > Self.repairInterval
             else { return [] }
             let header = OperationHeader(for: instance, requestID, context.world)
-            try instance.begin(header, as: .update, in: rows)
+            try instance.begin(header, as: .update, at: context.now, in: rows)
             return [AssumeRole(header: header, formerPrimary: nil)]
         }
         if isAwake, needsSettings { try Fence(context).applySettings(to: id, requestID) }
@@ -64,7 +65,7 @@ struct Monitor: Sendable {
 }
 
 extension Health {
-    init(_ status: Guest.Status) {
+    init(_ status: Guest.Status, at now: Int) {
         switch status.state {
         case .running: state = .healthy
         case .waiting, .busy: state = .starting
@@ -73,15 +74,15 @@ extension Health {
         }
         if status.isFull { (state, message) = (.full, "The data volume is full. Resize it.") }
         (usedBytes, needsRestart, isConnected) = (status.usedBytes, status.needsRestart, status.isConnected)
-        reportedAt = Time.now
+        reportedAt = now
     }
 
     /// A busy guest can miss one probe, so it takes two to end a healthy state.
-    fileprivate mutating func observe(_ status: Guest.Status?) {
+    fileprivate mutating func observe(_ status: Guest.Status?, at now: Int) {
         if state == .healthy, !isSuspect, status.map({ $0.state == .failed && !$0.isFull }) ?? true {
             isSuspect = true
         } else if let status {
-            self = Health(status)
+            self = Health(status, at: now)
         } else {
             (state, message, isConnected) = (.unreachable, "The guest does not respond.", false)
         }

@@ -1,6 +1,6 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Backs an instance's volume up from a snapshot.
 struct CreateBackup: BackupOperation {
@@ -11,42 +11,40 @@ struct CreateBackup: BackupOperation {
 
     var steps: [InstanceStep] {
         [
-            InstanceStep.snapshot(seconds: 300) { try $0.instance() }.then { _, rows in
-                try changeBackup(in: rows) { $0.status = .saving }
+            InstanceStep.snapshot(seconds: 300) { try $0.instance() }.then { work, rows in
+                try changeBackup(at: work.context.now, in: rows) { $0.status = .saving }
             },
             InstanceStep("copy", seconds: nil, { try copySnapshot($0) }, undo: { try deleteCopies($0) }),
             InstanceStep.deleteSnapshot.optional,
             .finish { work, rows in
-                let backup = try changeBackup(in: rows) { $0.status = .completed }
+                let backup = try changeBackup(at: work.context.now, in: rows) { $0.status = .completed }
                 try work.context.notify("backup.create", backup.notification(state: "available"), in: rows)
             },
         ]
     }
 
-    func fail(_ problem: String, _ rows: SQLConnection) throws { try failBackup(as: .failed, problem, rows) }
+    func fail(_ problem: String, at now: Int, _ rows: SQLConnection) throws {
+        try failBackup(as: .failed, problem, at: now, rows)
+    }
 
     private func copySnapshot(_ work: InstanceWork) throws {
-        guard let copy = try copies(work).first else {
-            let isIncremental = try work.context.read { try Backup.require(backupID, in: $0).parentID != nil }
-            var fields: JSONValue = [
-                "volume_id": try work.instance().volumeID.stored, "snapshot_id": header.snapshotID.stored,
-                "name": backupID.stored, "incremental": isIncremental.stored,
-            ]
-            // The earlier backups may have been deleted, or be in another backup target.
-            if case .none = try ignoring(
-                400, body: { try work.cloud.send(.volume, "POST", ["backups"], ["backup": fields]) })
-            {
-                fields += ["incremental": false]
-                try work.fence.write { try changeBackup(in: $0) { $0.parentID = nil } }
-                try work.cloud.send(.volume, "POST", ["backups"], ["backup": fields])
-            }
-            throw Wait(for: "the backup")
-        }
-        try work.cloud.requireAvailable("backup", copy.field("id"), status: copy.field("status"))
+        if try copies(work).isEmpty { try startCopy(work) }
+        let copy = try work.cloud.requireAvailable(copies(work).first)
         try work.fence.write {
-            try changeBackup(in: $0) {
-                ($0.volumeBackupID, $0.volumeSize) = (copy.field("id"), copy["size"]?.integer ?? $0.volumeSize)
-            }
+            try changeBackup(at: work.context.now, in: $0) { ($0.volumeBackupID, $0.volumeSize) = (copy.id, copy.size) }
         }
+    }
+
+    private func startCopy(_ work: InstanceWork) throws {
+        let (volumes, volume) = (try work.cloud.volumes, try work.instance().volumeID)
+        func start(isIncremental: Bool) throws {
+            try volumes.backUp(snapshot: header.snapshotID, of: volume, named: backupID, isIncremental: isIncremental)
+        }
+        if try work.context.read({ try Backup.require(backupID, in: $0).parentID != nil }) {
+            // The earlier backups may have been deleted, or be in another backup target.
+            guard try ignoring(400, body: { try start(isIncremental: true) }) == nil else { return }
+            try work.fence.write { try changeBackup(at: work.context.now, in: $0) { $0.parentID = nil } }
+        }
+        try start(isIncremental: false)
     }
 }

@@ -28,20 +28,20 @@ struct CreateInstance: InstanceOperation {
             InstanceStep("prepare", { try prepare($0) }), InstanceStep("populate", { try populate($0) }),
             .finish { work, rows in
                 guard try !header.members(in: rows).isEmpty else { return }
-                try work.change(event: "create", in: rows) { ($0.launchedAt, $0.probedAt) = (Time.now, Time.now) }
+                let now = work.context.now
+                try work.change(event: "create", in: rows) { ($0.launchedAt, $0.probedAt) = (now, now) }
             },
         ]
     }
 
-    func isGivenUp(_ work: InstanceWork) throws -> Bool { try work.instance().isCancelled }
+    func isGivenUp(in context: Context) throws -> Bool { try context.instance(header.instanceID).isCancelled }
 
     private func createVolume(_ work: InstanceWork) throws {
         let instance = try work.instance()
-        var source: JSONValue = instance.replicaOf == nil ? [:] : ["snapshot_id": header.snapshotID.stored]
-        if let id = instance.backupID {
-            source = ["backup_id": try work.context.read { try Backup.require(id, in: $0).volumeBackupID.stored }]
+        let backup = try instance.backupID.flatMap { id in
+            try work.context.read { try Backup.require(id, in: $0).volumeBackupID }
         }
-        try work.resources().createVolume(from: source)
+        try work.resources().createVolume(snapshot: instance.replicaOf == nil ? nil : header.snapshotID, backup: backup)
     }
 
     private func prepare(_ work: InstanceWork) throws {

@@ -22,5 +22,7 @@ struct DeleteBackup: BackupOperation {
         ]
     }
 
-    func fail(_ problem: String, _ rows: SQLConnection) throws { try failBackup(as: .deleteFailed, problem, rows) }
+    func fail(_ problem: String, at now: Int, _ rows: SQLConnection) throws {
+        try failBackup(as: .deleteFailed, problem, at: now, rows)
+    }
 }

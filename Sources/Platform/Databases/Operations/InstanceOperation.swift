@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Long work on a database instance, its replicas or one of its backups.
 ///
@@ -10,39 +11,54 @@ protocol InstanceOperation: Operation {
     var header: OperationHeader { get }
     var steps: [InstanceStep] { get }
     /// Whether another request has taken the instance over. Then nothing is undone.
-    func isSuperseded(_ work: InstanceWork) throws -> Bool
+    func isSuperseded(in context: Context) throws -> Bool
     /// Whether a user has given the operation up. Then it is undone.
-    func isGivenUp(_ work: InstanceWork) throws -> Bool
+    func isGivenUp(in context: Context) throws -> Bool
     /// Records a failure, apart from the fault that the instances get.
-    func fail(_ problem: String, _ rows: SQLConnection) throws
+    func fail(_ problem: String, at now: Int, _ rows: SQLConnection) throws
 }
 
 extension InstanceOperation {
-    func isSuperseded(_ work: InstanceWork) throws -> Bool { try work.instance().jobID != header.id }
-    func isGivenUp(_ work: InstanceWork) throws -> Bool { false }
-    func fail(_ problem: String, _ rows: SQLConnection) throws {}
+    func isSuperseded(in context: Context) throws -> Bool { try context.instance(header.instanceID).jobID != header.id }
+    func isGivenUp(in context: Context) throws -> Bool { false }
+    func fail(_ problem: String, at now: Int, _ rows: SQLConnection) throws {}
 
     func plan(in context: Context) -> OperationPlan {
         let bound = steps.map { step in bind(step, context) }
         var plan = OperationPlan(id: header.id, queue: header.queue, input: input, steps: bound) { problem, attempt in
             try attempt.complete { rows in
-                try fail(problem, rows)
-                try header.release(problem: problem, rows)
+                try fail(problem, at: context.now, rows)
+                try header.release(problem: problem, at: context.now, rows)
             }
         }
-        plan.hasHappened = { signal in try context.read { try !Operations.isRunning(signal.id, in: $0) } }
+        plan.hasHappened = { try hasHappened($0, context) }
         return plan
+    }
+
+    private func isCancelled(in context: Context) throws -> Bool {
+        try isSuperseded(in: context) || isGivenUp(in: context)
+    }
+
+    private func hasHappened(_ signal: Signal, _ context: Context) throws -> Bool {
+        let cloud = context.cloud(for: header.projectID, header.requestID)
+        return switch signal.kind {
+        case .operation: try context.read { try !Operations.isRunning(signal.id, in: $0) }
+        case .server: try cloud.compute.find(server: signal.id)?.isBusy != true
+        case .volume: try !cloud.isBusy(signal.id)
+        case .guest: try isCancelled(in: context) || !cloud.isGuestBusy(context.instance(signal.id))
+        case .port, .command, .lease, .node: true
+        }
     }
 
     private func bind(_ step: InstanceStep, _ context: Context) -> Step {
         var bound = Step(step.name) { attempt in
             let work = InstanceWork(context, header, attempt)
-            guard try !isSuperseded(work), try !isGivenUp(work) else { throw Fault.cancelled }
+            guard try !isCancelled(in: context) else { throw Fault.cancelled }
             try work.run(step.act, seconds: step.seconds)
             try attempt.complete { try step.commit(work, $0) }
         } undo: { attempt in
             let work = InstanceWork(context, header, attempt)
-            guard try step.isAlwaysUndone || !isSuperseded(work) else { return }
+            guard try step.isAlwaysUndone || !isSuperseded(in: context) else { return }
             try work.run(step.undo, seconds: step.seconds.map { max($0, InstanceStep.usualSeconds) })
         }
         bound.onFailure = step.onFailure
@@ -91,21 +107,21 @@ struct OperationHeader: StoredValue {
     }
 
     /// Lets go of them.
-    func release(problem: String?, _ rows: SQLConnection) throws {
+    func release(problem: String?, at now: Int, _ rows: SQLConnection) throws {
         for var member in try members(in: rows) {
             // It has been restored from that backup, or never will be.
             if member.task == .build { member.backupID = nil }
             (member.task, member.jobID, member.reservedRAM, member.reservedSize) = (nil, nil, 0, 0)
             if let problem {
-                member.note(fault: problem)
+                member.note(fault: problem, at: now)
             } else if member.needsRole {
-                member.note(fault: "The database has not taken its new role yet.")
+                member.note(fault: "The database has not taken its new role yet.", at: now)
             }
             if member.hasFailed {
                 (member.replicaOf, member.configurationID, member.serverGroup) = (nil, nil, nil)
                 (member.serverID, member.addresses, member.publicAddress) = (nil, [], nil)
             }
-            try member.save(in: rows)
+            try member.save(at: now, in: rows)
         }
     }
 }

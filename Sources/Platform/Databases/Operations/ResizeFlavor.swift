@@ -12,9 +12,9 @@ struct ResizeFlavor: InstanceOperation {
             .stopIfPossible,
             InstanceStep(
                 "resize", { try $0.resources().resize(to: flavor) },
-                undo: { try $0.resources().endResize(with: "revertResize") }),
+                undo: { try $0.resources().endResize(confirming: false) }),
             InstanceStep("await resize", { try $0.resources().awaitResize() }), .startEngine,
-            InstanceStep("confirm", { try $0.resources().endResize(with: "confirmResize") }).optional,
+            InstanceStep("confirm", { try $0.resources().endResize(confirming: true) }).optional,
             .finish { work, rows in try work.change(event: "modify_flavor", in: rows) { $0.flavor = flavor } },
         ]
     }

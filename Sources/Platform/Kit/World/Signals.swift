@@ -18,6 +18,8 @@ package struct Signal: Hashable, Sendable {
         case lease
         /// Never raised: only the named node can go on, and its sweep finds the operation.
         case node
+        /// Never raised: the sweep asks the guest of a database instance.
+        case guest
     }
 
     package let kind: Kind

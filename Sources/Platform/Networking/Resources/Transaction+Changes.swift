@@ -103,6 +103,6 @@ extension Transaction {
         var payload = [JSONMember(name, try elevated.view(type, entity))]
         if verb == "delete" { payload.append(JSONMember("\(name)_id", entity["id"])) }
         workload.add(statements: 3)
-        try Outbox.add(Event("\(name).\(verb).end", .object(payload)), from: publisher, in: rows)
+        try Outbox.add(Event("\(name).\(verb).end", .object(payload)), from: publisher, world, in: rows)
     }
 }

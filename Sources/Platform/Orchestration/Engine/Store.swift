@@ -155,7 +155,7 @@ final class Store: Sendable {
             action: stack.action,
             status: status, reason: reason)
         try add(event, in: rows)
-        if stack.parentID == nil { try Outbox.add(stack.notification, from: publisher, in: rows) }
+        if stack.parentID == nil { try Outbox.add(stack.notification, from: publisher, world, in: rows) }
     }
 
     /// Makes the present definitions of a stack and its nested stacks those to which a rollback returns.

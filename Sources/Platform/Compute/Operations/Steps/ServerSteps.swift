@@ -167,7 +167,7 @@ struct ServerSteps: Sendable {
             let isWithdrawn = try context.read { try ServerAction.find(header.id, in: $0)?.problem != nil }
             return try isWithdrawn || firstPortDown(among: [signal.id], of: server) == nil
         case .command: return try !context.isRunning(command: signal)
-        case .operation, .server, .lease, .node: return true
+        case .operation, .server, .lease, .node, .guest: return true
         }
     }
 

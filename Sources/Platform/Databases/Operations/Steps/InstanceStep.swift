@@ -45,10 +45,12 @@ struct InstanceStep: Sendable {
 extension InstanceStep {
     /// The last step of every operation.
     static func finish(_ commit: @escaping Commit = { _, _ in }) -> InstanceStep {
-        InstanceStep("finish", { _ in }).then { work, rows in
+        var step = InstanceStep("finish", { _ in }).then { work, rows in
             try commit(work, rows)
-            try work.header.release(problem: nil, rows)
+            try work.header.release(problem: nil, at: work.context.now, rows)
         }
+        step.onFailure = .retry
+        return step
     }
 
     static let startEngine = InstanceStep("start", { try $0.awaitEngine($0.instance()) })

@@ -30,7 +30,7 @@ extension InstanceWork {
     func makePrimary(_ id: String, except ejected: String? = nil, _ rows: SQLConnection) throws {
         for var member in try header.members(in: rows) where member.id != ejected {
             (member.replicaOf, member.needsRole) = (member.id == id ? nil : id, true)
-            try member.save(in: rows)
+            try member.save(at: context.now, in: rows)
         }
     }
 

@@ -15,6 +15,7 @@ struct InstanceWork {
     private static let failureGrace = Duration.seconds(60)
     /// The guest resumes by itself after this time. A snapshot that takes longer is still one point in time.
     private static let maxPauseMilliseconds = 700
+    private static let briefWait = Duration.seconds(4)
 
     init(_ context: Context, _ header: OperationHeader, _ attempt: Attempt) {
         self.context = context
@@ -23,7 +24,7 @@ struct InstanceWork {
         fence = Fence(context, holding: attempt.lease)
     }
 
-    /// Guests raise no signals, so a step that has to wait is retried, at least once a second.
+    /// A wait without a signal is retried at least once a second.
     func run(_ work: InstanceStep.Work, seconds: Int?) throws {
         var wait: Wait
         do {
@@ -39,15 +40,13 @@ struct InstanceWork {
             wait = wait.limited(to: .seconds(seconds), else: Fault(504, "Timed out waiting for \(wait.reason)."))
         }
         // Most steps end in a moment.
-        throw wait.retrying(within: attempt.waited < .seconds(4) ? .milliseconds(250) : .seconds(1))
+        throw wait.retrying(within: attempt.waited < Self.briefWait ? .milliseconds(250) : .seconds(1))
     }
 
     var cloud: Cloud { context.cloud(for: header.projectID, header.requestID) }
 
     /// The operation's instance, or another one, as it is now.
-    func instance(_ id: String? = nil) throws -> Instance {
-        try context.read { try Instance.require(id ?? header.instanceID, in: $0) }
-    }
+    func instance(_ id: String? = nil) throws -> Instance { try context.instance(id ?? header.instanceID) }
 
     func resources(_ id: String? = nil) throws -> Resources {
         Resources(cloud: cloud, fence: fence, instance: try instance(id))
@@ -62,7 +61,7 @@ struct InstanceWork {
     func change(event: String? = nil, in rows: SQLConnection, _ body: (inout Instance) -> Void) throws {
         var instance = try Instance.require(header.instanceID, in: rows)
         body(&instance)
-        try instance.save(in: rows)
+        try instance.save(at: context.now, in: rows)
         if let event { try context.notify("instance.\(event)", instance.notification(in: rows), in: rows) }
     }
 
@@ -79,7 +78,7 @@ struct InstanceWork {
     {
         guard let status = try ignoring(409, 502, 503, body: { try guest(instance).status() }) else {
             try Resources(cloud: cloud, fence: fence, instance: instance).powerOn()
-            throw Wait(for: "the guest to respond")
+            throw waitForGuest(of: instance, "the guest to respond")
         }
         let (timer, isReplica) = ("\(instance.id) failed", instance.replicaOf != nil)
         if status.state != .failed { attempt.reset(timer: timer) }
@@ -101,13 +100,18 @@ struct InstanceWork {
                 try record(status, of: instance)
                 throw Fault(502, status.problem)
             }
-        case .busy: break
+        case .busy: throw waitForGuest(of: instance, "the database to start")
         }
         throw Wait(for: "the database to start")
     }
 
+    /// Guests raise no signals. After the first moments the engine's sweep asks the guest, which writes nothing.
+    private func waitForGuest(of instance: Instance, _ reason: String) -> Wait {
+        Wait(for: reason, until: attempt.waited < Self.briefWait ? nil : Signal(.guest, instance.id))
+    }
+
     private func record(_ status: Guest.Status, of instance: Instance) throws {
-        try fence.update(instance.id) { ($0.health, $0.probedAt) = (Health(status), Time.now) }
+        try fence.update(instance.id) { ($0.health, $0.probedAt) = (Health(status, at: context.now), context.now) }
     }
 
     func stop() throws {
@@ -135,20 +139,18 @@ struct InstanceWork {
 
     /// Takes the operation's snapshot while the guest holds its writes.
     func takeSnapshot(of source: Instance) throws {
-        func status() throws -> String { try cloud.find(.volume, "snapshots", header.snapshotID).field("status") }
-        if try status().isEmpty {
+        func snapshot() throws -> SnapshotView? { try cloud.volumes.find(SnapshotView.self, header.snapshotID) }
+        if try snapshot() == nil {
             let guest = try guest(source)
             try guest.send("quiesce", ["timeout_ms": Self.maxPauseMilliseconds.stored])
             defer { _ = try? guest.send("resume", seconds: 20) }
-            try cloud.volumes.ensure(
-                .snapshot, header.snapshotID,
-                ["volume_id": source.volumeID.stored, "force": true, "name": header.id.stored])
+            try cloud.volumes.ensure(NewSnapshot(id: header.snapshotID, volumeID: source.volumeID, name: header.id))
             _ = try context.world.block(on: .volume, upTo: .milliseconds(Self.maxPauseMilliseconds)) {
-                try status() != "creating"
+                try snapshot()?.status != .creating
             }
         }
-        try cloud.requireAvailable("snapshot", header.snapshotID, status: status())
+        try cloud.requireAvailable(snapshot())
     }
 
-    func deleteSnapshot() throws { try cloud.remove("snapshots", header.snapshotID) }
+    func deleteSnapshot() throws { try cloud.remove(cloud.volumes.find(SnapshotView.self, header.snapshotID)) }
 }

@@ -1,116 +1,93 @@
 import JSON
-import ServiceAPI
 import PlatformKit
-import SQL
+import ServiceAPI
 
 extension Resources {
-    private static let taskState = "OS-EXT-STS:task_state"
+    private var serverID: String { instance.serverID ?? "" }
 
-    private var serverPath: [String] { ["servers", instance.serverID ?? ""] }
-
-    private func server() throws -> JSONValue {
-        let server = try cloud.find(.compute, "servers", instance.serverID ?? "")
-        guard server.has("id") else { throw Fault.conflict("The instance's server has been deleted.") }
+    private func server() throws -> ServerView {
+        guard let id = instance.serverID, let server = try cloud.compute.find(server: id) else {
+            throw Fault.conflict("The instance's server has been deleted.")
+        }
         return server
     }
 
-    /// The status of the server once it has no task.
-    private func settledStatus() throws -> String {
+    /// The server, once it has no task.
+    private func settledServer() throws -> ServerView {
         let server = try server()
-        guard server.field(Self.taskState).isEmpty else { throw Wait(for: "the server") }
-        return server.field("status")
+        guard !server.isBusy else { throw Wait(for: "the server", until: Signal(.server, server.id)) }
+        return server
     }
 
     private func act(_ name: String, _ arguments: JSONValue = .null) throws {
-        let path = serverPath + ["action"]
-        guard case .some = try ignoring(409, body: { try cloud.send(.compute, "POST", path, [name: arguments]) }) else {
+        guard try ignoring(409, body: { try cloud.compute.act(on: serverID, name, arguments) }) != nil else {
             throw Wait(for: "the server to accept \(name)")
         }
     }
 
-    private func servers() throws -> [JSONValue] {
-        try cloud.send(.compute, "GET", ["servers", "detail"], query: [("tags", instance.id)]).items("servers")
-    }
+    private func servers() throws -> [ServerView] { try cloud.compute.servers(tagged: instance.id) }
 
     /// Makes the instance's only server one of this image. `marker` tells it from those that were made before.
     func ensureServer(image: String, marker: String) throws {
         // A server is not given up for one that cannot be made.
         if try !hasServer(marked: marker) { _ = try DatastoreVersion.image(image, tags: [], cloud) }
-        try deleteServers { !$0.items("tags").contains(.string(marker)) }
-        guard let server = try servers().first else {
-            try cloud.requireAvailable("volume", instance.volumeID, status: volume().field("status"))
+        try deleteServers { !$0.tags.contains(marker) }
+        if try servers().isEmpty {
+            try cloud.requireAvailable(volume())
             try createServer(image: image, marker: marker)
-            throw Wait(for: "the server")
         }
-        if instance.serverID != server.field("id") {
-            try fence.update(instance.id) { $0.serverID = server.field("id") }
-        }
+        guard let server = try servers().first else { throw Wait(for: "the server") }
+        if instance.serverID != server.id { try fence.update(instance.id) { $0.serverID = server.id } }
         try Self.requireRunning(server)
     }
 
-    private func hasServer(marked marker: String) throws -> Bool {
-        try servers().contains { $0.items("tags").contains(.string(marker)) }
-    }
+    private func hasServer(marked marker: String) throws -> Bool { try servers().contains { $0.tags.contains(marker) } }
 
     func replaceMissingServer(marker: String) throws {
         guard try servers().isEmpty || hasServer(marked: marker) else { return }
         try ensureServer(image: instance.imageID, marker: marker)
     }
 
-    private static func requireRunning(_ server: JSONValue) throws {
-        guard server.field("status") != "ERROR" else {
-            throw Fault.conflict("The server has failed: \(server["fault"].stored.field("message"))")
+    private static func requireRunning(_ server: ServerView) throws {
+        guard !server.isBusy else { throw Wait(for: "the server", until: Signal(.server, server.id)) }
+        guard server.state != .error else {
+            throw Fault.conflict("The server has failed: \(server.fault?.message ?? "")")
         }
-        guard server.field("status") != "BUILD", server.field(taskState).isEmpty else { throw Wait(for: "the server") }
     }
 
     /// The root disk is a volume of the image's size, so that a flavor's disk never stands in the way of a resize.
     private func createServer(image id: String, marker: String) throws {
         let image = try DatastoreVersion.image(id, tags: [], cloud)
         let size = max(1, image.minDisk, ((image.virtualSize ?? image.size ?? 0) - 1) >> 30 + 1)
-        let root: JSONValue = [
-            "source_type": "image", "destination_type": "volume", "uuid": id.stored, "boot_index": 0,
-            "volume_size": size.stored, "delete_on_termination": true,
-        ]
-        let data: JSONValue = ["source_type": "volume", "destination_type": "volume", "uuid": instance.volumeID.stored]
-        var server: JSONValue = [
-            "name": .string("database \(String(instance.name.unicodeScalars.prefix(200))) \(instance.id)"),
-            "flavorRef": instance.flavor.id.stored, "availability_zone": instance.zone.stored,
-        ]
-        server += ["networks": [["port": try portID().stored]], "block_device_mapping_v2": [root, data]]
-        server += ["tags": JSONValue(strings: [instance.id, marker])]
-        var body: JSONValue = ["server": server.withoutNulls]
-        if let group = try ensureServerGroup() { body += ["os:scheduler_hints": ["group": group.stored]] }
-        try cloud.send(.compute, "POST", ["servers"], body)
+        let server = NewServer(
+            name: "database \(String(instance.name.unicodeScalars.prefix(200))) \(instance.id)",
+            flavorID: instance.flavor.id, zone: instance.zone, portID: try portID(),
+            disks: [NewServer.Disk(rootFrom: id, size: size), NewServer.Disk(volume: instance.volumeID)],
+            tags: [instance.id, marker])
+        try cloud.compute.create(server, in: ensureServerGroup()?.id)
     }
 
-    func deleteServers(where isChosen: (JSONValue) -> Bool) throws {
+    func deleteServers(where isChosen: (ServerView) -> Bool) throws {
         let chosen = try servers().filter(isChosen)
-        for server in chosen {
-            try ignoring(404) { try cloud.send(.compute, "DELETE", ["servers", server.field("id")]) }
+        for server in chosen { try cloud.compute.delete(server: server.id) }
+        if let server = chosen.first {
+            throw Wait(for: "the deletion of the server", until: Signal(.server, server.id))
         }
-        guard chosen.isEmpty else { throw Wait(for: "the deletion of the server") }
     }
 
     // MARK: Locality
 
-    private func serverGroupID() throws -> String? {
-        guard let name = instance.serverGroup else { return nil }
-        let groups = try cloud.send(.compute, "GET", ["os-server-groups"]).items("server_groups")
-        return groups.first { $0.field("name") == name }?.field("id")
+    private func serverGroup() throws -> ServerGroupView? {
+        try instance.serverGroup.flatMap { name in try cloud.compute.serverGroups().first { $0.name == name } }
     }
 
-    private func ensureServerGroup() throws -> String? {
-        guard let name = instance.serverGroup else { return nil }
-        let body: JSONValue = ["server_group": ["name": name.stored, "policy": instance.locality.stored]]
-        return try serverGroupID()
-            ?? cloud.send(.compute, "POST", ["os-server-groups"], body)["server_group"].stored.field("id")
+    private func ensureServerGroup() throws -> ServerGroupView? {
+        guard let name = instance.serverGroup, let policy = instance.locality else { return nil }
+        return try serverGroup() ?? cloud.compute.createServerGroup(named: name, policy: policy)
     }
 
     func deleteServerGroup() throws {
-        guard let id = try serverGroupID(), try cloud.find(.compute, "os-server-groups", id).items("members").isEmpty
-        else { return }
-        try ignoring(404) { try cloud.send(.compute, "DELETE", ["os-server-groups", id]) }
+        if let group = try serverGroup(), group.members.isEmpty { try cloud.compute.delete(serverGroup: group.id) }
     }
 
     // MARK: Power and size
@@ -120,46 +97,47 @@ extension Resources {
     func powerOn() throws {
         let server = try server()
         try Self.requireRunning(server)
-        if server.field("status") == "SHUTOFF" { try act("os-start") }
+        if server.state == .stopped { try act("os-start") }
     }
 
     func reboot() throws { try act("reboot", ["type": "HARD"]) }
 
     func resize(to flavor: Flavor) throws {
-        guard try settledStatus() == "VERIFY_RESIZE" else { return try act("resize", ["flavorRef": flavor.id.stored]) }
+        let server = try settledServer()
+        guard server.state == .resized else { return try act("resize", ["flavorRef": flavor.id.stored]) }
         // An earlier operation may have left its resize undecided.
-        if try server()["flavor"].stored.field("original_name") != flavor.name { try endResize(with: "confirmResize") }
+        if server.flavor.originalName != flavor.name { try endResize(confirming: true) }
     }
 
     func awaitResize() throws {
-        guard try settledStatus() != "VERIFY_RESIZE" else { return }
-        let actions = try cloud.send(.compute, "GET", serverPath + ["os-instance-actions"]).items("instanceActions")
-        throw Fault.conflict("The server could not be resized: \(actions.first?.field("message") ?? "")")
+        guard try settledServer().state != .resized else { return }
+        let message = try cloud.compute.actions(of: serverID).first?.message
+        throw Fault.conflict("The server could not be resized: \(message ?? "")")
     }
 
-    /// `action` is `confirmResize` or `revertResize`.
-    func endResize(with action: String) throws {
-        guard try settledStatus() == "VERIFY_RESIZE" else { return }
-        try act(action)
-        throw Wait(for: "the end of the resize")
+    func endResize(confirming: Bool) throws {
+        guard try settledServer().state == .resized else { return }
+        try act(confirming ? "confirmResize" : "revertResize")
+        throw Wait(for: "the end of the resize", until: Signal(.server, serverID))
     }
 
     // MARK: The data volume
 
-    private var attachments: [String] { serverPath + ["os-volume_attachments"] }
-
     func detachVolume() throws {
-        let (path, status) = (attachments + [instance.volumeID], try volume().field("status"))
-        guard status != "available" else { return }
-        if status == "in-use" { try ignoring(400, 404, 409) { try cloud.send(.compute, "DELETE", path) } }
+        let status = try volume()?.status
+        guard status != .available else { return }
+        if status == .inUse {
+            try ignoring(400, 404, 409) { try cloud.compute.detach(volume: instance.volumeID, from: serverID) }
+        }
         throw Wait(for: "the volume to be detached")
     }
 
     func attachVolume() throws {
-        let status = try volume().field("status")
-        guard status != "in-use" else { return }
-        let body: JSONValue = ["volumeAttachment": ["volumeId": instance.volumeID.stored]]
-        if status == "available" { try ignoring(400, 409) { try cloud.send(.compute, "POST", attachments, body) } }
+        let status = try volume()?.status
+        guard status != .inUse else { return }
+        if status == .available {
+            try ignoring(400, 409) { try cloud.compute.attach(volume: instance.volumeID, to: serverID) }
+        }
         throw Wait(for: "the volume to be attached")
     }
 }

@@ -16,52 +16,54 @@ struct Resources {
 
     /// The owner's quotas in this service limit what the hidden project holds.
     func liftQuotas() throws {
-        let quotas: [(api: Cloud.API, path: String, member: String, names: String)] = [
-            (.compute, "os-quota-sets", "quota_set", "instances cores ram server_groups server_group_members"),
-            (.volume, "os-quota-sets", "quota_set", "volumes snapshots gigabytes backups backup_gigabytes"),
-            (.networking, "quotas", "quota", "port floatingip security_group security_group_rule"),
-        ]
-        for (api, path, member, names) in quotas {
-            let limits = names.split(separator: " ").map { JSONMember(String($0), .integer(Quotas.unlimited)) }
-            try cloud.send(api, "PUT", [path, project], [member: .object(limits)])
-        }
+        try cloud.compute.liftQuotas(of: project)
+        try cloud.volumes.liftQuotas(of: project)
+        try cloud.networks.liftQuotas(of: project)
     }
 
     /// Deletes everything.
     func release() throws {
         try deleteServers { _ in true }
-        for kind in [NetworkClient.Kind.floatingip, .port, .securityGroup] {
-            for item in try own(kind) { try cloud.networks.delete(kind, item.field("id")) }
-        }
+        try deleteOwn(FloatingIPView.self)
+        try deleteOwn(PortView.self)
+        try deleteOwn(SecurityGroupView.self)
         try deleteServerGroup()
-        try cloud.remove("volumes", instance.volumeID, query: [("force", "true"), ("cascade", "true")])
+        try cloud.remove(volume())
     }
 
     // MARK: The network
 
-    private func own(_ kind: NetworkClient.Kind, of id: String? = nil) throws -> [JSONValue] {
-        try cloud.networks.list(kind, [("project_id", project), ("description", id ?? instance.id)])
+    private func own<View: NetworkResource>(_ type: View.Type, of id: String? = nil) throws -> [View] {
+        try cloud.networks.list(type, [("project_id", project), ("description", id ?? instance.id)])
     }
 
-    func ensure(_ kind: NetworkClient.Kind, _ fields: @autoclosure () throws -> JSONValue) throws -> JSONValue {
-        try own(kind).first
-            ?? cloud.networks.create(kind, fields().with([JSONMember("description", instance.id.stored)]))
+    private func deleteOwn<View: NetworkResource>(_ type: View.Type) throws {
+        for item in try own(type) { try cloud.networks.delete(type, item.id) }
+    }
+
+    /// The fields must have the instance's id as their description.
+    private func ensure<Fields: NetworkFields>(_ fields: Fields) throws -> Fields.View {
+        try own(Fields.View.self).first ?? cloud.networks.create(fields)
     }
 
     func portID() throws -> String {
-        guard let port = try own(.port).first else { throw Fault.conflict("The instance's port has been deleted.") }
-        return port.field("id")
+        guard let port = try own(PortView.self).first else {
+            throw Fault.conflict("The instance's port has been deleted.")
+        }
+        return port.id
     }
 
     func createPort() throws {
-        let (name, nic) = ("database-\(instance.id)".stored, instance.nic)
-        var fields: JSONValue = [
-            "name": name, "network_id": nic.networkID.stored, "port_security_enabled": true,
-            "security_groups": [try ensure(.securityGroup, ["name": name])["id"].stored],
-        ]
-        let fixed: JSONValue = ["subnet_id": nic.subnetID.stored, "ip_address": nic.ipAddress.stored]
-        if fixed.withoutNulls != [:] { fields += ["fixed_ips": [fixed.withoutNulls]] }
-        let addresses = try ensure(.port, fields).items("fixed_ips").map { $0.field("ip_address") }
+        let (name, nic) = ("database-\(instance.id)", instance.nic)
+        var fields = PortFields(securityGroups: [
+            try ensure(SecurityGroupFields(name: name, description: instance.id)).id
+        ])
+        (fields.name, fields.description, fields.networkID) = (name, instance.id, nic.networkID)
+        fields.portSecurityEnabled = true
+        if nic.subnetID != nil || nic.ipAddress != nil {
+            fields.fixedIPs = [PortFields.FixedIP(subnetID: nic.subnetID, ipAddress: nic.ipAddress)]
+        }
+        let addresses = try ensure(fields).addresses
         try fence.update(instance.id) { $0.addresses = JSONValue(strings: addresses) }
     }
 
@@ -71,10 +73,10 @@ struct Resources {
         var address: String?
         if instance.access.isPublic {
             let network = try cloud.externalNetwork(behind: instance.nic.networkID)
-            let floating = try ensure(.floatingip, ["floating_network_id": network.stored, "port_id": portID().stored])
-            address = floating.field("floating_ip_address")
+            address = try ensure(FloatingIPFields(networkID: network, portID: portID(), description: instance.id))
+                .address
         } else {
-            for floating in try own(.floatingip) { try cloud.networks.delete(.floatingip, floating.field("id")) }
+            try deleteOwn(FloatingIPView.self)
         }
         try fence.update(instance.id) { $0.publicAddress = address }
     }
@@ -87,7 +89,7 @@ struct Resources {
                 return (try current.replicaSet(in: rows), try current.version(in: rows).engine.port)
             }
             for member in members {
-                guard let group = try own(.securityGroup, of: member.id).first else { continue }
+                guard let group = try own(SecurityGroupView.self, of: member.id).first else { continue }
                 let allowed = member.access.allowedCIDRs.strings
                 let peers = members.filter { $0.id != member.id }.flatMap(\.addresses.strings).compactMap {
                     IPAddress($0)
@@ -101,70 +103,42 @@ struct Resources {
         }
     }
 
-    private func setRules(of group: JSONValue, to ranges: Set<String>, port: Int) throws {
-        let rules = group.items("security_group_rules").filter { $0.field("direction") == "ingress" }
+    private func setRules(of group: SecurityGroupView, to ranges: Set<String>, port: Int) throws {
+        let rules = group.securityGroupRules.filter { $0.direction == .ingress }
         // A rule's description is its range as it was given.
-        for range in ranges.subtracting(rules.map { $0.field("description") }).sorted() {
-            var rule: JSONValue = [
-                "security_group_id": group["id"].stored, "direction": "ingress", "protocol": "tcp",
-                "port_range_min": port.stored, "port_range_max": port.stored, "description": range.stored,
-            ]
-            rule += ["remote_ip_prefix": range.stored, "ethertype": .string(range.contains(":") ? "IPv6" : "IPv4")]
-            _ = try cloud.networks.create(.securityGroupRule, rule)
+        for range in ranges.subtracting(rules.map(\.description)).sorted() {
+            var rule = IngressRuleFields(groupID: group.id, remotePrefix: range)
+            (rule.protocol, rule.portRangeMin, rule.portRangeMax, rule.description) = ("tcp", port, port, range)
+            _ = try cloud.networks.create(rule)
         }
-        for rule in rules where !ranges.contains(rule.field("description")) {
-            try cloud.networks.delete(.securityGroupRule, rule.field("id"))
+        for rule in rules where !ranges.contains(rule.description) {
+            try cloud.networks.delete(SecurityGroupRuleView.self, rule.id)
         }
     }
 
     // MARK: The data volume
 
-    func volume() throws -> JSONValue { try cloud.find(.volume, "volumes", instance.volumeID) }
+    func volume() throws -> VolumeView? { try cloud.volumes.find(VolumeView.self, instance.volumeID) }
 
-    func createVolume(from source: JSONValue) throws {
-        if let backup = source["backup_id"]?.string, try volume() == .null,
-            try cloud.find(.volume, "backups", backup).field("status") == "restoring"
-        {
-            throw Wait(for: "another restore of the backup")
+    /// From one of the sources, or else blank.
+    func createVolume(snapshot: String?, backup: String?) throws {
+        if let backup, try volume() == nil, try cloud.volumes.find(BackupView.self, backup)?.status == .restoring {
+            // The end of a restore is signalled for its volume, so only the sweep finds this.
+            throw Wait(for: "another restore of the backup", until: Signal(.volume, backup))
         }
-        var fields: JSONValue = [
-            "name": .string("database-\(instance.id)"), "size": instance.size.stored,
-            "volume_type": instance.volumeType.stored,
-        ]
-        fields += source
-        let status = try cloud.volumes.ensure(.volume, instance.volumeID, fields).field("status")
-        try cloud.requireAvailable("volume", instance.volumeID, status: status)
+        var request = NewVolume(
+            id: instance.volumeID, name: "database-\(instance.id)", size: instance.size, volumeType: instance.volumeType
+        )
+        (request.snapshotID, request.backupID) = (snapshot, backup)
+        try cloud.requireAvailable(cloud.volumes.ensure(request))
     }
 
     func extendVolume(to size: Int) throws {
         let volume = try volume()
-        let path = ["volumes", instance.volumeID, "action"]
-        guard volume["size"]?.integer ?? 0 < size else { return }
-        if volume.field("status") == "error_extending" {
-            try cloud.send(.volume, "POST", path, ["os-reset_status": ["status": "available"]])
-        }
-        try cloud.requireAvailable("volume", instance.volumeID, status: volume.field("status"))
-        try cloud.send(.volume, "POST", path, ["os-extend": ["new_size": size.stored]])
-        throw Wait(for: "the volume to grow")
-    }
-}
-
-extension Cloud {
-    /// Throws the reason if a resource of the block storage service has failed, and `Wait` while it is busy.
-    func requireAvailable(_ kind: String, _ id: String, status: String) throws {
-        guard !status.hasPrefix("error"), !status.isEmpty else {
-            throw Fault.conflict("The \(kind) has failed: \(try volumes.problem(of: id) ?? "it is missing or broken.")")
-        }
-        guard status == "available" else { throw Wait(for: "the \(kind), which is \(status)") }
-    }
-
-    /// Deletes a resource of the block storage service, and throws `Wait` until it is gone.
-    func remove(_ collection: String, _ id: String, query: [(name: String, value: String)] = []) throws {
-        let status = try find(.volume, collection, id).field("status")
-        guard !status.isEmpty else { return }
-        if status != "deleting" {
-            try ignoring(400, 404) { try send(.volume, "DELETE", [collection, id], query: query) }
-        }
-        throw Wait(for: "the deletion of \(collection)/\(id)")
+        guard volume?.size ?? 0 < size else { return }
+        if volume?.status == .errorExtending { try cloud.volumes.reset(instance.volumeID, to: .available) }
+        try cloud.requireAvailable(volume)
+        try cloud.volumes.extend(instance.volumeID, to: size)
+        throw Wait(for: "the volume to grow", until: Signal(.volume, instance.volumeID))
     }
 }

@@ -1,0 +1,53 @@
+import PlatformKit
+import ServiceAPI
+
+/// What steps wait for in other services, and whether that is still so.
+extension Cloud {
+    /// Throws the reason if a volume, a snapshot or a backup has failed, and `Wait` while it is busy.
+    @discardableResult
+    func requireAvailable<View: VolumeData>(_ view: View?) throws -> View {
+        guard let view, view.condition != .failed else {
+            let problem = try view.flatMap { try volumes.problem(of: $0.id) }
+            throw Fault.conflict("The \(View.name) has failed: \(problem ?? "it is missing or broken.")")
+        }
+        guard view.condition == .available else { throw wait(for: "the \(View.name) to become available", view) }
+        return view
+    }
+
+    /// Deletes a volume, a snapshot or a backup, and throws `Wait` until it is gone.
+    func remove<View: VolumeData>(_ view: View?) throws {
+        guard var view else { return }
+        if view.condition != .deleting {
+            try ignoring(400) {
+                if view is VolumeView { return try volumes.purge(volume: view.id) }
+                try volumes.delete(View.self, view.id)
+            }
+            guard let current = try volumes.find(View.self, view.id) else { return }
+            view = current
+        }
+        throw wait(for: "the deletion of the \(View.name) \(view.id)", view)
+    }
+
+    private func wait(for reason: String, _ view: some VolumeData) -> Wait {
+        Wait(for: reason, until: view.isBusy ? Signal(.volume, view.id) : nil)
+    }
+
+    /// Of a volume, a snapshot or a backup.
+    func isBusy(_ id: String) throws -> Bool {
+        try volumes.find(VolumeView.self, id)?.isBusy ?? volumes.find(SnapshotView.self, id)?.isBusy
+            ?? volumes.find(BackupView.self, id)?.isBusy ?? false
+    }
+
+    /// Whether an agent says that it is busy, or is silent although its server runs.
+    func isGuestBusy(_ instance: Instance) throws -> Bool {
+        if let status = try ignoring(409, 502, 503, body: { try Guest(instance, context, requestID).status() }) {
+            return status.state == .busy
+        }
+        guard let server = try compute.find(server: instance.serverID ?? "") else { return false }
+        return server.isBusy || server.state != .stopped && server.state != .error
+    }
+}
+
+extension VolumeData {
+    fileprivate var isBusy: Bool { condition == .busy || condition == .deleting }
+}

@@ -1,0 +1,117 @@
+import JSON
+import PlatformKit
+import SQL
+import TestRun
+import TestWorld
+import Testing
+
+@testable import Databases
+
+/// Fails, crashes and repeats every step of every operation of the database service.
+struct DatabaseStepTests {
+    /// One request that begins an operation.
+    struct Case: Sendable, CustomTestStringConvertible {
+        let testDescription, kind: String
+        let prepare: @Sendable (DatabaseOwner) throws -> Scenario.Request
+
+        init(
+            _ kind: String, _ variant: String = "",
+            _ prepare: @escaping @Sendable (DatabaseOwner) throws -> Scenario.Request
+        ) {
+            testDescription = variant.isEmpty ? kind : "\(kind) \(variant)"
+            self.kind = kind
+            self.prepare = prepare
+        }
+
+        /// A request about a new instance.
+        init(_ kind: String, on request: @escaping @Sendable (DatabaseOwner, String) throws -> Void) {
+            self.init(kind) { owner in
+                let id = try owner.newInstance()
+                return { try request(owner, id) }
+            }
+        }
+    }
+
+    private static let creations: [Case] = [
+        Case("create") { owner in { try owner.create(["locality": "affinity", "databases": [["name": "shop"]]]) } },
+        Case("create", "as a replica") { owner in
+            let primary = try owner.newInstance()
+            return { try owner.create(["replica_of": .string(primary)]) }
+        },
+        Case("create", "from a backup") { owner in
+            let backup = try owner.newBackup()
+            return { try owner.create(["restorePoint": ["backupRef": .string(backup)]]) }
+        },
+    ]
+
+    private static let changes: [Case] = [
+        Case("delete", on: { try $0.delete($1) }), Case("restart", on: { try $0.act(on: $1, "restart") }),
+        Case("reboot", on: { try $0.act(on: $1, "reboot") }), Case("stop", on: { try $0.act(on: $1, "stop") }),
+        Case("resizeFlavor", on: { try $0.act(on: $1, "resize", ["flavorRef": "2"]) }),
+        Case("resizeVolume", on: { try $0.act(on: $1, "resize", ["volume": ["size": 2]]) }),
+        Case("rebuild", on: { try $0.act(on: $1, "rebuild", ["image_id": .string($0.tenant.image)]) }),
+        // The request waits for the operation, and fails with it or with its node.
+        Case("changeAccess", on: { try? $0.change($1, ["access": ["allowed_cidrs": ["10.1.0.0/16"]]]) }),
+        Case("backup", on: { try $0.backUp($1) }),
+        Case("deleteBackup") { owner in
+            let backup = try owner.newBackup()
+            return { try owner.databases.send("DELETE", "backups/\(backup)") }
+        },
+    ]
+
+    private static let roles: [Case] = [
+        Case("promote") { owner in
+            let pair = try owner.newPair()
+            return { try owner.act(on: pair.replica, "promote_to_replica_source") }
+        },
+        Case("assumeRole") { owner in
+            let pair = try owner.newPair()
+            return { try owner.change(pair.replica, ["replica_of": ""]) }
+        },
+        Case("eject") { owner in
+            let pair = try owner.newPair()
+            try owner.breakEngine(of: pair.primary)
+            return { try owner.act(on: pair.primary, "eject_replica_source") }
+        },
+    ]
+
+    private static let cases = creations + changes + roles
+
+    @Test(arguments: cases)
+    func anOperationSurvivesAFaultAtEachStep(_ scenario: Case) throws {
+        let owner = try DatabaseOwner(seed: TestRun.seed)
+        defer { owner.databases.close() }
+        try StepFaults.everywhere(in: scenario.kind) { faults in
+            let request = try scenario.prepare(owner)
+            owner.databases.inject = faults.inject
+            try request()
+            try owner.cloud.finishOperations()
+            owner.databases.inject = { _, _ in }
+            let inconsistencies = try owner.inconsistencies(areRunning: scenario.kind != StopEngine.kind)
+            #expect(inconsistencies == [], faults.comment)
+            let leaks = try owner.leaks()
+            try #require(leaks == [], faults.comment)
+        }
+        let objects = try owner.cloud.leakedObjects(deleting: owner.tenant.image)
+        #expect(objects == [])
+    }
+
+    @Test func everyOperationHasACase() {
+        #expect(Set(InstanceOperations.all.map { $0.kind }) == Set(Self.cases.map(\.kind)))
+    }
+
+    @Test func waitingForASlowGuestRunsNoStepAndADeletionEndsIt() throws {
+        let owner = try DatabaseOwner(seed: 1)
+        defer { owner.databases.close() }
+        owner.databases.engines.delay = { .seconds(600) }
+        let id = try owner.create()
+        owner.cloud.time.run(upTo: .seconds(10))
+        var steps: [String?] = []
+        owner.databases.inject = { point, _ in steps.append(point.step) }
+        owner.cloud.time.run(upTo: .seconds(30))
+        #expect(steps == [])
+        try owner.delete(id)
+        #expect(try owner.cloud.time.run(upTo: .seconds(1)) { try owner.databases.instances().isEmpty })
+        #expect(try owner.leaks() == [])
+    }
+}
