@@ -173,10 +173,13 @@ class SwitchingTests(HostTestCase):
         connections[-1].setblocking(False)
         self.assertRaises(BlockingIOError, connections[-1].recv, 1)
 
-    def metadata_status(self, guest, seconds=2):
+    def get_metadata(self, guest, seconds):
+        command = f"curl -sS -m {seconds} --noproxy * -o /dev/null -w %{{http_code}} http://169.254.169.254/latest/"
+        return guest.run(*command.split(), check=False)
+
+    def metadata_status(self, guest):
         """Empty without a response in time."""
-        command = f"curl -s -m {seconds} --noproxy * -o /dev/null -w %{{http_code}} http://169.254.169.254/latest/"
-        return guest.run(*command.split(), check=False).stdout.strip("0")
+        return self.get_metadata(guest, seconds=2).stdout.strip("0")
 
     def test_the_metadata_service_knows_a_port_that_is_no_server(self):
         guest = self.guest(self.api.subnet("10.3.0.0/24"))
@@ -190,7 +193,8 @@ class SwitchingTests(HostTestCase):
         self.api.remove("port", former.port)
         successor = self.guest(subnet, fixed_ips=[{"ip_address": former.address}])
         # With its defaults, Linux would send to the former MAC address for 23 to 53 seconds.
-        self.assertEqual(self.metadata_status(successor, seconds=15), "404")
+        curl = self.get_metadata(successor, seconds=15)
+        self.assertEqual(curl.stdout, "404", curl.stderr)
 
     def test_slaac_and_ipv6_routing(self):
         modes = {"ipv6_ra_mode": "slaac", "ipv6_address_mode": "slaac"}
