@@ -246,6 +246,13 @@ class RuleTests(VolumeTestCase):
         )
         self.assertEqual(user("GET", "volumes/summary")["volume-summary"]["total_size"], 3)
 
+    def test_one_of_many_servers_gets_a_volume(self):
+        volume = self.api.make("volume", size=1)
+        requests = [{"attachment": {"volume_uuid": volume, "instance_uuid": str(uuid.uuid4())}} for _ in range(12)]
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            statuses = pool.map(lambda request: self.api.status("POST", "attachments", request), requests)
+        self.assertEqual(sorted(statuses), [200] + [400] * 11)
+
     def test_attachments_of_a_server(self):
         volume, server = self.api.make("volume", size=1), str(uuid.uuid4())
         request = {"attachment": {"volume_uuid": volume, "instance_uuid": server}}

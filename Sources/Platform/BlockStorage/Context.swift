@@ -39,6 +39,12 @@ final class Context: Sendable {
         try database.write { try body(change(in: $0)) }
     }
 
+    /// A write to one volume and its attachments, beside those to other volumes. It must not count against a quota.
+    @discardableResult
+    func write<Result: Sendable>(volume id: String, _ body: (Change) throws -> Result) throws -> Result {
+        try database.write(locking: [Volume.lock(id)]) { try body(change(in: $0)) }
+    }
+
     func change(in rows: SQLConnection) -> Change { Change(rows, host: configuration.hostName, world: world) }
 
     /// Records an operation in the transaction that prepares it, and starts it.

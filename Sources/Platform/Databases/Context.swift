@@ -46,15 +46,20 @@ final class Context: Sendable {
 
     func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.read(body) }
 
+    /// With a project, it may change only that project's rows, and runs beside the writes of other projects.
     @discardableResult
-    func write<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.write(body) }
+    func write<Result: Sendable>(in project: String? = nil, _ body: (SQLConnection) throws -> Result) throws -> Result {
+        try project == nil ? database.write(body) : database.write(locking: Self.locks(of: project), body)
+    }
+
+    static func locks(of project: String?) -> [String] { project.map { ["project \($0)"] } ?? [] }
 
     /// An instance as it is now.
     func instance(_ id: String) throws -> Instance { try read { try Instance.require(id, in: $0) } }
 
     /// Records the operations that `prepare` returns, together with what it changes, and has them run.
-    func start(_ prepare: (SQLConnection) throws -> [any InstanceOperation]) throws {
-        try operations.beginAll { try prepare($0).map { $0.plan(in: self) } }
+    func start(in project: String?, _ prepare: (SQLConnection) throws -> [any InstanceOperation]) throws {
+        try operations.beginAll(locking: Self.locks(of: project)) { try prepare($0).map { $0.plan(in: self) } }
     }
 
     func notify(_ event: String, _ payload: JSONValue, in rows: SQLConnection) throws {

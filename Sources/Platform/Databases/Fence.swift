@@ -4,16 +4,21 @@ import SQL
 /// Writes for work that holds leases. Once another node has taken one of them over, a write throws `Lease.Lost`.
 struct Fence: Sendable {
     let context: Context
+    /// Whose rows it writes; `nil` if that is not known.
+    private let project: String?
     private let check: @Sendable (SQLConnection) throws -> Void
 
     /// For work that holds no lease yet.
-    init(_ context: Context) { self.init(context) { _ in } }
+    init(_ context: Context) { self.init(context, in: nil) { _ in } }
 
     /// For the steps of an operation.
-    init(_ context: Context, holding lease: Lease) { self.init(context) { try lease.check(in: $0) } }
+    init(_ context: Context, in project: String, holding lease: Lease) {
+        self.init(context, in: project) { try lease.check(in: $0) }
+    }
 
-    private init(_ context: Context, check: @escaping @Sendable (SQLConnection) throws -> Void) {
+    private init(_ context: Context, in project: String?, check: @escaping @Sendable (SQLConnection) throws -> Void) {
         self.context = context
+        self.project = project
         self.check = check
     }
 
@@ -21,7 +26,7 @@ struct Fence: Sendable {
     func requireHeld() throws { try context.read(check) }
 
     func write(_ body: (SQLConnection) throws -> Void) throws {
-        try context.write { rows in
+        try context.write(in: project) { rows in
             try check(rows)
             try body(rows)
         }
@@ -45,7 +50,7 @@ struct Fence: Sendable {
         }
         guard let lease = acquired else { throw Fault(503, "Another change of the instance is in progress.") }
         defer { lease.release() }
-        let fence = Fence(context) { [check] rows in
+        let fence = Fence(context, in: project) { [check] rows in
             try check(rows)
             try lease.check(in: rows)
         }

@@ -21,6 +21,8 @@ extension Call {
     var isAdmin: Bool { caller?.isAdmin ?? false }
     /// Every rule demands a token that is scoped to a project.
     var projectID: String { caller?.project?.id ?? "" }
+    /// The one project whose rows the request can change; `nil` for an administrator.
+    var scope: String? { isAdmin ? nil : projectID }
     var userID: String { caller?.user.id ?? "" }
 
     /// The record with this id, or the one in the path. Those of other projects exist only for administrators.

@@ -41,18 +41,18 @@ struct AllocationHandlers {
 
     func replace(_ call: Call) throws -> Reply {
         let claim = try Claim(consumer: call["consumer"], Input(call.body), call, allowEmpty: call.has(28))
-        try database.write { try Claim.apply([claim], at: world.seconds, in: $0) }
+        try database.write(locking: []) { try Claim.apply([claim], at: world.seconds, in: $0) }
         return .done
     }
 
     func replaceMany(_ call: Call) throws -> Reply {
         let claims = try claims(Input(call.body), call, allowEmpty: false)
-        try database.write { try Claim.apply(claims, at: world.seconds, in: $0) }
+        try database.write(locking: []) { try Claim.apply(claims, at: world.seconds, in: $0) }
         return .done
     }
 
     func delete(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: []) { rows in
             guard let consumer = try Consumer.find(call["consumer"].lowercased(), in: rows) else {
                 throw Fault(404, "No allocations for consumer '\(call["consumer"].prefix(100))'.")
             }

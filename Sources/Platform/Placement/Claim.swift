@@ -66,8 +66,8 @@ extension Claim {
         }
     }
 
-    /// Applies claims together, so that what one gives up is free for another. Write transactions run one at a time,
-    /// also across nodes, which makes the capacity check exact.
+    /// Applies claims together, so that what one gives up is free for another. It locks their consumers and then
+    /// their providers, which makes the capacity check exact, also across nodes.
     ///
     /// - Parameters:
     ///   - claims: what each consumer is to hold.
@@ -79,6 +79,7 @@ extension Claim {
         _ claims: [Claim], changed: [String: Provider] = [:], advancesGenerations: Bool = true, at now: Int,
         in rows: SQLConnection
     ) throws {
+        try lock(claims, in: rows)
         var providers = changed
         var usedBefore = changed.mapValues { _ in [String: Int]() }
         func add(_ amounts: Amounts, sign: Int) throws {
@@ -126,6 +127,15 @@ extension Claim {
             if advancesGenerations { provider.generation += 1 }
             try provider.save(at: now, in: rows)
         }
+    }
+
+    private static func lock(_ claims: [Claim], in rows: SQLConnection) throws {
+        var providers = Set(claims.flatMap(\.amounts.keys))
+        for consumer in claims.map(\.consumer).sorted() {
+            try rows.lock("consumer \(consumer)")
+            providers.formUnion(try Amounts(by: "provider_id", where: "consumer_id", is: consumer, in: rows).keys)
+        }
+        for provider in providers.sorted() { try rows.lock("provider \(provider)") }
     }
 
     private func save(at now: Int, in rows: SQLConnection) throws {

@@ -50,7 +50,7 @@ struct Attaching: Sendable {
         let request: Request = try call.decode("attachment")
         guard request.id == nil || call.isByService else { throw Fault.chosenID }
         let connector = try Connector.read(request.connector)
-        return try context.write { change in
+        return try context.write(volume: request.volumeUUID) { change in
             var volume = try call.find(Volume.self, request.volumeUUID, in: change.rows)
             let attachment = try volume.attach(
                 instance: request.instanceUUID.nonEmpty, host: connector?.host, device: connector?.mountpoint,
@@ -92,7 +92,8 @@ struct Attaching: Sendable {
     private func change(
         _ call: Call, event: String?, _ body: (inout VolumeAttachment, _ now: Int64) throws -> Void
     ) throws -> Reply {
-        try context.write { change in
+        let id = try context.read { try call.find(VolumeAttachment.self, in: $0).volumeID }
+        return try context.write(volume: id) { change in
             var attachment = try call.find(VolumeAttachment.self, in: change.rows)
             try requireUnmanaged([attachment], call)
             try body(&attachment, change.now)
@@ -129,7 +130,7 @@ struct Attaching: Sendable {
                 throw Fault(503, "The volume's export could not be stopped. Try again later.", detail: "\(error)")
             }
         }
-        return try context.write { change in
+        return try context.write(volume: id ?? call["id"]) { change in
             var volume = try call.find(Volume.self, id, in: change.rows)
             for attachment in chosen { try attachment.delete(in: change.rows) }
             try volume.attachmentsChanged(event: chosen.isEmpty ? nil : "detach.end", change)

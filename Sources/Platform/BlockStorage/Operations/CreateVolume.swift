@@ -32,6 +32,10 @@ struct CreateVolume: VolumeOperation {
         }
     }
 
+    var touchesOneVolume: Bool {
+        if case .backup = source { false } else { true }
+    }
+
     func perform(_ work: DiskWork) throws -> Commit {
         let details = try fill(work)
         return { change in

@@ -16,6 +16,8 @@ protocol VolumeOperation: Operation {
     var disks: [Disk] { get }
     /// Whether it moves data even if all its disks are in one storage policy.
     var copiesData: Bool { get }
+    /// Whether it changes no resource but its volume, so that its writes need not lock the whole service.
+    var touchesOneVolume: Bool { get }
 
     /// Does the work, and returns what records it.
     func perform(_ work: DiskWork) throws -> Commit
@@ -31,6 +33,7 @@ protocol VolumeOperation: Operation {
 extension VolumeOperation {
     var disks: [Disk] { [] }
     var copiesData: Bool { false }
+    var touchesOneVolume: Bool { false }
     func undo(_ context: Context) throws {}
     func release(_ change: Change) throws {}
     func laterSteps(_ context: Context) -> [Step] { [] }
@@ -61,6 +64,7 @@ extension VolumeOperation {
             }
         }
         plan.hasHappened = { try context.hasHappened($0) }
+        if touchesOneVolume { plan.locks = [Volume.lock(header.resourceID)] }
         plan.endSignals = [Signal(.volume, header.resourceID)]
         return plan
     }

@@ -60,7 +60,7 @@ struct BackupHandlers: Sendable {
         }
         let request: Request = try call.decode("backup")
         var view = JSONValue.null
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             var instance = try call.find(Instance.self, request.instance, in: rows)
             let version = try instance.version(in: rows)
             try version.engine.require(.backup, for: "create_backup")
@@ -100,7 +100,7 @@ struct BackupHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             var backup = try call.find(Backup.self, in: rows)
             guard backup.status != .deleting else { return [] }
             guard backup.status != .new, backup.status != .saving else {

@@ -47,7 +47,7 @@ struct ConfigurationHandlers: Sendable {
 
     private func create(_ call: Call) throws -> Reply {
         let fields: Fields = try call.decode("configuration")
-        return try context.write { rows in
+        return try context.write(in: call.scope) { rows in
             let version = try DatastoreVersion.chosen(fields.datastore, in: rows)
             let count = try ConfigurationGroup.count(where: "project_id = ?", [.text(call.projectID)], in: rows)
             guard count < Limits.configurationGroups else {
@@ -65,7 +65,7 @@ struct ConfigurationHandlers: Sendable {
     private func update(_ call: Call, merges: Bool) throws -> Reply {
         let fields: Fields = try call.decode("configuration")
         guard fields.datastore == nil else { throw Fault.invalid("datastore", "It cannot change.") }
-        let instances = try context.write { rows in
+        let instances = try context.write(in: call.scope) { rows in
             var group = try group(call, rows)
             let engine = try DatastoreVersion.require(group.versionID, in: rows).engine
             let given = try engine.settings(fields.values)
@@ -88,7 +88,7 @@ struct ConfigurationHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try context.write { rows in
+        try context.write(in: call.scope) { rows in
             let group = try group(call, rows)
             guard try group.instances(in: rows).isEmpty else {
                 throw Fault.invalid("A configuration group cannot be deleted while it is attached to instances.")
@@ -100,7 +100,7 @@ struct ConfigurationHandlers: Sendable {
 
     /// Attaches a group to the instance in the path, or detaches its group if `id` is empty.
     func attach(_ id: String, _ call: Call) throws {
-        try context.write { rows in
+        try context.write(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             guard instance.isServing else { throw instance.notReady }
             guard id.isEmpty || instance.configurationID ?? id == id else {

@@ -41,7 +41,7 @@ struct InstanceActions: Sendable {
         _ task: Instance.Task, _ call: Call,
         prepare: (inout Instance, OperationHeader, SQLConnection) throws -> any InstanceOperation
     ) throws {
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             try instance.requireIdle()
             let header = OperationHeader(for: instance, call.id, context.world)
@@ -53,7 +53,7 @@ struct InstanceActions: Sendable {
 
     /// Gives up a build, or forgets the fault of the last operation. Others end by their own timeouts.
     private func resetStatus(_ call: Call) throws {
-        let cancelled = try context.write { rows in
+        let cancelled = try context.write(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             instance.isCancelled = instance.task == .build
             if instance.launchedAt != nil { instance.fault = nil }
@@ -92,7 +92,7 @@ struct InstanceActions: Sendable {
     /// Replicas must hold what their primary holds, so they grow with it.
     private func resizeVolume(to size: Int, _ call: Call) throws {
         _ = try Validation.number(size, "volume size", in: 1...Limits.volumeSize)
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             let subject = try call.find(Instance.self, in: rows)
             guard size > subject.size else {
                 throw Fault.invalid("The new volume size must be larger than the current size of \(subject.size) GiB.")
@@ -149,7 +149,7 @@ struct InstanceActions: Sendable {
     }
 
     private func promote(_ call: Call) throws {
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             let subject = try call.find(Instance.self, in: rows)
             guard let primary = subject.replicaOf else {
                 throw Fault.invalid("Instance \(subject.id) is not a replica.")
@@ -175,7 +175,7 @@ struct InstanceActions: Sendable {
         guard state != .running, known.health.state != .healthy else {
             throw Fault.invalid("Replica source \(known.id) cannot be ejected, because it still answers queries.")
         }
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             let subject = try call.find(Instance.self, in: rows)
             guard subject.replicaOf == nil else { throw subject.notReady }
             let header = OperationHeader(for: subject, call.id, context.world)

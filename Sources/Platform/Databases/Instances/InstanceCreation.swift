@@ -54,7 +54,7 @@ struct InstanceCreation {
             throw Fault.invalid("Several replicas cannot share an address.")
         }
         var view = JSONValue.null
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             let template = try admit(template, count: count, rows)
             return try (1...count).map { number -> any InstanceOperation in
                 var instance = template

@@ -91,7 +91,7 @@ struct InstanceHandlers: Sendable {
             _ = try context.cloud(for: known.projectID, call.id).externalNetwork(behind: known.nic.networkID)
         }
         let header = OperationHeader(for: known, call.id, context.world)
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             try instance.requireIdle()
             let operation = ChangeAccess(header: header, previousAccess: instance.access)
@@ -110,7 +110,7 @@ struct InstanceHandlers: Sendable {
 
     private func delete(_ call: Call) throws -> Reply {
         var cancelled: String?
-        try context.start { rows in
+        try context.start(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             guard instance.task != .delete else { return [] }
             guard instance.task != .promote, instance.task != .eject else { throw instance.notReady }

@@ -44,7 +44,7 @@ struct Monitor: Sendable {
         let status = try? Guest(known, context, requestID).status()
         let isAwake = status?.state == .running || status?.state == .failed
         var needsSettings = false
-        try context.start { rows in
+        try context.start(in: known.projectID) { rows in
             // After any other change the response may be out of date.
             guard var instance = try Instance.find(id, in: rows), instance.updatedAt == known.updatedAt else {
                 return []

@@ -31,6 +31,7 @@ extension InstanceOperation {
                 try header.release(problem: problem, at: context.now, rows)
             }
         }
+        plan.locks = Context.locks(of: header.projectID)
         plan.hasHappened = { try hasHappened($0, context) }
         return plan
     }

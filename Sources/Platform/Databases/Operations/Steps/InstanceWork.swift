@@ -21,7 +21,7 @@ struct InstanceWork {
         self.context = context
         self.header = header
         self.attempt = attempt
-        fence = Fence(context, holding: attempt.lease)
+        fence = Fence(context, in: header.projectID, holding: attempt.lease)
     }
 
     /// A wait without a signal is retried at least once a second.
