@@ -100,6 +100,23 @@ struct DatabaseStepTests {
         #expect(Set(InstanceOperations.all.map { $0.kind }) == Set(Self.cases.map(\.kind)))
     }
 
+    @Test func aVolumeThatCannotBeDeletedIsRetriedWithPauses() throws {
+        let owner = try DatabaseOwner(seed: 1)
+        defer { owner.databases.close() }
+        let id = try owner.newInstance()
+        var attempts = 0
+        owner.cloud.inject = { [cloud = owner.cloud] point, _ in
+            guard point.step == "deleteVolume", !point.isUndoing, try cloud.servers().isEmpty else { return }
+            attempts += 1
+            throw Fault(500, "Injected.")
+        }
+        try owner.delete(id)
+        owner.cloud.time.run(upTo: .seconds(5))
+        #expect((2...30).contains(attempts))
+        owner.cloud.inject = { _, _ in }
+        #expect(try owner.leaks() == [])
+    }
+
     @Test func waitingForASlowGuestRunsNoStepAndADeletionEndsIt() throws {
         let owner = try DatabaseOwner(seed: 1)
         defer { owner.databases.close() }

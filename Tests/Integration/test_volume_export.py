@@ -76,6 +76,8 @@ class SingleNodeTests(Exporting, unittest.TestCase):
         cls.addClassCleanup(cls.store.remove)
         make_builders(cls.store.data)
         cls.volumes = Volumes(cls.store.start(), cls.store.cloud_port)
+        # The tests keep their volumes, and are more than the default quota.
+        cls.volumes.request("PUT", f"os-quota-sets/{cls.volumes.project}", {"quota_set": {"volumes": -1}})
 
     def setUp(self):
         self.volume = self.volumes.create()

@@ -63,6 +63,7 @@ class Volumes:
         auth = {"identity": {"methods": ["password"], "password": {"user": user}}, "scope": {"project": project}}
         response = call(cloud_port, "POST", "/identity/v3/auth/tokens", json.dumps({"auth": auth}))
         self.headers = {"X-Auth-Token": response.headers["X-Subject-Token"], "Content-Type": "application/json"}
+        self.project = json.loads(response.body)["token"]["project"]["id"]
 
     def request(self, method, path, body=None):
         response = call(self.port, method, f"/volume/v3/{path}", body and json.dumps(body), self.headers)

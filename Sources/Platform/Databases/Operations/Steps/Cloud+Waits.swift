@@ -17,15 +17,18 @@ extension Cloud {
     /// Deletes a volume, a snapshot or a backup, and throws `Wait` until it is gone.
     func remove<View: VolumeData>(_ view: View?) throws {
         guard var view else { return }
+        let reason = "the deletion of the \(View.name) \(view.id)"
         if view.condition != .deleting {
             try ignoring(400) {
                 if view is VolumeView { return try volumes.purge(volume: view.id) }
                 try volumes.delete(View.self, view.id)
             }
+            // A deletion that fails raises the signal too, which would repeat it without a pause.
+            if view.condition == .failed { throw Wait(for: reason) }
             guard let current = try volumes.find(View.self, view.id) else { return }
             view = current
         }
-        throw wait(for: "the deletion of the \(View.name) \(view.id)", view)
+        throw wait(for: reason, view)
     }
 
     private func wait(for reason: String, _ view: some VolumeData) -> Wait {
