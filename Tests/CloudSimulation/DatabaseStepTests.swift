@@ -5,6 +5,7 @@ import TestRun
 import TestWorld
 import Testing
 
+@testable import BlockStorage
 @testable import Databases
 
 /// Fails, crashes and repeats every step of every operation of the database service.
@@ -104,9 +105,12 @@ struct DatabaseStepTests {
         let owner = try DatabaseOwner(seed: 1)
         defer { owner.databases.close() }
         let id = try owner.newInstance()
+        let volume = try owner.instance(id).volumeID
         var attempts = 0
         owner.cloud.inject = { [cloud = owner.cloud] point, _ in
-            guard point.step == "deleteVolume", !point.isUndoing, try cloud.servers().isEmpty else { return }
+            guard !point.isUndoing, point.step == "deleteVolume",
+                try cloud.readVolumes({ try Volume.find(volume, in: $0)?.jobID }) == point.operation
+            else { return }
             attempts += 1
             throw Fault(500, "Injected.")
         }
@@ -114,7 +118,8 @@ struct DatabaseStepTests {
         owner.cloud.time.run(upTo: .seconds(5))
         #expect((2...30).contains(attempts))
         owner.cloud.inject = { _, _ in }
-        #expect(try owner.leaks() == [])
+        let leaks = try owner.leaks()
+        #expect(leaks == [])
     }
 
     @Test func waitingForASlowGuestRunsNoStepAndADeletionEndsIt() throws {
