@@ -105,12 +105,9 @@ struct DatabaseStepTests {
         let owner = try DatabaseOwner(seed: 1)
         defer { owner.databases.close() }
         let id = try owner.newInstance()
-        let volume = try owner.instance(id).volumeID
         var attempts = 0
         owner.cloud.inject = { [cloud = owner.cloud] point, _ in
-            guard !point.isUndoing, point.step == "deleteVolume",
-                try cloud.readVolumes({ try Volume.find(volume, in: $0)?.jobID }) == point.operation
-            else { return }
+            guard !point.isUndoing, point.step == "deleteVolume", try cloud.servers().isEmpty else { return }
             attempts += 1
             throw Fault(500, "Injected.")
         }

@@ -126,6 +126,17 @@ final class OperationsTests: Sendable {
         #expect(try done() == "a r")
     }
 
+    @Test func aStepThatKeepsFailingIsRetriedLessAndLessOften() throws {
+        fail(["r": Fault(500, "no")])
+        let engine = try open()
+        try engine.begin { _ in make("ar") }
+        try pass(seconds: 600, every: 1, on: engine)
+        #expect((40...80).contains(attempts.withLock { $0["r"] } ?? 0))
+        fail([:])
+        try pass(seconds: 17, every: 1, on: engine)
+        #expect(try done() == "a r")
+    }
+
     @Test func aCancellationUndoesEvenAnOptionalStep() throws {
         fail(["s": Fault.cancelled])
         try open().begin { _ in make("as") }

@@ -51,7 +51,7 @@ struct Housekeeping: Sendable {
     func sweep(goesOn: () -> Bool) throws {
         guard let lease = try context.leases.acquire("sweep") else { return }
         defer { lease.release() }
-        try retryServerDiskDeletions()
+        try retryHiddenDeletions()
         let images = ImageClient(context.configuration.images, as: .service("cinder", in: "service"), requestID: "")
         for base in try context.read({ try ImageBase.all(in: $0) }) where try images.find(base.imageID) == nil {
             try context.write { change in
@@ -69,12 +69,13 @@ struct Housekeeping: Sendable {
         }
     }
 
-    /// The compute service forgets a disk once its deletion has begun, and no user sees it.
-    private func retryServerDiskDeletions() throws {
-        let condition = "project_id = ? AND status = 'error_deleting' ORDER BY updated_at LIMIT \(Self.batchSize)"
-        func failed(in rows: SQLConnection) throws -> [Volume] {
-            try Volume.all(where: condition, [.text(VolumeClient.serverDiskProject)], in: rows)
-        }
+    /// The compute service forgets a disk once its deletion has begun, and no user sees those of the hidden projects.
+    private func retryHiddenDeletions() throws {
+        let condition =
+            "(project_id = ? OR project_id LIKE ?) AND status = 'error_deleting' "
+            + "ORDER BY updated_at LIMIT \(Self.batchSize)"
+        let projects: [SQLValue] = [.text(VolumeClient.serverDiskProject), .text(DatabaseProject.prefix + "%")]
+        func failed(in rows: SQLConnection) throws -> [Volume] { try Volume.all(where: condition, projects, in: rows) }
         guard try !context.read(failed).isEmpty else { return }
         try context.operations.beginAll { rows in
             let change = context.change(in: rows)

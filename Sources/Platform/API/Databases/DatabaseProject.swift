@@ -2,7 +2,7 @@
 ///
 /// There is one for each owner, so that owners share neither backup chunks nor their turns in other services.
 package enum DatabaseProject {
-    private static let prefix = "databases-"
+    package static let prefix = "databases-"
 
     /// The hidden project of an owner.
     package static func of(_ owner: String) -> String { prefix + owner }

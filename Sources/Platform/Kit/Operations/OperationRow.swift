@@ -54,6 +54,13 @@ struct OperationRow: Sendable {
         return row
     }
 
+    /// Puts off a step that has failed and must be retried, by an eighth of the time that it has been failing.
+    mutating func backOff(at now: Int64) {
+        let since = timers["failing"] ?? now
+        timers["failing"] = since
+        wakeAt = now + min(max(0, now - since) / 8, Wait.maxPause.microseconds)
+    }
+
     func update(in rows: SQLConnection) throws {
         let members = timers.sorted { $0.key < $1.key }.map { JSONMember($0.key, $0.value.stored) }
         try rows.run(

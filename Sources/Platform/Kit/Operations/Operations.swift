@@ -272,7 +272,7 @@ package final class Operations: Sendable {
             return (end, run.hasAdvanced)
         } catch {
             if !error.isInterruption { watch.note(.failing(Finding.reason(error)), of: plan.id) }
-            if let lease { leave(plan, lease) }
+            if let lease { leave(plan, lease, hasFailed: !error.isInterruption) }
             if error as? Fault != .ending {
                 logger.warning(
                     "An operation was interrupted and will be retried",
@@ -307,12 +307,16 @@ package final class Operations: Sendable {
     }
 
     /// Records that the process has survived the attempt.
-    private func leave(_ plan: OperationPlan, _ lease: Lease) {
+    private func leave(_ plan: OperationPlan, _ lease: Lease, hasFailed: Bool) {
         let id = plan.id
         do {
             try write(locking: plan.locks) { rows in
                 try lease.check(in: rows)
-                try rows.run("UPDATE workflow SET attempts = 0 WHERE id = ?", [.text(id)])
+                if var row = try OperationRow.find(id, in: rows) {
+                    row.attempts = 0
+                    if hasFailed { row.backOff(at: world.now) }
+                    try row.update(in: rows)
+                }
                 try lease.giveUp(in: rows)
             }
         } catch is Lease.Lost {
