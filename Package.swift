@@ -174,7 +174,7 @@ let package = Package(
         target(
             "Compute", "Platform/Compute",
             [
-                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "Messaging", "PlatformKit", "ServiceAPI",
+                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI",
                 "Hypervisor", "HostNetwork", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
@@ -217,6 +217,10 @@ let package = Package(
                 "JSON", "Encoding", "Cryptography", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
                 "DashboardAssets", nioCore, logging, .product(name: "Mustache", package: "swift-mustache"),
             ]),
+
+        target(
+            "ControlNode", "Platform/ControlNode",
+            ["Access", "Addressing", "JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "PlatformKit"]),
 
         target("OpenAPI", "Platform/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 
@@ -262,7 +266,7 @@ let package = Package(
                 "Databases",
                 "Dashboard",
                 "Launch",
-                "OpenAPI",
+                "OpenAPI", "ControlNode",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -318,6 +322,7 @@ let package = Package(
         tests(
             "OrchestrationTests",
             ["Orchestration", "PlatformKit", "Cryptography", "JSON", "TestWorld", nioCore, logging]),
+        tests("ControlNodeTests", ["ControlNode"]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

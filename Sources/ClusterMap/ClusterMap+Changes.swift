@@ -78,6 +78,12 @@ extension ClusterMap {
         case .setCloudDatabase(let node, let database, let force):
             try setCloudDatabase(database, of: node, force: force)
             return false
+        case .setControlPlane(let node, let joins):
+            try setControlPlane(joins, of: node)
+            return false
+        case .setMaintenance(let name, let isOn):
+            try setMaintenance(isOn, of: name)
+            return false
         case .changeSettings(let changed):
             settings.merge(changed) { $1 }
             settings = settings.filter { !$0.value.isEmpty }

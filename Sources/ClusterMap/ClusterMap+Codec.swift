@@ -160,7 +160,15 @@ extension MapNode {
             JSONMember("role", .string(role.rawValue)), JSONMember("region", .integer(region)),
             JSONMember("zone", .integer(zone)), JSONMember("state", .string(state.rawValue)),
             JSONMember("number", .integer(number)),
-        ] + (cloudDatabase.map { [JSONMember("cloud_database", .string($0.text))] } ?? []))
+        ] + cloudMembers)
+    }
+
+    private var cloudMembers: [JSONMember] {
+        [
+            cloudDatabase.map { JSONMember("cloud_database", .string($0.text)) },
+            controlRole.map { JSONMember("control_role", .string($0.rawValue)) },
+            isInMaintenance ? JSONMember("maintenance", .bool(true)) : nil,
+        ].compactMap { $0 }
     }
 
     /// `nil` when a member is missing or out of range.
@@ -179,6 +187,8 @@ extension MapNode {
             id: id, name: name, host: host, storagePort: storagePort, apiPort: apiPort, role: role, region: region,
             zone: zone, state: state, number: number)
         cloudDatabase = json["cloud_database"]?.string.flatMap { CloudDatabase(text: $0) }
+        controlRole = json["control_role"]?.string.flatMap { ControlRole(rawValue: $0) }
+        isInMaintenance = json["maintenance"] == .bool(true)
     }
 
     /// Whether a text can name a node or a device: 1 to 64 letters, digits, `.`, `-` and `_`.

@@ -109,6 +109,9 @@ package struct MapNode: Equatable, Sendable {
     package var number: Int
     /// Set while the node runs the OpenStack services.
     package var cloudDatabase: CloudDatabase?
+    /// Set if those services use the PostgreSQL that the cluster runs itself.
+    package var controlRole: ControlRole?
+    package var isInMaintenance = false
 
     package init(
         id: String, name: String, host: String, storagePort: Int, apiPort: Int, role: NodeRole, region: Int, zone: Int,

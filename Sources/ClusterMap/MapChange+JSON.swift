@@ -51,6 +51,10 @@ extension MapChange {
                     JSONMember("node", .string(node)), JSONMember("force", .bool(force)),
                     JSONMember("database", database.map { .string($0.text) } ?? .null),
                 ])
+        case .setControlPlane(let node, let joins):
+            return object("set-control-plane", [JSONMember("node", .string(node)), JSONMember("joins", .bool(joins))])
+        case .setMaintenance(let name, let isOn):
+            return object("set-maintenance", [JSONMember("name", .string(name)), JSONMember("on", .bool(isOn))])
         case .changeSettings(let settings): return object("change-settings", [JSONMember("settings", settings.json)])
         }
     }
@@ -118,6 +122,12 @@ extension MapChange {
             let database = text("database").flatMap { CloudDatabase(text: $0) }
             guard let node = text("node"), database != nil || json["database"] == .null else { return nil }
             self = .setCloudDatabase(node: node, database, force: force)
+        case ("set-control-plane", _):
+            guard let node = text("node"), case .bool(let joins)? = json["joins"] else { return nil }
+            self = .setControlPlane(node: node, joins: joins)
+        case ("set-maintenance", _):
+            guard let name = text("name"), case .bool(let isOn)? = json["on"] else { return nil }
+            self = .setMaintenance(name: name, isOn)
         case ("change-settings", _):
             guard let settings = json["settings"].flatMap({ [String: String](settings: $0) }) else { return nil }
             self = .changeSettings(settings)

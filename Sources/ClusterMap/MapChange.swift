@@ -35,6 +35,9 @@ package enum MapChange: Equatable, Sendable {
     case changeSettings([String: String])
     /// The node runs the OpenStack services on this database, or none. Without `force`, refused on a `cloudConflict`.
     case setCloudDatabase(node: String, CloudDatabase?, force: Bool)
+    /// The node gets a `ControlRole`, which is `member` while there are fewer than three, or gives its role up.
+    case setControlPlane(node: String, joins: Bool)
+    case setMaintenance(name: String, Bool)
 }
 
 /// A device that has no id yet.

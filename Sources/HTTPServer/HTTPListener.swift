@@ -1,3 +1,4 @@
+import Glibc
 package import Logging
 package import NIOCore
 private import NIOPosix
@@ -29,12 +30,13 @@ package final class HTTPListener: Sendable {
     /// Binds and listens. Fails with the system's error, such as an address in use.
     package static func bind(
         host: String, port: Int, group: any EventLoopGroup, application: any HTTPApplication,
-        configuration: HTTPConfiguration = HTTPConfiguration(), logger: Logger
+        configuration: HTTPConfiguration = HTTPConfiguration(), allowsAbsentAddress: Bool = false, logger: Logger
     ) -> EventLoopFuture<HTTPListener> {
         let loops = HTTPLoops(group: group, application: application, configuration: configuration, logger: logger)
         let bootstrap = ServerBootstrap(group: group)
             .serverChannelOption(.backlog, value: Int32(clamping: configuration.backlog))
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelOption(.ipOption(.init(rawValue: IP_FREEBIND)), value: allowsAbsentAddress ? 1 : 0)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.allowRemoteHalfClosure, value: true)

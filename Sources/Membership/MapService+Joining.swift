@@ -7,9 +7,10 @@ package import StorageWire
 extension MapService {
     /// The new node's side of a join: has a member propose it, and learns the map that contains it. Blocks.
     ///
-    /// `ask` sends one request to a member's storage port and waits for the reply.
+    /// `ask` sends one request to a member's storage port and waits for the reply. With `mayRename`, a name that
+    /// another node has gets a suffix.
     package func join(
-        as node: MapNode, devices: [NewDevice], token: JoinToken, answer: JoinAnswer,
+        as node: MapNode, devices: [NewDevice], token: JoinToken, answer: JoinAnswer, mayRename: Bool = false,
         ask: (StorageRequest, _ host: String, _ port: Int) throws -> StorageReply
     ) throws {
         let used = UsedToken(
@@ -23,6 +24,10 @@ extension MapService {
                 continue
             }
             let map = try ClusterMap(decoding: Array(present.readableBytesView))
+            var node = node
+            if mayRename, map.nodes.contains(where: { $0.name == node.name && $0.id != node.id }) {
+                node.name = node.name.prefix(57) + "-" + node.id.prefix(6)
+            }
             let weight = map.usualWeight(ofNewDevices: devices.count)
             let weighted = devices.map { NewDevice(name: $0.name, path: $0.path, weight: weight) }
             let change = MapChange.addNode(node, devices: node.role.hasDevices ? weighted : [], token: used)

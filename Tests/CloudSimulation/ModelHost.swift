@@ -11,6 +11,9 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
     /// When each guest was last booted, as a number that no other boot has.
     private(set) var boots: [String: Int] = [:]
 
+    /// The guests whose links are down.
+    private(set) var isolated: Set<String> = []
+
     private let name: String
     private unowned let cloud: SimulatedCloud
     private var receiver: @Sendable (HypervisorEvent) -> Void = { _ in }
@@ -51,6 +54,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         try mayFail()
         guard domains[guest.id]?.isAlive != true else { return }
         try open(guest.disks)
+        checkNobodyAnswers(for: guest.id)
         boots[guest.id] = Int(cloud.time.now)
         define(guest, as: .running)
     }
@@ -91,6 +95,11 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         if try takesDevices(guest) { domains[guest]?.interfaces.removeAll { $0.portID == port } }
     }
 
+    func setLinks(of guest: String, isUp: Bool) {
+        if isUp, domains[guest]?.isAlive == true { checkNobodyAnswers(for: guest) }
+        if isUp { isolated.remove(guest) } else { isolated.insert(guest) }
+    }
+
     func extend(volume: String, of guest: String, toBytes bytes: Int) throws { try mayFail() }
     func whileQuiesced(_ guest: String, requiringFreeze: Bool, _ body: () throws -> Void) throws { try body() }
     func setPassword(_ password: String, of user: String, in guest: String) throws { throw Self.unsupported }
@@ -109,7 +118,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         try mayFail()
         guard let state = domains[guest]?.state else { throw HypervisorError.noSuchGuest }
         guard state == .running || state == .paused else { throw HypervisorError.wrongState(state) }
-        guard let destination = cloud.nodes.first(where: { $0.name == address && $0.isUp })?.host,
+        guard let destination = cloud.nodes.first(where: { $0.name == address && $0.isUp && !$0.isCutOff })?.host,
             destination.domains[guest]?.state == .incoming
         else { throw HypervisorError.failed("the destination does not expect the guest") }
         set(guest, to: .migrated)
@@ -146,6 +155,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
     }
 
     private func define(_ guest: GuestSpecification, as state: PowerState) {
+        isolated.remove(guest.id)
         domains[guest.id] = GuestStatus(
             state: state, disks: guest.disks, interfaces: guest.interfaces, ejectedPorts: [], isMigrating: false)
         receiver(.changed(guest: guest.id))
@@ -156,6 +166,14 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         guard let status = domains[guest] else { throw HypervisorError.noSuchGuest }
         guard status.state != .suspended else { throw HypervisorError.wrongState(.suspended) }
         return status.isAlive
+    }
+
+    /// A host whose node does not run cannot take links down. There, OVN's new binding cuts the old guest off.
+    private func checkNobodyAnswers(for guest: String) {
+        for other in cloud.nodes where other.name != name && other.isUp && cloud.nodes.count >= 3 {
+            guard other.host.domains[guest]?.state == .running, !other.host.isolated.contains(guest) else { continue }
+            cloud.violations.append("server \(guest) answers on \(name) and on \(other.name)")
+        }
     }
 
     private func requireAttachments(_ disks: [GuestDisk]) throws {

@@ -38,6 +38,41 @@ struct RandomTests {
         #expect(objects == [])
     }
 
+    /// Three machines, of which one at a time is lost, cut off or in maintenance. No operator forces a host down.
+    @Test(arguments: SimulatedCloud.seeds(quick: 1, full: 30))
+    func lostMachinesNeedNoPerson(seed: UInt64) throws {
+        let tenant = try Tenant(seed: seed, nodes: ["a", "b", "c"])
+        let (cloud, time) = (tenant.cloud, tenant.cloud.time)
+        defer { cloud.close() }
+        func work(_ count: Int) throws {
+            for _ in 0..<count {
+                do { try request(tenant) } catch is Fault {}
+                time.run(upTo: .milliseconds([0, 2, 10, 100, 2000][time.random(below: 5)]))
+            }
+        }
+        for _ in 0..<3 {
+            time.run(upTo: .seconds(6))
+            try work(8)
+            let node = try cloud.pick(cloud.nodes)
+            cloud.nodesInMaintenance = time.random(below: 3) == 0 ? [try cloud.pick(cloud.nodes).name] : []
+            time.run(upTo: .milliseconds(time.random(below: 2) * time.random(below: 4000)))
+            try node.suffer(cloud.pick(MachineFault.allCases))
+            try work(3)
+            let seconds = try cloud.pick([3, 14, 19, 22, 90])
+            time.run(upTo: .seconds(seconds))
+            let left = try cloud.servers().filter { $0.host == node.name && HostRecovery.exemption(of: $0) == nil }
+            #expect(seconds < 90 || left.isEmpty)
+            try node.recover()
+        }
+        cloud.nodesInMaintenance = []
+        time.run(upTo: .seconds(20))
+        let inconsistencies = try cloud.inconsistencies()
+        #expect(inconsistencies == [])
+        #expect(cloud.nodes.allSatisfy { $0.host.isolated.isDisjoint(with: $0.host.domains.keys) })
+        let leaks = try cloud.leaks(keeping: tenant.image)
+        #expect(leaks == [])
+    }
+
     private func request(_ tenant: Tenant) throws {
         let (cloud, time) = (tenant.cloud, tenant.cloud.time)
         let servers = try cloud.servers()

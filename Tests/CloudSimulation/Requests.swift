@@ -119,15 +119,15 @@ struct Tenant {
     let image: String
     let network: String
 
-    init(seed: UInt64, imageProperties: [JSONMember] = []) throws {
-        cloud = try SimulatedCloud(seed: seed)
+    init(seed: UInt64, nodes: [String] = ["a", "b"], imageProperties: [JSONMember] = []) throws {
+        cloud = try SimulatedCloud(seed: seed, nodes: nodes)
         image = try cloud.newImage(properties: imageProperties)
         network = try cloud.newNetwork()
     }
 
     /// With a local root disk, or else with a new volume as its root disk.
     @discardableResult
-    func launch(fromVolume: Bool = false, attaching volume: String? = nil) throws -> String {
+    func launch(fromVolume: Bool = false, attaching volume: String? = nil, with more: JSONValue = [:]) throws -> String {
         var mappings: [JSONValue] = []
         if fromVolume {
             mappings.append([
@@ -142,7 +142,7 @@ struct Tenant {
             "name": "server", "flavorRef": "1", "imageRef": .string(fromVolume ? "" : image),
             "networks": [["uuid": .string(network)]], "block_device_mapping_v2": .array(mappings),
         ]
-        return try cloud.create("compute", "v2.1/servers", "server", fields)
+        return try cloud.create("compute", "v2.1/servers", "server", fields.with(more.members ?? []))
     }
 
     /// An active server, after these actions.

@@ -39,9 +39,12 @@ final class SimulatedCloud: @unchecked Sendable {
     var stacks: SimulatedStacks?
     /// Only in the tests of databases.
     var databases: SimulatedDatabases?
+    /// What the cluster map would say.
+    var restartsServers = true
+    var nodesInMaintenance: Set<String> = []
     private var isOVNPending = false
 
-    init(seed: UInt64) throws {
+    init(seed: UInt64, nodes names: [String] = ["a", "b"]) throws {
         time = SimulatedTime(seed: seed)
         var template = Array("/dev/shm/ringfort-simulation-XXXXXX".utf8CString)
         guard let path = mkdtemp(&template).map({ String(cString: $0) }) else { throw Fault(500, "no directory") }
@@ -60,7 +63,7 @@ final class SimulatedCloud: @unchecked Sendable {
             "placement": try PlacementService(database: "\(path)/placement.db", world: world, caller: { _ in nil })
                 .service,
         ]
-        nodes = ["a", "b"].map { SimulatedNode(name: $0, cloud: self) }
+        nodes = names.map { SimulatedNode(name: $0, cloud: self) }
         for node in nodes { try node.start() }
     }
 
@@ -82,17 +85,17 @@ final class SimulatedCloud: @unchecked Sendable {
         return (0..<count).map { TestRun.seed + $0 }
     }
 
-    func run(_ chores: [Chore], in process: SimulatedProcess) {
+    func run(_ chores: [Chore], in process: SimulatedProcess, while isAble: @escaping @Sendable () -> Bool = { true }) {
         for chore in chores {
             _ = process.runRepeatedly { [unowned self] in
-                do { try chore.run { process.isAlive } } catch { trace("\(chore.name): \(error)") }
+                do { if isAble() { try chore.run { process.isAlive } } } catch { trace("\(chore.name): \(error)") }
                 return .seconds(chore.seconds)
             }
         }
     }
 
     /// A node that is up. One always is.
-    var node: SimulatedNode { nodes.first(where: \.isUp) ?? nodes[0] }
+    var node: SimulatedNode { nodes.first { $0.isUp && !$0.isCutOff } ?? nodes[0] }
 
     func trace(_ text: @autoclosure () -> String) { logger.info("\(time.now / 1000 % 10_000_000) ms: \(text())") }
 

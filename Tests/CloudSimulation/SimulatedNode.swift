@@ -2,7 +2,6 @@ import Cryptography
 import Glibc
 import HostAgent
 import JSON
-import Messaging
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -27,6 +26,8 @@ final class SimulatedNode: @unchecked Sendable {
     private(set) var run: Run?
     /// As other services call them.
     private(set) var services: [String: LocalService] = [:]
+    /// From the other nodes and from the database. A machine without power counts too.
+    var isCutOff = false
     unowned let cloud: SimulatedCloud
 
     init(name: String, cloud: SimulatedCloud) {
@@ -50,6 +51,7 @@ final class SimulatedNode: @unchecked Sendable {
         for (name, service) in cloud.sharedServices { services[name] = local(service, process) }
         guard let images = services["image"] else { return }
         mkdir("\(cloud.directory)/\(name)", 0o700)
+        let cluster = ModelCluster(cloud: cloud, node: name)
         let key = ClusterKey(secret: [1])
         let storage = BlockStorageConfiguration(
             database: "\(cloud.directory)/volumes.db", directory: "\(cloud.directory)/\(name)", nodeID: name,
@@ -66,19 +68,20 @@ final class SimulatedNode: @unchecked Sendable {
             channel: { [unowned cloud] request, server, address, _ in
                 try cloud.databases?.engines.exchange(request, with: server, at: address) ?? .null
             }, service: { [unowned self] in services[$0] }, caller: { _ in nil },
-            bus: { [unowned cloud] in ModelBus(cloud: cloud) }, publish: { _ in true }, work: process.work, world: world
+            agents: { [unowned self] command, host, _ in try send(command, to: host) }, cluster: cluster, publish: { _ in true }, work: process.work, world: world
         )
         let compute = try ComputeService(configuration, logger: cloud.logger)
         services["volume"] = local(volumes.service, process)
         services["compute"] = local(compute.service, process)
         let agent = HostAgent(
-            name: name, driver: host, control: compute.controlPlane, world: world, logger: cloud.logger)
+            name: name, driver: host, control: ModelLink(compute.controlPlane, of: self), cluster: cluster, world: world, logger: cloud.logger)
         try cloud.withoutFaults { try agent.open() }
         compute.use { agent.handle($0) }
         let housekeeping = Compute.Housekeeping(context: compute.context)
         housekeeping.listen()
-        cloud.run(housekeeping.chores + agent.chores + compute.hostChores, in: process)
-        cloud.run(BlockStorage.Housekeeping(context: volumes.context).chores, in: process)
+        let chores = housekeeping.chores + compute.hostChores + BlockStorage.Housekeeping(context: volumes.context).chores
+        cloud.run(agent.chores, in: process)
+        cloud.run(chores, in: process) { [unowned self] in !isCutOff }
         run = Run(process: process, world: world, compute: compute, volumes: volumes)
         try cloud.stacks?.start(on: self)
         try cloud.databases?.start(on: self)
@@ -128,35 +131,14 @@ final class SimulatedNode: @unchecked Sendable {
         wrapped.path = service.path
         return LocalService(wrapped) { _ in }
     }
-}
 
-/// Carries calls to other hosts' agents, and sometimes loses the request or the response.
-private struct ModelBus: MessageBus {
-    unowned let cloud: SimulatedCloud
-
-    func call(_ topic: Topic, server: String?, _ call: MethodCall, within limit: Duration) throws(MessageError)
-        -> JSONValue
-    {
-        guard let compute = cloud.nodes.first(where: { $0.name == server })?.run?.compute, !cloud.isUnlucky() else {
-            throw .undelivered("lost")
-        }
-        let response = compute.context.receive(call).json
-        guard !cloud.isUnlucky() else { throw .unanswered("lost") }
+    /// Carries a command to another host's agent, and sometimes loses the request or the response.
+    private func send(_ command: JSONValue, to host: String) throws -> JSONValue {
+        guard let other = cloud.nodes.first(where: { $0.name == host }), let compute = other.run?.compute,
+            !other.isCutOff, !isCutOff, !cloud.isUnlucky()
+        else { throw Fault(503, "lost") }
+        let response = compute.receive(command: command)
+        guard !cloud.isUnlucky() else { throw Fault(503, "lost") }
         return response
     }
-
-    func cast(_ topic: Topic, to receiver: Receiver, _ call: MethodCall, within limit: Duration) throws(MessageError) {
-        throw .undelivered("Only calls are modeled.")
-    }
-
-    func serve(_ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]) throws -> any MessageServer {
-        throw MessageError.undelivered("Only calls are modeled.")
-    }
-
-    func listen(threads: Int, _ hear: @escaping @Sendable (JSONValue) -> Void) throws -> any MessageServer {
-        throw MessageError.undelivered("Only calls are modeled.")
-    }
-
-    func notify(_ event: JSONValue) {}
-    func close() {}
 }

@@ -8,10 +8,11 @@ struct ClusterSettings: Equatable {
     /// How many share what clients may do.
     var proxies: Int
 
-    /// The hosts whose names lead to accounts and buckets, and those below them.
+    /// The virtual IP, the hosts whose names lead to accounts and buckets, and those below them.
     var hosts: [String] {
         let lists = [Setting.hostNamesDomains, .bucketDomains, .websiteDomains].map { values[$0.rawValue] ?? "" }
-        return lists.joined(separator: ",").split { $0 == "," || $0 == " " }.flatMap { domain -> [String] in
+        let virtualIP = [values[Setting.cloudVirtualIP.rawValue]].compactMap { $0 }
+        return virtualIP + lists.joined(separator: ",").split { $0 == "," || $0 == " " }.flatMap { domain -> [String] in
             let name = domain.hasPrefix(".") ? String(domain.dropFirst()) : String(domain)
             return [name, "*." + name]
         }

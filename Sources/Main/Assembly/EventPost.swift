@@ -35,6 +35,8 @@ final class EventPost: Sendable {
     /// The bus for a call made now. The broker can be set or removed while the node runs.
     var bus: any MessageBus { broker() == nil ? local : distant }
 
+    var hasBroker: Bool { broker() != nil }
+
     /// Serves a topic in this process and at the broker, whenever there is one. The caller closes the servers.
     func serve(_ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]) throws -> [any MessageServer] {
         let own = try local.serve(topic, as: name, threads: threads, endpoints)

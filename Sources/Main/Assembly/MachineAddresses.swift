@@ -1,3 +1,4 @@
+import Addressing
 import Glibc
 
 /// The addresses at which this machine can be reached.
@@ -16,6 +17,14 @@ enum MachineAddresses {
             found.insert(text)
         }
         return Array(found.sorted().prefix(most))
+    }
+
+    /// The first address of a host name.
+    static func resolve(_ host: String) -> IPAddress? {
+        var found: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(host, nil, nil, &found) == 0, let found else { return nil }
+        defer { freeaddrinfo(found) }
+        return text(found.pointee.ai_addr).flatMap { IPAddress($0) }
     }
 
     private static func text(_ address: UnsafeMutablePointer<sockaddr>?) -> String? {

@@ -17,12 +17,8 @@ struct MemberRun {
 
     let replication: ReplicationTimes
     let host: HostStart
-    /// Where the services of OpenStack listen, if they run here.
-    var cloudPort: Int?
-    /// The server with their tables, if these are not in files.
-    var cloudDatabase: String?
-    /// Whether that server has had them before: then the store does not wait for it.
-    var isDatabaseKnown = false
+    /// `nil` unless the OpenStack services run here.
+    let cloudOptions: CloudRun.Options?
 
     /// Blocks until the end.
     ///
@@ -36,20 +32,19 @@ struct MemberRun {
         try member.serve(places, replication: replication, isFounding: isFounding, process: process)
         let health = try startHealthMonitor()
         defer { HealthFile(member.directory).remove() }
-        let trim = try cloudPort.map { _ in try IdleTrim.start() }
+        let trim = try cloudOptions.map { _ in try IdleTrim.start() }
         defer { trim?.cancel() }
         try NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort
         ).write(to: member.directory)
-        var cloud: CloudStart?
-        let membership = CloudMembership(member, server: cloudDatabase, logger: process.logger)
+        var cloud: CloudRun?
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
                 encryption: places.encryption, publicURL: places.frontend.publicURL)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
-            do { cloud = try openCloud(beside: proxy, membership, health) } catch {
+            do { cloud = try openCloud(beside: proxy, health) } catch {
                 health?.close()
                 host.undo()
                 throw error
@@ -64,7 +59,6 @@ struct MemberRun {
         try process.waitForStop { [frontend = member.frontend] in frontend.reopenAccessLog() }
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
         health?.close()
-        membership.close()
         cloud?.close()
         member.close()
         process.end()
@@ -72,7 +66,7 @@ struct MemberRun {
 
     /// `nil` on a node that only stores.
     private func startHealthMonitor() throws -> HealthMonitor? {
-        let hasCloud = cloudPort != nil && member.proxy != nil
+        let hasCloud = cloudOptions != nil && member.proxy != nil
         guard hasCloud || host.isHypervisor else { return nil }
         let health = try HealthMonitor(
             hasCloud: hasCloud, isHypervisor: host.runsServers, logger: process.logger,
@@ -94,10 +88,8 @@ struct MemberRun {
         trust()
     }
 
-    private func openCloud(
-        beside proxy: ProxyAssembly, _ membership: CloudMembership, _ health: HealthMonitor?
-    ) throws -> CloudStart? {
-        guard let cloudPort, let health else {
+    private func openCloud(beside proxy: ProxyAssembly, _ health: HealthMonitor?) throws -> CloudRun? {
+        guard let cloudOptions, let health else {
             member.share(nil)
             trustOthers(proxy)
             CloudMembership.record(nil, of: member)
@@ -109,23 +101,8 @@ struct MemberRun {
             )
         }
         proxy.users.trust(AwaitedIdentity())
-        return try CloudStart(waits: isDatabaseKnown, health: health, logger: process.logger) {
-            [member, places, host, cloudDatabase, group = process.group, logger = process.logger] isLate in
-            let database = try membership.join()
-            let cloud = try CloudAssembly(
-                beside: proxy, directory: member.directory, places: places, port: cloudPort, database: cloudDatabase,
-                certificates: member.certificates, hostStart: isLate ? host.unattended : host, health: health, group: group,
-                logger: logger)
-            do { try cloud.open(for: proxy, directory: member.directory, password: password) } catch {
-                cloud.close()
-                throw error
-            }
-            member.share(cloud.tokens)
-            health.watch(cloud.tasks)
-            try health.add(cloud.healthChecks)
-            try membership.start(cloud.identity, on: database)
-            try MemberFile.note(cloudDatabase: cloudDatabase, in: member.directory)
-            return cloud
-        }
+        return try CloudRun(
+            cloudOptions, member: member, proxy: proxy, places: places, host: host, password: password, health: health,
+            process: process)
     }
 }

@@ -16,6 +16,9 @@ import Synchronization
 /// The listener for clients and what answers behind it.
 final class ProxyAssembly: Sendable {
     let listener: HTTPListener
+    let virtualListener: VirtualListener
+    /// Of every listener for clients.
+    let httpConfiguration: HTTPConfiguration
     let users: UserDirectory
     let buffers: BufferBudget
     let frontend: Frontend
@@ -108,6 +111,9 @@ final class ProxyAssembly: Sendable {
         } catch {
             throw CommandError("can't listen on \(listen):\(port): \(error). Is another server there? Try --port.")
         }
+        httpConfiguration = configuration
+        virtualListener = VirtualListener(
+            beside: listener, application: application, configuration: configuration, group: group, logger: logger)
     }
 
     /// Works with other rings and settings from now on; operations under way keep their rings. Returns when every event loop has them.
@@ -140,6 +146,8 @@ final class ProxyAssembly: Sendable {
 
     /// Who hears what OpenStack's services do.
     var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
+    var cloudVirtualIP: String? { settings.withLock { $0.settings?.cloudVirtualIP } }
+    var cloudRestartsServers: Bool { settings.withLock { $0.settings?.cloudRestartsServers ?? true } }
     var accountTally: AccountTally { api.metrics.accounts }
     var cloudBrokerQueues: BrokerQueueType { settings.withLock { $0.settings?.cloudBrokerQueues ?? .transient } }
 
@@ -162,7 +170,9 @@ final class ProxyAssembly: Sendable {
 
     /// Lets running requests end, and writes down which there were: with closing the devices the whole stop takes 30 seconds at most.
     func drain() {
+        let virtual = virtualListener.drain(within: .seconds(26))
         try? listener.drain(within: .seconds(26)).wait()
+        try? virtual?.wait()
         frontend.recorder.accessLog?.drain()
         guard let loop = loops.first else { return }
         try? loop.eventLoop.flatSubmit { [api] in

@@ -69,6 +69,12 @@ final class ServerProcess {
         withExtendedLifetime(waiter) {}
     }
 
+    /// Whether SIGTERM or SIGINT is waiting for `waitForStop`.
+    var isAskedToStop: Bool {
+        var signals = sigset_t()
+        return sigpending(&signals) == 0 && (sigismember(&signals, SIGTERM) == 1 || sigismember(&signals, SIGINT) == 1)
+    }
+
     func end() {
         workers.close()
         try? group.syncShutdownGracefully()

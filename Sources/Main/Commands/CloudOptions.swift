@@ -1,4 +1,5 @@
 import ArgumentParser
+import Proxy
 
 /// The options of `up` and `join` that start the OpenStack services.
 struct CloudOptions: ParsableArguments {
@@ -13,8 +14,9 @@ struct CloudOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Keep the services' data in PostgreSQL: postgresql://user:password@host/name.",
+            "Keep the services' data in your own PostgreSQL: postgresql://user:password@host/name.",
             discussion: """
+                Without it, one node uses SQLite, and several run PostgreSQL themselves. \
                 The password can also come from a file (postgresql://user@host/name?passfile=/etc/ringfort/pgpass) or \
                 from PGPASSWORD. The SQLite databases in DIR/cloud are imported once; "sqlite" switches back to them \
                 as they were before the import. Remembered for later starts.
@@ -28,6 +30,13 @@ struct CloudOptions: ParsableArguments {
             valueName: "url"))
     var cloudPublicUrl: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "An unused IPv4 address at which clients reach the cloud, whichever node is lost.",
+            discussion: "Sets cloud.virtual-ip for the whole cluster; \"none\" clears it. Needs root and keepalived.",
+            valueName: "address"))
+    var virtualIp: String?
+
     @OptionGroup var host: HostOptions
 
     private var choosesSQLite: Bool { cloudDatabase?.lowercased() == "sqlite" }
@@ -40,6 +49,9 @@ struct CloudOptions: ParsableArguments {
     func validate() throws {
         if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
         _ = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")
+        if let virtualIp, virtualIp.lowercased() != "none", Setting.cloudVirtualIP.problem(with: virtualIp) != nil {
+            throw ValidationError("--virtual-ip is an IPv4 address, or none")
+        }
         guard let cloudDatabase, !choosesSQLite else { return }
         guard Self.isPostgreSQL(cloudDatabase) else {
             throw ValidationError(
@@ -47,10 +59,10 @@ struct CloudOptions: ParsableArguments {
         }
     }
 
-    /// Records the port and public URL in `file`, and returns the PostgreSQL URL for this start; `nil` means SQLite.
+    /// Records the port and public URL in `file`, and returns the options of this start; `nil` without the services.
     ///
-    /// The URL is recorded only after the services have reached the server.
-    func settle(_ file: inout MemberFile) throws -> String? {
+    /// The database's URL is recorded only after the services have reached the server.
+    func settle(_ file: inout MemberFile) throws -> CloudRun.Options? {
         file.cloudPort = cloudPort ?? file.cloudPort
         if cloudPublicUrl != nil {
             file.frontend.cloudPublicURL = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")
@@ -58,6 +70,15 @@ struct CloudOptions: ParsableArguments {
         guard file.cloudPort != nil || cloudDatabase == nil else {
             throw CommandError("--cloud-database requires --cloud-port")
         }
-        return choosesSQLite ? nil : cloudDatabase ?? file.cloudDatabase
+        guard file.cloudPort != nil || virtualIp == nil else { throw CommandError("--virtual-ip requires --cloud-port") }
+        guard !file.usesControlPlane || cloudDatabase == nil else {
+            throw CommandError("the cloud's rows are in the cluster's own PostgreSQL: start without --cloud-database")
+        }
+        let database = choosesSQLite || file.usesControlPlane ? nil : cloudDatabase ?? file.cloudDatabase
+        return file.cloudPort.map { port in
+            CloudRun.Options(
+                port: port, database: database, isDatabaseKnown: database != nil && database == file.cloudDatabase,
+                mayGrow: !choosesSQLite, virtualIP: virtualIp)
+        }
     }
 }

@@ -79,6 +79,20 @@ struct InitCommand: ParsableCommand {
             valueName: "cidr"))
     var externalNetwork: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Connect a physical network, for external networks that any host can route; repeat for several.",
+            valueName: "name:interface[:address/length]"))
+    var physicalNetwork: [String] = []
+
+    @Option(help: ArgumentHelp("The address of this host's tunnels (default: the node's).", valueName: "address"))
+    var tunnelAddress: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "An unused IPv4 address at which clients reach the cloud, whichever node is lost.", valueName: "address"))
+    var virtualIp: String?
+
     @Option(help: ArgumentHelp("Join the cluster of the node at this URL.", valueName: "url"))
     var join: String?
 
@@ -116,11 +130,11 @@ struct InitCommand: ParsableCommand {
         try checkOptions(plan, directory)
         try plan.check(for: service)
         try checkPublicNetwork(plan, directory)
-        let wasStarted = try plan.apply(to: service) { Self.say($0) }
+        let wasStarted = try plan.apply(to: service) { Terminal.say($0) }
         let health = try awaitHealth(directory)
         try report(directory, plan, health, wasStarted: wasStarted, isNew: !machine.hasNode)
         for finding in health.findings {
-            Self.say("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)")
+            Terminal.say("\(finding.isProblem ? "Problem" : "Note"): \(finding.message)\n  Fix: \(finding.fix)")
         }
         if [health.cloud, health.hypervisor].contains(where: { $0?.ready == false }) { throw ExitCode.failure }
     }
@@ -132,7 +146,8 @@ struct InitCommand: ParsableCommand {
             "device": device.isEmpty ? nil : device.joined(separator: ","), "replicas": replicas, "listen": listen,
             "tls": tls, "port": port, "storage-port": storagePort, "cloud-port": cloudPort, "hypervisor": hypervisor,
             "virt-type": virtType, "lan": lan, "external-network": externalNetwork, "join-url": join, "token": token,
-            "advertise": advertise,
+            "advertise": advertise, "virtual-ip": virtualIp, "tunnel-address": tunnelAddress,
+            "physical-network": physicalNetwork.isEmpty ? nil : physicalNetwork.joined(separator: ","),
         ]
         return options.compactMapValues { $0?.description }
     }
@@ -162,7 +177,7 @@ struct InitCommand: ParsableCommand {
         guard isatty(STDIN_FILENO) == 1 else {
             throw CommandError("there is no terminal to ask questions on: add --yes to use the defaults")
         }
-        Self.say(question + " ", terminator: "")
+        Terminal.say(question + " ", terminator: "")
         guard let line = readLine() else { throw CommandError("no answer was given. Nothing was changed") }
         return line[...].withoutSpaces
     }
@@ -238,11 +253,6 @@ struct InitCommand: ParsableCommand {
         if let authority = store["OS_CACERT"] { print("Browsers and other machines' clients must trust \(authority)") }
         if runsServers { print("To start a server: ringfort launch debian-13") }
         Terminal.flush()
-    }
-
-    /// Writes to standard error, so that standard output has only the result.
-    private static func say(_ text: String, terminator: String = "\n") {
-        _ = write(STDERR_FILENO, text + terminator, (text + terminator).utf8.count)
     }
 }
 

@@ -45,7 +45,7 @@ struct JoinCommand: ServingCommand {
     @OptionGroup var places: MemberOptions
     @OptionGroup var cloud: CloudOptions
     @OptionGroup var placement: PlacementOptions
-    @Option(help: "The name of a new node (default: the host name and a random suffix).") var name: String?
+    @Option(help: "The name of a new node (default: the host name, with a suffix if another node has that).") var name: String?
 
     func validate() throws {
         if let name, !MapNode.isName(name) {
@@ -61,7 +61,7 @@ struct JoinCommand: ServingCommand {
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         var file = try MemberFile.openOrCreate(directory)
-        let database = try cloud.settle(&file)
+        let cloudOptions = try cloud.settle(&file)
         let host = try HostStart(cloud.host, in: directory, hasCloud: file.cloudPort != nil)
         let places = try places.settle(&file, listen: server.givenListen)
         let member: Member
@@ -98,7 +98,7 @@ struct JoinCommand: ServingCommand {
         try file.write(to: directory)
         try MemberRun(
             member: member, places: places, process: process, replication: replication.times, host: host,
-            cloudPort: file.cloudPort, cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
+            cloudOptions: cloudOptions
         ).run(
             isFounding: false, firstKey: nil, data: data, json: server.json)
     }
@@ -168,12 +168,13 @@ struct JoinCommand: ServingCommand {
             throw CommandError("the token is for a role that this version does not know")
         }
         let node = MapNode(
-            id: member.map.nodeID, name: name ?? MemberOptions.machineName + "-" + member.map.nodeID.prefix(6),
-            host: places.host, storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
+            id: member.map.nodeID, name: name ?? MemberOptions.machineName, host: places.host,
+            storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
             region: placement.region ?? 1, zone: placement.zone ?? 0)
         let client = try NodeClient(identity: member.identity)
         defer { client.close() }
-        try member.map.join(as: node, devices: devices, token: token, answer: answer) { request, host, port in
+        try member.map.join(as: node, devices: devices, token: token, answer: answer, mayRename: name == nil) {
+            request, host, port in
             let timeout = if case .changeMap = request { NodeClient.changeTimeout } else { NodeClient.timeout }
             return try client.ask(request, host: host, port: port, timeout: timeout)
         }

@@ -6,7 +6,7 @@ import Ring
 struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node",
-        abstract: "List, drain and remove the nodes of the cluster.",
+        abstract: "List, maintain, drain and remove the nodes of the cluster.",
         discussion: """
             The node that runs on --data makes the change. A majority of the nodes must agree, which takes seconds if \
             they are reachable. To add a node, use `ringfort join`.
@@ -16,7 +16,7 @@ struct NodeCommand: ParsableCommand {
               ringfort node drain --data ./data store-3
               ringfort node remove --data ./data store-3
             """,
-        subcommands: [List.self, Drain.self, Remove.self, Forget.self, Rebalance.self])
+        subcommands: [List.self, MaintenanceCommand.self, Drain.self, Remove.self, Forget.self, Rebalance.self])
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -38,7 +38,7 @@ struct NodeCommand: ParsableCommand {
                 print(
                     node.name.padded(20), node.role.rawValue.padded(8), "\(node.host):\(node.storagePort)".padded(22),
                     "\(node.apiPort)".padded(6), "\(node.region)".padded(7), "\(node.zone)".padded(5),
-                    "\(map.devices(of: node.id).count)".padded(8), node.state.rawValue)
+                    "\(map.devices(of: node.id).count)".padded(8), node.stateText)
             }
         }
     }
@@ -130,4 +130,8 @@ struct NodeCommand: ParsableCommand {
                 .print("The rings are rebalanced", json: options.json)
         }
     }
+}
+
+extension MapNode {
+    var stateText: String { isInMaintenance && state == .active ? "maintenance" : state.rawValue }
 }

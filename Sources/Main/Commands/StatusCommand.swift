@@ -53,13 +53,13 @@ struct StatusCommand: ParsableCommand {
     ) {
         let links = map.encryptsLinks ? "encrypted" : "in the clear"
         print("Cluster map version \(map.version), links between nodes \(links)\n")
-        print("NODE                 ROLE     ADDRESS                STATE      MAP    CLOCK            PROGRAM")
+        print("NODE                 ROLE     ADDRESS                STATE       MAP    CLOCK            PROGRAM")
         for view in nodes {
             let node = view.node
             print(
                 node.name.padded(20), node.role.rawValue.padded(8),
                 Quoting.authority(node.host, node.storagePort).padded(22),
-                (view.standing == nil ? "unreachable" : node.state.rawValue).padded(10),
+                (view.standing == nil ? "unreachable" : node.stateText).padded(11),
                 (view.standing.map { "\($0.version)" } ?? "-").padded(6),
                 (view.standing == nil ? "-" : "\(view.offset) s").padded(16), view.programText)
         }
@@ -79,6 +79,9 @@ struct StatusCommand: ParsableCommand {
         print("\n" + capacity.text)
         if let apis = cloud.cloud { print("OpenStack services: \(apis.state.rawValue)") }
         if let hypervisor = cloud.hypervisor { print("Hypervisor: \(hypervisor.state.rawValue)") }
+        for fact in HealthReport.Fact.allCases {
+            if let text = cloud.facts[fact] { print("\(fact.title): \(text)") }
+        }
         print(
             problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
         for problem in problems { print("  " + problem.message) }

@@ -104,7 +104,7 @@ struct UpCommand: ServingCommand {
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
-        let database = try cloud.settle(&file)
+        let cloudOptions = try cloud.settle(&file)
         let host = try HostStart(cloud.host, in: directory, hasCloud: file.cloudPort != nil)
         let places = try places.settle(&file, listen: server.givenListen)
         let member = try Member(
@@ -117,7 +117,7 @@ struct UpCommand: ServingCommand {
         try file.write(to: directory)
         try MemberRun(
             member: member, places: places, process: process, replication: replication.times, host: host,
-            cloudPort: file.cloudPort, cloudDatabase: database, isDatabaseKnown: database != nil && database == file.cloudDatabase
+            cloudOptions: cloudOptions
         ).run(
             isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)
     }

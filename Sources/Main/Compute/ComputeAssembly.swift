@@ -4,6 +4,7 @@ import Daemon
 import HostAgent
 import HostNetwork
 import Hypervisor
+import JSON
 import Messaging
 import Metering
 import PlatformKit
@@ -12,6 +13,8 @@ import ServiceAPI
 /// The compute service with its own threads, and on a hypervisor the agent of that host.
 final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
     private static let database = "compute"
+    /// Where agents take commands if there is a broker. Each serves it under the name of its host.
+    private static let topic = Topic("ringfort", "compute-agent")
 
     let services: [Service]
     let catalog = [CatalogEntry(type: "compute", name: "nova", path: "/compute/v2.1")]
@@ -26,12 +29,18 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         var opened: ComputeService?
         hypervisor = context.hypervisor
         do {
-            let channel = GuestChannel(credentials: try context.directory.open().wireCredentials())
+            let credentials = try context.directory.open().wireCredentials()
+            let (channel, hosts) = (GuestChannel(credentials: credentials), AgentChannel(credentials: credentials))
+            let agents: ComputeConfiguration.Agents = { command, host, address in
+                guard events.hasBroker else { return try hosts.send(command, to: address) }
+                let call = MethodCall("run", [JSONMember("command", command)])
+                return try events.bus.call(Self.topic, server: host, call, within: .seconds(10))
+            }
             let configuration = ComputeConfiguration(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
                 address: context.address, clusterKey: try context.directory.open().accessKey,
                 channel: { try channel.exchange($0, with: $1, at: $2, seconds: $3) },
-                service: { context.service($0) }, caller: context.caller, bus: { events.bus },
+                service: { context.service($0) }, caller: context.caller, agents: agents, cluster: context.cluster,
                 publish: events.publish, work: { jobs.submit(for: $0, $1) }, world: context.world)
             let compute = try ComputeService(configuration, logger: context.logger)
             opened = compute
@@ -55,7 +64,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         context.hypervisor.add { cleanups in
             guard let driver = try HypervisorAssembly.makeDriver(context) else { return }
             let agent = HostAgent(
-                name: context.host.name, driver: driver, control: compute.controlPlane, world: context.world,
+                name: context.host.name, driver: driver, control: compute.controlPlane, cluster: context.cluster, world: context.world,
                 logger: context.logger)
             cleanups.append {
                 compute.use(agent: nil)
@@ -65,8 +74,9 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             compute.use { agent.handle($0) }
             let tasks = try (agent.chores + compute.hostChores).start(logger: context.logger)
             cleanups.append { for task in tasks { task.stop() } }
-            let servers = try context.events.serve(
-                ComputeService.topic, as: context.host.name, threads: 8, [compute.agentEndpoint])
+            (driver as? LibvirtDriver)?.serveCommands { compute.receive(command: $0) }
+            let endpoint = Endpoint(version: "1.0") { compute.receive(command: $0["command"]) }
+            let servers = try context.events.serve(topic, as: context.host.name, threads: 8, [endpoint])
             cleanups.append { for server in servers { server.close() } }
             context.hostNetwork?.serveMetadata { compute.metadata(for: $0) }
             let sampler = try context.metering?.startSampling(driver)

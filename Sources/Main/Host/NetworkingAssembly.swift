@@ -42,7 +42,8 @@ final class NetworkingAssembly: ServiceAssembly {
             let endpoint = Endpoint(version: "1.0") { call in
                 guard call.method == "report" else { throw RemoteFailure.noSuchMethod(call.method) }
                 return try networking.receive(
-                    ValueDecoder.decode(HostReport.self, from: call["report"], named: "report", source: .lenientRequest)
+                    ValueDecoder.decode(HostReport.self, from: call["report"], named: "report", source: .lenientRequest),
+                    isInCluster: context.cluster.contains
                 ).json
             }
             if context.isShared {
@@ -93,13 +94,7 @@ final class NetworkingAssembly: ServiceAssembly {
     }
 
     /// Where a node keeps OVN's databases, logs and certificates.
-    static func ovnDirectory(_ directory: ClusterDirectory) throws -> String {
-        guard let path = realpath(directory.path, nil) else {
-            throw FileError(operation: "resolve", path: directory.path, code: errno)
-        }
-        defer { free(path) }
-        return String(cString: path) + "/ovn"
-    }
+    static func ovnDirectory(_ directory: ClusterDirectory) throws -> String { try directory.resolvedPath() + "/ovn" }
 
     static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws {
         try VolumeCommand.reportingFaults {
@@ -112,7 +107,8 @@ final class NetworkingAssembly: ServiceAssembly {
 
     static func makeAgent(_ context: ServiceContext, _ networking: NetworkingService) throws -> NetworkAgent {
         let host = context.host
-        guard let address = resolve(context.address) else { throw CommandError("cannot resolve \(context.address)") }
+        // OVN takes no host names.
+        guard let address = MachineAddresses.resolve(context.address) else { throw CommandError("cannot resolve \(context.address)") }
         var configuration = AgentConfiguration(
             directory: try ovnDirectory(context.directory), nodeID: context.nodeID, hostName: host.name,
             address: address,
@@ -131,12 +127,12 @@ final class NetworkingAssembly: ServiceAssembly {
         // Not the authority that clients trust: whoever holds one of these certificates controls every network.
         let authority = CertificateAuthority(
             clusterKey: ClusterKey(secret: identity.accessKey.derive("ovn")), clusterID: identity.clusterID)
-        let links = NetworkAgent.Links(
-            report: { [events = context.events, isShared = context.isShared] report in
+        var links = NetworkAgent.Links(
+            report: { [events = context.events, isShared = context.isShared, cluster = context.cluster] report in
                 let call = MethodCall("report", [JSONMember("report", report.stored)])
                 // This node has the service too, so a broker that is down stops nothing.
                 guard isShared, let answer = try? events.bus.call(topic, call, within: .seconds(3)) else {
-                    return try networking.receive(report)
+                    return try networking.receive(report, isInCluster: cluster.contains)
                 }
                 return HostPlan(json: answer)
             }, identify: networking.identify, resolve: networking.resolve,
@@ -144,16 +140,7 @@ final class NetworkingAssembly: ServiceAssembly {
                 let own = try authority.issue(for: [address.description], now: Int(WallClock.system.seconds))
                 return ["ca.pem": try authority.certificate(), "cert.pem": own.chain, "key.pem": own.key]
             })
+        links.isInMaintenance = { context.cluster.nodesInMaintenance.contains(context.nodeID) }
         return try NetworkAgent(configuration, links: links)
-    }
-
-    /// OVN takes no host names.
-    private static func resolve(_ host: String) -> IPAddress? {
-        var (found, text) = (UnsafeMutablePointer<addrinfo>?.none, [CChar](repeating: 0, count: 64))
-        guard getaddrinfo(host, nil, nil, &found) == 0, let found else { return nil }
-        defer { freeaddrinfo(found) }
-        getnameinfo(
-            found.pointee.ai_addr, found.pointee.ai_addrlen, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST)
-        return IPAddress(String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))
     }
 }

@@ -31,7 +31,11 @@ struct CloudAccessOptions: ParsableArguments {
         let given = try data ?? CommandEnvironment.value(of: "RINGFORT_DATA")
         let directory =
             given ?? (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory
-        let variables = try Self.exports(in: directory + "/openrc")
+        return try Self.signIn(openrcIn: directory)
+    }
+
+    static func signIn(openrcIn directory: String) throws -> CloudSession {
+        let variables = try exports(in: directory + "/openrc")
         return try CloudSession(CloudCredentials { variables[$0] })
     }
 

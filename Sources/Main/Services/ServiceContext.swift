@@ -9,6 +9,7 @@ import Synchronization
 final class ServiceContext: Sendable {
     let proxy: ProxyAssembly
     let directory: ClusterDirectory
+    let cluster: MapClusterView
     let nodeID: String
     /// The address at which other nodes reach this one.
     let address: String
@@ -38,7 +39,8 @@ final class ServiceContext: Sendable {
     /// `server` is the address of the PostgreSQL server, if the tables are on one. `authentication` is a service whose
     /// way of checking tokens the others share.
     init(
-        proxy: ProxyAssembly, directory: ClusterDirectory, address: String, server: String?, authentication: Service,
+        proxy: ProxyAssembly, directory: ClusterDirectory, cluster: MapClusterView, address: String, server: String?,
+        authentication: Service,
         trustToken: @escaping @Sendable (String) throws -> String?, group: any EventLoopGroup,
         events: EventPost, world: World, hostStart: HostStart, health: HealthMonitor, logger: Logger
     ) throws {
@@ -49,6 +51,7 @@ final class ServiceContext: Sendable {
         self.group = group
         self.proxy = proxy
         self.directory = directory
+        self.cluster = cluster
         self.address = address
         self.server = server
         self.authentication = authentication

@@ -15,6 +15,8 @@ package struct MemberFile: Equatable, Sendable {
     package var cloudPort: Int?
     /// The address of a PostgreSQL server with their tables; there may be a password in it. `nil`: they are in files.
     package var cloudDatabase: String?
+    /// Whether the cluster runs that server itself. The node then keeps `cloudDatabase` up to date.
+    package var usesControlPlane = false
     package var encryption: ClientEncryption
     package var frontend = FrontendSettings()
 
@@ -41,6 +43,7 @@ package struct MemberFile: Equatable, Sendable {
                 cloudPort: json["cloud_port"]?.integer, cloudDatabase: json["cloud_database"]?.string,
                 encryption: ClientEncryption(json: json["tls"]))
             file.frontend = FrontendSettings(json: json)
+            file.usesControlPlane = json["control_plane"] == .bool(true)
             return file
         }
         let file = MemberFile(node: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
@@ -79,6 +82,7 @@ package struct MemberFile: Equatable, Sendable {
         if let storagePort { members.append(JSONMember("storage_port", .integer(storagePort))) }
         if let cloudPort { members.append(JSONMember("cloud_port", .integer(cloudPort))) }
         if let cloudDatabase { members.append(JSONMember("cloud_database", .string(cloudDatabase))) }
+        if usesControlPlane { members.append(JSONMember("control_plane", .bool(true))) }
         if let encryption = encryption.json { members.append(JSONMember("tls", encryption)) }
         members += frontend.members
         try AtomicFile.write(JSONValue.object(members).encoded, to: directory.file("member.json"), mode: 0o600)

@@ -142,17 +142,16 @@ package struct SetupPlan {
     }
 
     private mutating func chooseCloud() {
-        // A node that joins needs the address of the cloud's database, which only the operator knows.
-        let joins = self["join-url"] != nil
-        if !isChosen("hypervisor"), machine.hasHypervisorPackage { set("hypervisor", "\(!joins)") }
-        guard !joins else { return }
+        if !isChosen("hypervisor"), machine.hasHypervisorPackage { set("hypervisor", "true") }
+        // A machine without the package ringfort-hypervisor joins the store only.
+        guard self["join-url"] == nil || self["hypervisor"] == "true" else { return }
         // A node that serves only objects stays that way.
         if !isChosen("cloud-port"), !machine.hasNode || self["hypervisor"] == "true" { set("cloud-port", "5000") }
     }
 
     private mutating func choosePublicNetwork(_ ask: Ask) throws {
         // With these, the operator makes the external networks.
-        let others = ["physical-network", "cloud-database", "ovn-northbound"]
+        let others = ["physical-network", "cloud-database", "ovn-northbound", "join-url"]
         guard !(Self.publicNetworkOptions + others).contains(where: isChosen), machine.remembered["hypervisor"] == nil
         else { return }
         let answer = try ask(

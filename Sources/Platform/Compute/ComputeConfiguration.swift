@@ -1,13 +1,16 @@
 package import Cryptography
 package import JSON
-package import Messaging
 package import PlatformKit
+package import ServiceAPI
 
 /// What the compute service needs from the node that it runs on.
 package struct ComputeConfiguration: Sendable {
     /// Sends a request to a guest on the host with this address, and returns the response with the same `id`.
     package typealias Channel =
         @Sendable (_ request: JSONValue, _ guest: String, _ address: String, _ seconds: Int) throws -> JSONValue
+
+    /// Sends a command to the agent of another host, and returns its response.
+    package typealias Agents = @Sendable (_ command: JSONValue, _ host: String, _ address: String) throws -> JSONValue
 
     /// The path or URL of the database.
     let database: String
@@ -20,7 +23,8 @@ package struct ComputeConfiguration: Sendable {
     /// Another service by name, if it runs.
     let service: @Sendable (_ name: String) -> LocalService?
     let caller: @Sendable (_ token: String) throws -> Caller?
-    let bus: @Sendable () -> any MessageBus
+    let agents: Agents
+    let cluster: any ClusterView
     /// Returns whether the notification was delivered.
     let publish: @Sendable (JSONValue) -> Bool
     let work: LongWork
@@ -29,7 +33,8 @@ package struct ComputeConfiguration: Sendable {
     package init(
         database: String, nodeID: String, hostName: String, address: String, clusterKey: ClusterKey,
         channel: @escaping Channel, service: @escaping @Sendable (_ name: String) -> LocalService?,
-        caller: @escaping @Sendable (_ token: String) throws -> Caller?, bus: @escaping @Sendable () -> any MessageBus,
+        caller: @escaping @Sendable (_ token: String) throws -> Caller?, agents: @escaping Agents,
+        cluster: any ClusterView,
         publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork, world: World
     ) {
         self.database = database
@@ -40,7 +45,8 @@ package struct ComputeConfiguration: Sendable {
         self.channel = channel
         self.service = service
         self.caller = caller
-        self.bus = bus
+        self.agents = agents
+        self.cluster = cluster
         self.publish = publish
         self.work = work
         self.world = world

@@ -1,17 +1,13 @@
 package import HostNetwork
 package import Hypervisor
-import JSON
+package import JSON
 package import Logging
-package import Messaging
 package import PlatformKit
 import SQL
 package import ServiceAPI
 
 /// OpenStack's compute API (Nova 2.1).
 package final class ComputeService: Sendable {
-    /// Where agents take commands. Each serves it under the name of its host.
-    package static let topic = Topic("ringfort", "compute-agent")
-
     let context: Context
 
     /// Opens the tables.
@@ -45,8 +41,8 @@ package final class ComputeService: Sendable {
     /// Gives commands for this node's host to its agent, or with `nil` to nobody.
     package func use(agent: (@Sendable (AgentCommand) -> AgentResponse)?) { context.agent = agent }
 
-    /// What to serve at `topic`.
-    package var agentEndpoint: Endpoint { Endpoint(version: "1.0") { [context] in context.receive($0).json } }
+    /// Gives this host's agent a command from another node, and returns its response.
+    package func receive(command: JSONValue) -> JSONValue { context.receive(command).json }
 
     /// The service's background work for the servers of this node's host.
     package var hostChores: [Chore] {
@@ -70,7 +66,7 @@ package final class ComputeService: Sendable {
     /// Hosts that are down, and operations that are stuck.
     package var healthChecks: [HealthCheck] {
         [
-            Host.healthCheck(context), context.operations.healthCheck(of: "compute"),
+            Host.healthCheck(context), Headroom.healthCheck(context), context.operations.healthCheck(of: "compute"),
             .writes(of: "compute", to: context.database),
         ]
     }

@@ -13,7 +13,14 @@ struct Housekeeping: Sendable {
     let context: Context
 
     var chores: [Chore] {
-        [
+        let (voting, recovery) = (HostVoting(context: context), HostRecovery(context: context))
+        let maintenance = Maintenance(context: context)
+        return [
+            Chore("compute-failover", everySeconds: 1) { goesOn in
+                try voting.run()
+                try recovery.run(goesOn: goesOn)
+            },
+            Chore("compute-maintenance", everySeconds: 2) { _ in try maintenance.run() },
             Chore("compute-jobs", everySeconds: 1) { _ in try context.operations.resume(plan) },
             Chore("compute-events", everySeconds: 1) { _ in try deliverEvents() },
             Chore("compute-sweeper", everySeconds: 60) { try sweep(goesOn: $0) },

@@ -90,5 +90,14 @@ enum Schema {
         CREATE INDEX server_by_other_host ON server (other_host);
         CREATE INDEX server_by_creation ON server (created_at, id);
         """,
+        """
+        ALTER TABLE compute_host ADD COLUMN lost_at INTEGER;
+        -- A node has found a host silent. That counts only while the host's last heartbeat is still this one.
+        CREATE TABLE host_vote (
+            host TEXT NOT NULL, node TEXT NOT NULL, heartbeat INTEGER NOT NULL, cast_at INTEGER NOT NULL,
+            PRIMARY KEY (host, node));
+        ALTER TABLE server ADD COLUMN returns_to TEXT;
+        CREATE INDEX server_by_return ON server (returns_to);
+        """,
     ]
 }

@@ -111,12 +111,14 @@ extension LibvirtDriver {
 
     /// Handles a request that came through the tunnel. Returns what its connection is to be joined to, if anything.
     func serve(_ request: TunnelRequest) throws -> TunnelServer.Target? {
+        guard request.verb != .command else { return .response(try respond(toCommand: request.body)) }
         let (guest, arguments) = (request.guest, request.arguments)
         guard let current = record(guest) else { throw HypervisorError.noSuchGuest }
         if [.expect, .file, .libvirt].contains(request.verb), current.phase != .incoming {
             throw HypervisorError.failed("The destination is not prepared for the guest.")
         }
         switch request.verb {
+        case .command: break
         case .vnc, .serial:
             guard !configuration.isSimulated else { throw HypervisorError.unsupported("The guest is simulated.") }
             let domain = try active(current, connection().domain(guest))

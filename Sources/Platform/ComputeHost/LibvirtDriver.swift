@@ -1,5 +1,6 @@
 import Daemon
 package import Hypervisor
+import JSON
 import Libvirt
 package import Logging
 import PlatformKit
@@ -27,6 +28,7 @@ package final class LibvirtDriver: HypervisorDriver {
         /// The guests whose last shutdown was a signal to their QEMU.
         var endedByHost: Set<String> = []
         var receiver: (@Sendable (HypervisorEvent) -> Void)?
+        var commandHandler: (@Sendable (JSONValue) -> JSONValue)?
         var hasReconnected = false
         var monitor: ServiceThread?
         var isClosed = false
@@ -88,6 +90,7 @@ package final class LibvirtDriver: HypervisorDriver {
     package func close() {
         let monitor = state.withLock { state in
             state.isClosed = true
+            state.commandHandler = nil
             return state.monitor.take()
         }
         guard let monitor else { return }

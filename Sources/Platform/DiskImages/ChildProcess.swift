@@ -108,6 +108,26 @@ package final class ChildProcess {
         return exitStatus.map { $0 == 0 }
     }
 
+    /// A program that has failed or has not ended in time.
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
+    }
+
+    /// Runs a program to its end, and returns its standard output without the final line break.
+    @discardableResult
+    package static func run(_ arguments: [String], named name: String? = nil, seconds: UInt64) throws -> String {
+        let child = try ChildProcess(arguments, maxOutputBytes: 16 << 20)
+        let name = name ?? arguments.first ?? ""
+        let deadline = MonotonicClock.system.nanoseconds + seconds * 1_000_000_000
+        while MonotonicClock.system.nanoseconds < deadline {
+            guard let succeeded = child.wait(milliseconds: 1000) else { continue }
+            func trimmed(_ text: String) -> String { text.hasSuffix("\n") ? String(text.dropLast()) : text }
+            guard succeeded else { throw Failure(description: "\(name) failed: \(trimmed(child.text).suffix(500))") }
+            return trimmed(child.output)
+        }
+        throw Failure(description: "\(name) did not finish within \(seconds) seconds")
+    }
+
     private static func makeSocketPair(for arguments: [String]) throws -> (reader: Int32, writer: Int32) {
         var ends: [Int32] = [0, 0]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {

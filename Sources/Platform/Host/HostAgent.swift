@@ -21,13 +21,18 @@ package final class HostAgent: Sendable {
     let control: any ControlPlane
     let world: World
     let logger: Logger
+    let isolation: Isolation
     private let pool: any TaskPool
     /// By server.
     private let commands = Mutex<[String: Running]>([:])
     /// Whether the driver has reported a change that the reconciler has not looked at.
     let hasNews = Mutex(true)
 
-    package init(name: String, driver: any HypervisorDriver, control: any ControlPlane, world: World, logger: Logger) {
+    package init(
+        name: String, driver: any HypervisorDriver, control: any ControlPlane, cluster: any ClusterView, world: World,
+        logger: Logger
+    ) {
+        isolation = Isolation(driver: driver, cluster: cluster, world: world, logger: logger)
         self.name = name
         self.driver = driver
         self.control = control
@@ -41,8 +46,9 @@ package final class HostAgent: Sendable {
         let reconciler = Reconciler(agent: self)
         return [
             Chore("compute-heartbeat", everySeconds: 5) { [self] _ in
-                if try !control.heartbeat() { try control.register(driver.resources()) }
+                try isolation.noting { if try !control.heartbeat() { try control.register(driver.resources()) } }
             },
+            Chore("compute-isolation", everySeconds: 1) { [self] _ in try isolation.isolateIfCutOff() },
             Chore("compute-reconciler", everySeconds: 1) { _ in try reconciler.runIfDue() },
         ]
     }
@@ -51,7 +57,7 @@ package final class HostAgent: Sendable {
     package func open() throws {
         try pool.start()
         driver.observe { [weak self] _ in self?.hasNews.withLock { $0 = true } }
-        try control.register(driver.resources())
+        try isolation.noting { try control.register(driver.resources()) }
     }
 
     /// Ends the agent's work and closes its driver. Guests keep running.

@@ -23,13 +23,13 @@ final class Reconciler: Sendable {
     func runIfDue() throws {
         guard !agent.driver.isHostStopping else { return }
         let now = agent.world.now
-        let hasNews = agent.hasNews.withLock { exchange(&$0, with: false) }
+        let hasNews = agent.hasNews.withLock { exchange(&$0, with: false) } || agent.isolation.isActive
         guard hasNews || state.withLock({ abs(now - $0.lastPass) >= Self.interval }) else { return }
         state.withLock { state in
             state.lastPass = now
             state.attempts = state.attempts.filter { abs(now - $0.value) < Self.interval }
         }
-        let servers = try agent.control.summaries()
+        let servers = try agent.isolation.reconnect(after: agent.control.summaries)
         var guests = try agent.driver.guests()
         let differing = servers.filter { Self.differs(guests.removeValue(forKey: $0.id), from: $0) }
         for id in differing.map(\.id) + guests.keys.sorted() where state.withLock({ $0.attempts[id] == nil }) {

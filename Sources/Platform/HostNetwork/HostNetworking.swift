@@ -8,6 +8,9 @@ package protocol HostNetworking: Sendable {
     /// Removes the tap device of a port, if there is one.
     func unplug(port: String) throws
 
+    /// Takes the tap device of a port down or up, if there is one.
+    func setLink(port: String, isUp: Bool) throws
+
     /// Whether guests must compute checksums and segments themselves, as on Open vSwitch's userspace datapath.
     var needsOffloadsOff: Bool { get }
 

@@ -20,6 +20,9 @@ package struct HostReport: StoredValue {
     package let usesSiteDatabases: Bool
     /// Seconds since 1970.
     package let startedAt: Int64
+    /// The IDs of its servers in OVN's Raft clusters, separated by commas. `nil` from a release that cannot run any.
+    package var ovnServers: String?
+    package var isInMaintenance: Bool?
 
     package init(
         host: String, nodeID: String, chassis: String, address: String, tunnelAddress: String,
@@ -46,8 +49,23 @@ package struct HostReport: StoredValue {
 
 /// What the service answers: all that a host needs beyond what OVN tells it.
 package struct HostPlan: Equatable, Sendable {
-    /// The node that runs OVN's databases, and its address; empty if none does.
+    /// A host that runs OVN's databases as one of a Raft cluster.
+    package struct OVNMember: StoredValue, Equatable {
+        package let node, address: String
+        /// As in `HostReport.ovnServers`. Empty until the host has created its files.
+        package let servers: String
+
+        package init(node: String, address: String, servers: String) {
+            self.node = node
+            self.address = address
+            self.servers = servers
+        }
+    }
+
+    /// A node that runs OVN's databases, and its address; empty if none does.
     package let centralNode, centralAddress: String
+    /// Empty as long as the databases are standalone.
+    package var ovnMembers: [OVNMember] = []
     /// The tunnel addresses of the other hosts.
     package let peers: [String]
     /// The keys of the GRE networks, by the VLAN tag that stands for each on the GRE bridge.
@@ -86,12 +104,15 @@ package struct HostPlan: Equatable, Sendable {
             peers: (json["peers"]?.array ?? []).compactMap { IPAddress($0.string ?? "")?.description },
             greKeys: Dictionary(keys) { $1 },
             networkMTUs: Dictionary(networks.map { ($0.name, $0.value.integer ?? 1500) }) { $1 })
+        ovnMembers = (json["ovn_members"]?.array ?? []).compactMap {
+            try? ValueDecoder.decode(OVNMember.self, from: $0, named: "member", source: .lenientRequest)
+        }.filter { IPAddress($0.address) != nil }
     }
 
     package var json: JSONValue {
         [
             "central_node": .string(centralNode), "central_address": .string(centralAddress),
-            "peers": .array(peers.map { .string($0) }),
+            "ovn_members": .array(ovnMembers.map(\.stored)), "peers": .array(peers.map { .string($0) }),
             "gre_keys": .object(greKeys.map { JSONMember("\($0)", .integer($1)) }),
             "network_mtus": .object(networkMTUs.map { JSONMember($0, .integer($1)) }),
         ]

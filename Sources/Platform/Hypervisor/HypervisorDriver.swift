@@ -68,6 +68,9 @@ package protocol HypervisorDriver: AnyObject, Sendable {
     func attach(_ interface: GuestInterface, to guest: String) throws
     func detach(port: String, from guest: String) throws
 
+    /// Cuts a guest off from its networks, or connects it again. That lasts until its ports are next plugged.
+    func setLinks(of guest: String, isUp: Bool) throws
+
     /// Makes a running or paused guest see that a volume has grown. Any other guest sees that when it starts.
     func extend(volume: String, of guest: String, toBytes bytes: Int) throws
 

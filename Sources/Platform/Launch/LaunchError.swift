@@ -1,8 +1,13 @@
 /// Why a command cannot go on, for the user.
 package struct LaunchError: Error, CustomStringConvertible {
     package let description: String
+    /// The cloud was unreachable or unavailable.
+    let isTemporary: Bool
 
-    init(_ description: String) { self.description = description.printable }
+    init(_ description: String, isTemporary: Bool = false) {
+        self.description = description.printable
+        self.isTemporary = isTemporary
+    }
 }
 
 extension String {

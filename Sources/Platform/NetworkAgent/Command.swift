@@ -1,4 +1,3 @@
-import Daemon
 import DiskImages
 import Glibc
 
@@ -12,7 +11,6 @@ package struct HostNetworkError: Error, CustomStringConvertible {
 /// Runs the programs of Open vSwitch, OVN and iproute2, without a shell.
 enum Command {
     private static let directories = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"]
-    private static let timeoutNanoseconds: UInt64 = 60_000_000_000
 
     static func isInstalled(_ program: String) -> Bool {
         directories.contains { access("\($0)/\(program)", X_OK) == 0 }
@@ -21,18 +19,10 @@ enum Command {
     /// Returns the program's standard output, without the final line break.
     @discardableResult
     static func run(_ arguments: [String], environment: [String] = []) throws -> String {
-        let child = try ChildProcess(
-            ["env", "PATH=" + directories.joined(separator: ":")] + environment + arguments, maxOutputBytes: 16 << 20)
-        let deadline = MonotonicClock.system.nanoseconds + timeoutNanoseconds
-        while MonotonicClock.system.nanoseconds < deadline {
-            guard let succeeded = child.wait(milliseconds: 1000) else { continue }
-            func trimmed(_ text: String) -> String { text.hasSuffix("\n") ? String(text.dropLast()) : text }
-            guard succeeded else {
-                throw HostNetworkError("\(arguments[0]) failed: \(trimmed(child.text).suffix(500))")
-            }
-            return trimmed(child.output)
+        let command = ["env", "PATH=" + directories.joined(separator: ":")] + environment + arguments
+        do { return try ChildProcess.run(command, named: arguments[0], seconds: 60) } catch {
+            throw HostNetworkError("\(error)")
         }
-        throw HostNetworkError("\(arguments[0]) did not finish within a minute")
     }
 
     /// Runs a command line of the service's own words, split at spaces.

@@ -151,7 +151,7 @@ final class Daemons: Sendable {
 
     /// Starts a process, or restarts it if it runs with other arguments. Returns whether it did.
     @discardableResult
-    private func ensure(_ name: String, _ command: [String]) throws -> Bool {
+    func ensure(_ name: String, _ command: [String]) throws -> Bool {
         let (base, wanted) = ("\(runDirectory)/\(name)", Array(command.joined(separator: "\n").utf8))
         if isRunning(name), try AtomicFile.read("\(base).arguments", limit: 1 << 16) == wanted { return false }
         try stop([name])

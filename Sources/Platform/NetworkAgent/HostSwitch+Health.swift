@@ -17,7 +17,8 @@ extension HostSwitch {
             check("ovn-northd", of: "ovn-northd", impact: .other) {
                 guard daemons.isRunning("ovnnb") else { return }
                 let status = try ask("northd", "status")
-                guard status.hasSuffix("active") else { throw HostNetworkError(status) }
+                // In a Raft cluster one of them works, and the others wait.
+                guard status.hasSuffix("active") || status.hasSuffix("standby") else { throw HostNetworkError(status) }
             },
         ]
     }
@@ -37,7 +38,7 @@ extension HostSwitch {
             ?? "Read the logs in \(daemons.directory). If \(program) hangs, kill it so that it is started again."
         let failure = Finding.problem(
             "\(name)-unavailable", "\(program) does not work on this host",
-            fix: "\(remedy) Other hosts must reach the central one at TCP port \(NetworkAgent.southboundPort).")
+            fix: "\(remedy) Hosts must reach those that run OVN's databases at TCP ports 6641 to 6644.")
         return HealthCheck(
             name, impact: impact, every: .seconds(10), grace: .seconds(10), notes: notes, failure: failure
         ) {

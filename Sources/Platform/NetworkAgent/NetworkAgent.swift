@@ -17,6 +17,7 @@ package final class NetworkAgent: HostNetworking {
         let resolve: NameServer.Resolver
         /// Returns the contents of `ca.pem`, `cert.pem` and `key.pem` by their names.
         let certificates: @Sendable () throws -> [String: [UInt8]]
+        package var isInMaintenance: @Sendable () -> Bool = { false }
 
         package init(
             report: @escaping @Sendable (HostReport) throws -> HostPlan,
@@ -30,6 +31,10 @@ package final class NetworkAgent: HostNetworking {
 
     private struct State {
         var applied: HostPlan?
+        var cluster: OVNCluster?
+        /// What ovn-controller has been told to connect to.
+        var southbound: String?
+        var hasRemovedPredecessors = false
         var report: HostReport?
         var switchProcesses: [pid_t] = []
         var (repairedAt, certifiedAt): (Int64, Int64) = (0, 0)
@@ -144,8 +149,13 @@ package final class NetworkAgent: HostNetworking {
             if processes != state.switchProcesses { state.repairedAt = 0 }
             state.switchProcesses = processes
             let needsRepair = !(0..<Self.repairInterval).contains(now - state.repairedAt)
-            let report = try (needsRepair ? nil : state.report) ?? makeReport()
+            var report = try (needsRepair ? nil : state.report) ?? makeReport()
             state.report = report
+            state.cluster =
+                try state.cluster
+                ?? OVNCluster(hostSwitch.daemons, node: configuration.nodeID, address: configuration.address)
+            report.ovnServers = state.cluster?.servers
+            report.isInMaintenance = links.isInMaintenance()
             // Without the service, the processes of the last plan are still kept running.
             let answer = Result { try links.report(report) }
             guard let plan = (try? answer.get()) ?? state.applied else { return try answer.map { _ in }.get() }
@@ -163,12 +173,14 @@ package final class NetworkAgent: HostNetworking {
                 }
             }
             let isDue = needsRepair || plan != state.applied
-            try keepOVNRunning(plan, chassis: report.chassis, isDue: isDue)
+            let databases = Result { try runDatabases(plan, isFresh: (try? answer.get()) != nil, &state) }
+            try runController(plan, chassis: report.chassis, isDue: isDue, &state)
             if isDue {
                 try metadata.update(plan.networkMTUs)
                 try hostSwitch.updateTunnels(plan)
                 state.applied = plan
             }
+            try databases.get()
             try bridges.get()
             if needsRepair { state.repairedAt = now }
             _ = try answer.get()
@@ -183,6 +195,10 @@ package final class NetworkAgent: HostNetworking {
         try hostSwitch.plugTap(port: port, mtu: mtu, isMultiqueue: isMultiqueue)
     }
     package func unplug(port: String) throws { try hostSwitch.unplug(port: port) }
+    package func setLink(port: String, isUp: Bool) throws {
+        let name = HostSwitch.deviceName(of: port)
+        if Command.hasDevice(name) { try Command.run(line: "ip link set \(name) \(isUp ? "up" : "down")") }
+    }
     package func serveMetadata(_ handler: @escaping @Sendable (MetadataRequest) -> MetadataResponse) {
         box.handler.withLock { $0 = handler }
     }
@@ -270,7 +286,8 @@ package final class NetworkAgent: HostNetworking {
     private func updateFirewall() {
         let tcp =
             (configuration.servesOtherMachines ? configuration.openPorts : [])
-            + (configuration.isShared && configuration.siteDatabases == nil ? [Self.southboundPort] : [])
+            + (configuration.isShared && configuration.siteDatabases == nil
+                ? OVNCluster.databases.flatMap { [$0.clientPort, $0.raftPort] } : [])
         let ports =
             tcp.map { MachineFirewall.Port(number: $0, transport: "tcp") }
             + (configuration.isShared ? [MachineFirewall.Port(number: Self.genevePort, transport: "udp")] : [])
@@ -300,25 +317,54 @@ package final class NetworkAgent: HostNetworking {
         try AtomicFile.write(Array(chassis.utf8), to: path)
     }
 
-    private func keepOVNRunning(_ plan: HostPlan, chassis: String, isDue: Bool) throws {
-        let (daemons, site) = (hostSwitch.daemons, configuration.siteDatabases)
-        let runsDatabases = site == nil && plan.centralNode == configuration.nodeID
-        let certificates = site?.certificates ?? configuration.directory
-        if runsDatabases {
-            let listen = configuration.address.version == 6 ? "[\(configuration.address)]" : "\(configuration.address)"
-            try daemons.ensureCentral(listen: configuration.isShared ? listen : nil, certificates: certificates)
+    /// A machine that replaces a lost one may have its tunnel address, which OVN allows to one chassis only.
+    private func removePredecessors(of chassis: String, southbound: String, certificates: String) throws {
+        let command = ["ovn-sbctl", "--db=\(southbound)", "--no-leader-only", "--timeout=2"] + Daemons.tlsOptions(certificates)
+        let query = ["--bare", "--columns=chassis_name", "find", "Encap", "ip=\"\(configuration.tunnelAddress)\""]
+        for name in Set(try Command.run(command + query).split(whereSeparator: \.isWhitespace)) where name != chassis {
+            try Command.run(command + ["--", "--if-exists", "chassis-del", String(name)])
         }
-        isCentral.store(runsDatabases, ordering: .relaxed)
-        if !runsDatabases { try daemons.stop(Daemons.centralNames) }
-        if isDue {
-            let remote = IPAddress(plan.centralAddress).map { "ssl:\($0.with(port: Self.southboundPort))" }
-            guard let southbound = site?.southbound ?? (runsDatabases ? daemons.southbound : remote) else {
-                throw HostNetworkError("no host runs OVN's databases")
-            }
+    }
+
+    private func runDatabases(_ plan: HostPlan, isFresh: Bool, _ state: inout State) throws {
+        let (node, certificates) = (configuration.nodeID, configuration.directory)
+        let runsOwn = configuration.siteDatabases == nil
+        var isServing = false
+        defer { isCentral.store(isServing || state.cluster?.hasJoined == true, ordering: .relaxed) }
+        if runsOwn, plan.ovnMembers.contains(where: { $0.node == node }) {
+            try state.cluster?.run(
+                plan.ovnMembers, isFresh: isFresh, certificates: certificates, now: WallClock.system.seconds)
+        } else if runsOwn, plan.centralNode == node {
+            if state.cluster?.servers != "" { try state.cluster?.leave() }
+            let listen = configuration.address.version == 6 ? "[\(configuration.address)]" : "\(configuration.address)"
+            try hostSwitch.daemons.ensureCentral(listen: configuration.isShared ? listen : nil, certificates: certificates)
+            isServing = true
+        } else {
+            try state.cluster?.leave()
+        }
+    }
+
+    /// A host with a server of its own uses only that one, so the loss of another host does not interrupt it.
+    private func runController(_ plan: HostPlan, chassis: String, isDue: Bool, _ state: inout State) throws {
+        let (daemons, site) = (hostSwitch.daemons, configuration.siteDatabases)
+        let certificates = site?.certificates ?? configuration.directory
+        let members = OVNCluster.addresses(of: plan.ovnMembers, port: Self.southboundPort).sorted()
+        let remote =
+            members.isEmpty
+            ? IPAddress(plan.centralAddress).map { "ssl:\($0.with(port: Self.southboundPort))" }
+            : members.joined(separator: ",")
+        guard let southbound = site?.southbound ?? (isCentral.load(ordering: .relaxed) ? daemons.southbound : remote)
+        else { throw HostNetworkError("no host runs OVN's databases") }
+        if isDue || southbound != state.southbound {
             try configureController(southbound: southbound, certificates: certificates)
             try removeFormerChassis(keeping: chassis, southbound: southbound, certificates: certificates)
+            state.southbound = southbound
         }
         try daemons.ensureController(certificates: certificates)
+        if site == nil, state.cluster?.hasJoined == true || isDue && !members.isEmpty, !state.hasRemovedPredecessors {
+            state.hasRemovedPredecessors =
+                (try? removePredecessors(of: chassis, southbound: southbound, certificates: certificates)) != nil
+        }
     }
 
     private func configureController(southbound: String, certificates: String) throws {
@@ -331,7 +377,9 @@ package final class NetworkAgent: HostNetworking {
             "ovn-bridge-datapath-type": hostSwitch.isUserspace ? "netdev" : "system",
             "ovn-bridge-mappings": mappings.map { "\($0):\($1)" }.joined(separator: ","),
             "ovn-chassis-mac-mappings": macs.joined(separator: ","),
-            "ovn-remote-probe-interval": "60000", "ovn-openflow-probe-interval": "60",
+            // Among several servers, one that has died should be noticed soon.
+            "ovn-remote-probe-interval": southbound.contains(",") && configuration.siteDatabases == nil ? "5000" : "60000",
+ "ovn-openflow-probe-interval": "60",
         ]
         try hostSwitch.control("set open . " + settings.map { "external_ids:\($0)=\"\($1)\"" }.joined(separator: " "))
         guard hostSwitch.daemons.usesSystemSwitch, southbound.hasPrefix("ssl:") else { return }

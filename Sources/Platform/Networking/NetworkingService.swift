@@ -86,7 +86,9 @@ package final class NetworkingService: Sendable {
     }
 
     /// Records the report of a host's agent, and returns what that host should have.
-    package func receive(_ report: HostReport) throws -> HostPlan { try Agents.receive(report, context) }
+    package func receive(_ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }) throws -> HostPlan {
+        try Agents.receive(report, context, isInCluster: isInCluster)
+    }
 
     /// The port that has sent a request to the metadata service.
     package func identify(_ source: MetadataSource) throws -> PortIdentity? {

@@ -3,7 +3,7 @@ import PlatformKit
 /// The tables. A resource has one column for each stored attribute of its `Kind`; lists and objects are JSON text.
 enum Schema {
     static let migrations = [
-        Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs,
+        Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs, ovnCluster,
     ]
 
     private static let inferredSubnets = "ALTER TABLE member ADD COLUMN is_subnet_inferred INTEGER;"
@@ -141,6 +141,11 @@ enum Schema {
     private static let linkMTUs = """
         ALTER TABLE agent ADD COLUMN underlay_mtu INTEGER;
         ALTER TABLE agent ADD COLUMN physical_mtus TEXT;
+        """
+
+    private static let ovnCluster = """
+        ALTER TABLE agent ADD COLUMN ovn_servers TEXT;
+        ALTER TABLE agent ADD COLUMN is_in_maintenance INTEGER;
         """
 
     private static let balancing = "name TEXT, admin_state_up INTEGER, provisioning_status TEXT, operating_status TEXT"

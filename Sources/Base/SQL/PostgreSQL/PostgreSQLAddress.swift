@@ -20,11 +20,11 @@ struct PostgreSQLAddress: Sendable {
         guard isName, (1...Self.longestSchema).contains(schema.utf8.count), !schema.hasPrefix("pg_") else {
             throw Self.unreadable
         }
-        hosts = PostgreSQLHosts(options: try Self.check(uri))
+        hosts = PostgreSQLHosts.shared(for: uri, options: try Self.check(uri))
     }
 
     /// libpq would take a part of a password for a port or a name where signs in it are not encoded, and say so.
-    private static func check(_ uri: String) throws(SQLFailure) -> [String: String] {
+    static func check(_ uri: String) throws(SQLFailure) -> [String: String] {
         guard let options = PQconninfoParse(uri, nil) else { throw unreadable }
         defer { PQconninfoFree(options) }
         var option = options

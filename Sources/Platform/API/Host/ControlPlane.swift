@@ -34,6 +34,9 @@ package struct GuestSummary: StoredValue {
     package var isHere = false
     /// A server with an operation is left to it.
     package var hasOperation = false
+    package var isBeingEvacuated = false
+    /// False if its owner has opted out of restarts on other hosts.
+    package var restartsElsewhere = true
     package var state = ServerState.building
     package var power = ServerPower.unknown
     package var portIDs: [String] = []

@@ -1,5 +1,4 @@
 import JSON
-import Messaging
 import PlatformKit
 import ServiceAPI
 
@@ -12,30 +11,26 @@ extension Context {
     ///   while the host is unreachable, and `hostDown` once its heartbeat has stopped.
     @discardableResult
     func ask(_ host: String?, _ command: AgentCommand) throws -> JSONValue {
-        guard let host, try read({ try Host.find(named: host, in: $0)?.isUp(at: world.now) ?? false }) else {
+        guard let host, let row = try read({ try Host.find(named: host, in: $0) }), row.isUp(at: world.now) else {
             throw Self.hostDown
         }
-        switch try send(command, to: host) {
+        switch try send(command, to: row) {
         case .done(let result): return result
         case .failed(let fault): throw fault
         case .running: throw Wait(for: "host \(host)", until: .command(on: command.server, host: host))
         }
     }
 
-    private func send(_ command: AgentCommand, to host: String) throws -> AgentResponse {
-        if host == configuration.hostName, let agent { return agent(command) }
-        let call = MethodCall("run", [JSONMember("command", command.stored)])
-        do {
-            return AgentResponse(
-                json: try configuration.bus().call(ComputeService.topic, server: host, call, within: .seconds(10)))
-        } catch {
-            throw Fault(503, "The server's compute host does not respond.", detail: "\(host): \(error)")
+    private func send(_ command: AgentCommand, to host: Host) throws -> AgentResponse {
+        if host.name == configuration.hostName, let agent { return agent(command) }
+        do { return AgentResponse(json: try configuration.agents(command.stored, host.name, host.address)) } catch {
+            throw Fault(503, "The server's compute host does not respond.", detail: "\(host.name): \(error)")
         }
     }
 
     /// Gives this host's agent a command that has come from another node.
-    func receive(_ call: MethodCall) -> AgentResponse {
-        guard let command = try? ValueDecoder.decode(AgentCommand.self, from: call["command"], named: "command") else {
+    func receive(_ command: JSONValue) -> AgentResponse {
+        guard let command = try? ValueDecoder.decode(AgentCommand.self, from: command, named: "command") else {
             return .failed(Fault(501, "The compute host runs another version of Ringfort."))
         }
         return agent?(command) ?? .failed(Fault(503, "The server's compute host does not respond."))

@@ -18,7 +18,7 @@ struct HostControl: ControlPlane {
     func heartbeat() throws -> Bool {
         try context.write(locking: [.host(name)]) { change in
             try change.rows.run(
-                "UPDATE compute_host SET updated_at = ? WHERE name = ? AND node_id = ?",
+                "UPDATE compute_host SET updated_at = ?, lost_at = NULL WHERE name = ? AND node_id = ?",
                 [.integer(change.now), .text(name), .text(nodeID)]) > 0
         }
     }
@@ -56,6 +56,7 @@ struct HostControl: ControlPlane {
             host.cpuModel = resources.cpuModel
             host.hypervisorVersion = resources.hypervisorVersion
             host.updatedAt = change.now
+            host.lostAt = nil
             try host.update(in: change.rows)
         }
     }
@@ -63,10 +64,14 @@ struct HostControl: ControlPlane {
     // MARK: Its guests
 
     func summaries() throws -> [GuestSummary] {
-        try servers("id, interfaces, disks, host, vm_state, power_state, last_job_id").map { row in
+        let columns = "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata"
+        return try servers(columns).map { row in
             var guest = GuestSummary(id: try row.value("id"))
             guest.isHere = row.text("host") == name
             guest.hasOperation = row.text("last_job_id") != nil
+            guest.isBeingEvacuated =
+                row.text("task_state") == EvacuateServer.names.task?.rawValue && row.text("migration_id") != nil
+            guest.restartsElsewhere = HostRecovery.restarts(try row.value("metadata"))
             guard !guest.hasOperation else { return guest }
             guest.state = try row.value("vm_state")
             guest.power = try row.value("power_state")

@@ -25,8 +25,13 @@ struct Host: Record {
     var disabledReason: String?
     var isForcedDown = false
     var updatedAt: Int64 = 0
+    /// When a majority of the voters declared it lost. Its next heartbeat ends that.
+    var lostAt: Int64?
 
     func isUp(at now: Int64) -> Bool { !isForcedDown && now - updatedAt < Self.timeout }
+
+    /// Whether all its servers are leaving it.
+    var isVacated: Bool { lostAt != nil || disabledReason == Maintenance.reason }
 
     /// MiB that are left for the host: 1 GiB for the system, the node, OVN and libvirt, and a tenth for what grows with
     /// the guests: their QEMU processes and exports, and the store's buffers.

@@ -79,7 +79,16 @@ struct Scheduler {
     /// Whether the server's group still allows a host. Checked in the transaction that assigns it.
     func groupAllows(_ host: String, in rows: SQLConnection) throws -> Bool {
         guard let group = try server.groupID.flatMap({ try ServerGroup.find($0, in: rows) }) else { return true }
-        return group.allows(host, occupancy: try group.occupancy(without: server.id, in: rows))
+        return group.allows(host, occupancy: try occupancy(of: group, in: rows))
+    }
+
+    /// Members that are all leaving a host do not hold each other there. The first to leave chooses for the others.
+    private func occupancy(of group: ServerGroup, in rows: SQLConnection) throws -> [String: Int] {
+        var occupancy = try group.occupancy(without: server.id, in: rows)
+        guard let excluded else { return occupancy }
+        let isReturning = requested != nil && requested == server.returnsTo
+        if try isReturning || Host.find(named: excluded, in: rows)?.isVacated == true { occupancy[excluded] = nil }
+        return occupancy
     }
 
     private func filter(in rows: SQLConnection) throws -> ([Choice], preference: [String: Int]) {
@@ -118,7 +127,7 @@ struct Scheduler {
         guard let group = try server.groupID.flatMap({ try ServerGroup.find($0, in: rows) }) else {
             return (hosts, [:])
         }
-        let occupancy = try group.occupancy(without: server.id, in: rows)
+        let occupancy = try occupancy(of: group, in: rows)
         try keep("no remaining host satisfies the server group's \(group.policy.rawValue) policy") {
             group.allows($0, occupancy: occupancy)
         }

@@ -155,7 +155,8 @@ struct MigrationActions: Sendable {
         let request: Request = try call.request("evacuate", ["onSharedStorage": 1...13, "force": 29...67])
         guard request.adminPass == nil else { throw Fault.invalid("The server keeps its disks, and so its password.") }
         try context.start(call) { server, header, change in
-            try server.require([.active, .stopped, .error], to: "evacuate", call)
+            let states: [Server.State] = [.active, .stopped, .error] + (call.isByService ? [.paused] : [])
+            try server.require(states, to: "evacuate", call)
             let migration = try begin(.evacuation, &server, host: request.host, call, change)
             return EvacuateServer(header: header, migrationID: migration, host: request.host)
         }

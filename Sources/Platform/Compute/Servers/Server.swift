@@ -52,6 +52,8 @@ struct Server: Record {
     var host: String?
     /// During a migration, the destination until the server is switched over, and then the source.
     var otherHost, migrationID: String?
+    /// The host that it has left for that host's maintenance.
+    var returnsTo: String?
     var vmState = State.building
     var taskState: Task?
     /// `impliedStatus`, for lists to filter by.

@@ -1,7 +1,7 @@
 import Hypervisor
 import NIOCore
 
-/// The last handler of a channel whose `autoRead` is off. It can receive one frame, and then be joined to another.
+/// The last handler of a channel whose `autoRead` is off. It can receive frames, and then be joined to another.
 ///
 /// Unchecked: its state is used only on the channel's event loop, as are its methods.
 final class Link: ChannelInboundHandler, @unchecked Sendable {
@@ -36,7 +36,13 @@ final class Link: ChannelInboundHandler, @unchecked Sendable {
         frame = promise
         let timer = channel.eventLoop.scheduleTask(in: timeout) { [channel] in channel.close(promise: nil) }
         promise.futureResult.whenComplete { _ in timer.cancel() }
-        if isEnded { end() } else if channel.isActive { channel.read() }
+        if let bytes = held.readLengthPrefixedSlice(as: UInt32.self) {
+            frame.take()?.succeed(bytes)
+        } else if isEnded {
+            end()
+        } else if channel.isActive {
+            channel.read()
+        }
         return promise.futureResult
     }
 

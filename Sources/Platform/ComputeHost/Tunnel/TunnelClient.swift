@@ -9,8 +9,7 @@ struct TunnelClient: Sendable {
     let address: String
     let credentials: WireCredentials
     let loop: any EventLoop
-
-    private static let responseTimeout = TimeAmount.seconds(60)
+    var responseTimeout = TimeAmount.seconds(60)
 
     /// Sends the request. Succeeds when the host has accepted it, and fails with a `HypervisorError`.
     func open(_ request: TunnelRequest) -> EventLoopFuture<Link> {
@@ -27,7 +26,7 @@ struct TunnelClient: Sendable {
         }
         let responded = linked.flatMap { link in
             link.send(frame: request.frame)
-            return link.receiveFrame(within: Self.responseTimeout).map { (link, $0) }
+            return link.receiveFrame(within: responseTimeout).map { (link, $0) }
         }
         return responded.flatMapErrorThrowing {
             throw HypervisorError.unavailable("The host at \(address) cannot be reached: \($0)")

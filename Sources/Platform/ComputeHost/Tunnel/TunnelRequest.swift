@@ -8,6 +8,8 @@ import NIOCore
 struct TunnelRequest: Sendable {
     enum Verb: String {
         case vnc, serial, channel
+        /// The body is a command for the host's agent. Its response follows in a second frame.
+        case command
         /// The steps of a live migration, in order.
         case expect, file, libvirt, finish
     }

@@ -15,13 +15,15 @@ final class TunnelServer: Sendable {
         /// `in` keeps the path valid.
         case path(String, in: SocketDirectory?)
         case connected(Int32)
+        /// No socket: these bytes are sent as a frame, and the connection is closed.
+        case response(ByteBuffer)
     }
 
     typealias Handler = @Sendable (TunnelRequest) throws -> Target?
 
     private let credentials: WireCredentials
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    private let workers = WorkerPool(named: "tunnel", threads: 6, backgroundThreads: 3)
+    private let workers = WorkerPool(named: "tunnel", threads: 14, backgroundThreads: 3)
     private let boundPort = Atomic(0)
     private let connections = Atomic(0)
 
@@ -78,11 +80,12 @@ final class TunnelServer: Sendable {
                 return try handle(request)
             }
         }
-        target.flatMap { Self.connect(to: $0, on: loop) }.whenComplete { result in
+        target.flatMap { target in Self.connect(to: target, on: loop).map { (target, $0) } }.whenComplete { result in
             var refusal = ""
             if case .failure(let error) = result { refusal = "\(error)" }
-            let sent = link.send(frame: ByteBuffer(string: refusal))
-            if case .success(let local?) = result { return link.join(local) }
+            var sent = link.send(frame: ByteBuffer(string: refusal))
+            if case .success((_, let local?)) = result { return link.join(local) }
+            if case .success((.response(let bytes)?, _)) = result { sent = sent.flatMap { link.send(frame: bytes) } }
             // A peer without the key never takes the response.
             let timer = loop.scheduleTask(in: .seconds(5)) { channel.close(promise: nil) }
             sent.whenComplete { _ in
@@ -96,7 +99,7 @@ final class TunnelServer: Sendable {
         let bootstrap = ClientBootstrap(group: loop).channelOption(.autoRead, value: false)
         let channel: EventLoopFuture<any Channel>
         switch target {
-        case nil: return loop.makeSucceededFuture(nil)
+        case nil, .response?: return loop.makeSucceededFuture(nil)
         case .connected(let socket): channel = bootstrap.withConnectedSocket(socket)
         case .path(let path, let directory):
             channel = bootstrap.connect(unixDomainSocketPath: path).always { _ in withExtendedLifetime(directory) {} }

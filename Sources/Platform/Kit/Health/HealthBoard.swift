@@ -53,6 +53,7 @@ struct HealthBoard {
         report.cloud = cloud.map { readiness($0, cloudProblem, .apis) }
         report.hypervisor = hypervisor.map { readiness($0, hostProblem, .hypervisor) }
         report.findings = stages + checked.flatMap { $0.findings }
+        for entry in entries.values { report.facts.merge(entry.outcome.facts) { $1 } }
         return report
     }
 

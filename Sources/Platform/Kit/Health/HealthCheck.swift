@@ -28,6 +28,7 @@ package struct HealthCheck: Sendable {
     package struct Outcome: Sendable {
         package var findings: [Finding] = []
         package var gauges: [Gauge: Double] = [:]
+        package var facts: [HealthReport.Fact: String] = [:]
     }
 
     /// Unique on a node; the label `component` of its metrics.
@@ -59,8 +60,8 @@ package struct HealthCheck: Sendable {
     /// The finding of the services' database, before its reason.
     package static let databaseFailure = Finding.problem(
         "database-unavailable", "The database of the OpenStack services is unavailable",
-        fix: "Start the PostgreSQL server of --cloud-database and check the network to it; with SQLite, check the "
-            + "disk of the data directory. The services recover by themselves.")
+        fix: "Start the PostgreSQL server of --cloud-database, or two of the control nodes, and check the network; "
+            + "with SQLite, check the disk of the data directory. The services recover by themselves.")
 
     /// Whether the services reach their tables. All of them are on one server, or in one directory.
     package static func database(_ database: Database) -> HealthCheck {

@@ -31,6 +31,7 @@ package final class HealthMonitor: Sendable {
     private let state = Mutex(State())
     /// Held while a report is written, which may wait for the disk. Readers never take it.
     private let published = Mutex(Published())
+    private let outageReason = Mutex<String?>(nil)
 
     /// - Parameters:
     ///   - show: adds workers to `ringfort workers`.
@@ -57,6 +58,12 @@ package final class HealthMonitor: Sendable {
 
     /// Never blocks.
     package var report: HealthReport { state.withLock { $0.board.report(now: .now) } }
+
+    /// Why no request to the APIs can succeed now, in words that anybody may read.
+    package var outage: String? {
+        get { outageReason.withLock { $0 } }
+        set { outageReason.withLock { $0 = newValue } }
+    }
 
     package func setCloud(_ stage: Stage) {
         state.withLock { $0.board.cloud = stage }

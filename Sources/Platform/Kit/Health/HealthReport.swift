@@ -24,6 +24,28 @@ package struct HealthReport: Sendable, Equatable {
         }
     }
 
+    /// Something that `ringfort status` shows even when all is well, by its name in the JSON.
+    package enum Fact: String, CaseIterable, Sendable {
+        case controlNodes = "control_nodes"
+        case databasePrimary = "database_primary"
+        case databaseStandbys = "database_standbys"
+        case virtualIP = "virtual_ip"
+        case hostLoss = "host_loss"
+        case lastBackup = "last_backup"
+
+        package var title: String {
+            switch self {
+            case .controlNodes: "Control nodes"
+            case .databasePrimary: "Database primary"
+            case .databaseStandbys: "Database standbys"
+            case .virtualIP: "Virtual IP"
+            case .hostLoss: "Loss of a host"
+            case .lastBackup: "Last backup of the cloud's rows"
+            }
+        }
+    }
+
+    package var facts: [Fact: String] = [:]
     /// The OpenStack APIs; `nil` on a node without them.
     package var cloud: Readiness?
     /// `nil` unless the node is meant to run servers.
@@ -44,12 +66,17 @@ package struct HealthReport: Sendable, Equatable {
         }
         cloud = try readiness("cloud")
         hypervisor = try readiness("hypervisor")
+        for fact in Fact.allCases { facts[fact] = json["cloud_facts"]?[fact.rawValue]?.string }
         findings = try (json["findings"]?.array ?? []).map { try decode($0) }
     }
 
-    /// The members `cloud` and `hypervisor` of `status --json` and `doctor --json`.
+    /// The members `cloud`, `hypervisor` and `cloud_facts` of `status --json` and `doctor --json`.
     package var readinessMembers: [JSONMember] {
-        [JSONMember("cloud", cloud.stored), JSONMember("hypervisor", hypervisor.stored)]
+        let known = Fact.allCases.compactMap { fact in facts[fact].map { JSONMember(fact.rawValue, .string($0)) } }
+        return [
+            JSONMember("cloud", cloud.stored), JSONMember("hypervisor", hypervisor.stored),
+            JSONMember("cloud_facts", .object(known)),
+        ]
     }
 
     package var json: JSONValue { .object(readinessMembers + [JSONMember("findings", .array(findings.map(\.stored)))]) }

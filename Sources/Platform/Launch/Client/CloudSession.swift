@@ -101,7 +101,7 @@ package final class CloudSession {
         let response: HTTPClientResponse
         do { response = try exchange(request, .bytes(credentials.request.encoded), client) } catch let error as Refusal
         {
-            throw LaunchError("cannot sign in at \(url.authority): \(error)")
+            throw LaunchError("cannot sign in at \(url.authority): \(error)", isTemporary: error.status == 503)
         }
         let token = try document(response)["token"]
         guard let text = response.header("X-Subject-Token"), let project = token?["project"]?["id"]?.string,
@@ -116,7 +116,7 @@ package final class CloudSession {
         let response: HTTPClientResponse
         do { response = try client.send(request, body: body) } catch let error as HTTPClientError {
             let hint = error.kind == .unreachable ? ". Is the node running?" : ""
-            throw LaunchError("\(request.method) \(request.url) has failed: \(error)\(hint)")
+            throw LaunchError("\(request.method) \(request.url) has failed: \(error)\(hint)", isTemporary: true)
         }
         guard !response.isSuccess else { return response }
         // Each service wraps its message in a member of another name.

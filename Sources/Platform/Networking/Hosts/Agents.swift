@@ -19,6 +19,8 @@ enum Agents: Resource {
             Attribute("underlay_mtu", .integer(0...Int.max), .hidden),
             // It runs OVN's databases.
             Attribute("is_central", .bool, .hidden, default: false),
+            Attribute("ovn_servers", .name, .hidden, default: .null),
+            Attribute("is_in_maintenance", .bool, .hidden, default: false),
             Attribute("heartbeat", .integer(0...Int.max), .hidden),
         ])
     static let zone = "nova"
@@ -69,21 +71,33 @@ enum Agents: Resource {
     }
 
     /// Records a host's report and returns what the host should have.
-    static func receive(_ report: HostReport, _ context: Context) throws -> HostPlan {
+    static func receive(_ report: HostReport, _ context: Context, isInCluster: (String) -> Bool) throws -> HostPlan {
         let values: [String: JSONValue] = [
             "node_id": .string(report.nodeID), "chassis": .string(report.chassis), "address": .string(report.address),
             "tunnel_address": .string(report.tunnelAddress), "physical_networks": JSONValue(report.physicalNetworks),
             "started_at": .string(Moment.text(report.startedAt)), "underlay_mtu": .integer(report.underlayMTU),
             "physical_mtus": .array(report.physicalMTUs.map { .integer($0) }),
+            "ovn_servers": JSONValue(report.ovnServers), "is_in_maintenance": .bool(report.isInMaintenance ?? false),
         ]
-        let isCurrent = try context.read { tx in
-            guard let agent = try tx.first(Self.self, "host = ?", report.host) else { return false }
-            return try values.allSatisfy { agent[$0] == $1 }
-                && Int(tx.now) - agent.number("heartbeat") < heartbeatInterval
-                && (report.usesSiteDatabases || tx.count("agent", "is_central = 1") > 0)
+        let current = try context.read { tx -> HostPlan? in
+            let agents = try tx.all(Self.self)
+            let members = OVNMembers(agents, tx, isInCluster: isInCluster)
+            guard let agent = agents.first(where: { $0.text("host") == report.host }),
+                values.allSatisfy({ agent[$0] == $1 }), Int(tx.now) - agent.number("heartbeat") < heartbeatInterval,
+                members.retired.isEmpty, !members.admits(report)
+            else { return nil }
+            return try plan(for: report.host, agents, members, tx)
         }
-        if !isCurrent { try context.write { try store(report, values, $0) } }
-        return try context.read { try plan(for: report.host, $0) }
+        return try current
+            ?? context.write { tx in
+                func members() throws -> OVNMembers { OVNMembers(try tx.all(Self.self), tx, isInCluster: isInCluster) }
+                try store(report, values, tx)
+                for agent in try members().retired { try tx.set(Self.self, agent, ["is_central": false]) }
+                if try members().admits(report), let agent = try tx.first(Self.self, "host = ?", report.host) {
+                    try tx.set(Self.self, agent, ["is_central": true])
+                }
+                return try plan(for: report.host, tx.all(Self.self), members(), tx)
+            }
     }
 
     /// The port behind a request to the metadata service.
@@ -97,7 +111,6 @@ enum Agents: Resource {
 
     private static func store(_ report: HostReport, _ values: [String: JSONValue], _ tx: Transaction) throws {
         var values = values
-        if try !report.usesSiteDatabases && tx.count("agent", "is_central = 1") == 0 { values["is_central"] = true }
         guard let agent = try tx.first(Self.self, "host = ?", report.host) else {
             values.merge(["host": .string(report.host), "project_id": "", "heartbeat": .integer(Int(tx.now))]) { $1 }
             try tx.create(Self.self, .object([]), preset: values)
@@ -106,13 +119,16 @@ enum Agents: Resource {
         guard agent.text("node_id") == report.nodeID || !isAlive(agent, tx) else {
             throw Fault.conflict("another node is the host \(report.host): give this one another --host-name")
         }
+        // A machine that takes the name of a lost one does not have its databases.
+        if agent.text("node_id") != report.nodeID { values["is_central"] = false }
         if values.contains(where: { agent[$0] != $1 }) { try tx.set(Self.self, agent, values) }
         try tx.rows.run("UPDATE agent SET heartbeat = ? WHERE id = ?", [.integer(tx.now), .text(agent.id)])
     }
 
-    private static func plan(for host: String, _ tx: Transaction) throws -> HostPlan {
-        let agents = try tx.all(Self.self)
-        let central = agents.first { $0.flag("is_central") }
+    private static func plan(for host: String, _ agents: [Entity], _ members: OVNMembers, _ tx: Transaction) throws
+        -> HostPlan
+    {
+        let central = members.first
         let gre = try tx.all(Networks.self, "provider_network_type = 'gre'")
         let local = try tx.rows.rows(
             """
@@ -120,10 +136,12 @@ enum Agents: Resource {
             EXISTS (SELECT 1 FROM port WHERE binding_host_id = ?1 AND network_id = network.id)
             OR id IN (SELECT network_id FROM port WHERE inactive_host = ?1)
             """, [.text(host)])
-        return HostPlan(
+        var plan = HostPlan(
             centralNode: central?.text("node_id") ?? "", centralAddress: central?.text("address") ?? "",
             peers: agents.filter { $0.text("host") != host }.map { $0.text("tunnel_address") },
             greKeys: Dictionary(gre.map { ($0.number("gre_tag"), $0.number("provider:segmentation_id")) }) { $1 },
             networkMTUs: Dictionary(local.map { ($0.text("id") ?? "", Int($0.integer("mtu") ?? 1500)) }) { $1 })
+        plan.ovnMembers = members.planned
+        return plan
     }
 }

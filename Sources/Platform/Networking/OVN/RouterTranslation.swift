@@ -110,7 +110,9 @@ enum RouterTranslation {
             (chassis + gateway.id).utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
         }
         let hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
-        return Set(hosts.map { $0.text("chassis") }).sorted { rank($0) < rank($1) }.prefix(maxGatewayHosts).enumerated()
+        let resting = Set(hosts.filter { $0.flag("is_in_maintenance") }.map { $0.text("chassis") })
+        func order(_ chassis: String) -> (Int, UInt64) { (resting.contains(chassis) ? 1 : 0, rank(chassis)) }
+        return Set(hosts.map { $0.text("chassis") }).sorted { order($0) < order($1) }.prefix(maxGatewayHosts).enumerated()
             .map {
                 DesiredRow(
                     RowKey(.gatewayChassis, "lrp-\(gateway.id)_\($1)"),

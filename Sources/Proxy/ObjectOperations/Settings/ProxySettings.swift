@@ -33,6 +33,8 @@ package final class ProxySettings: Sendable {
     /// Who hears what OpenStack's services do; `nil`: nobody.
     package let cloudBroker: BrokerAddress?
     package let cloudBrokerQueues: BrokerQueueType
+    package let cloudVirtualIP: String?
+    package let cloudRestartsServers: Bool
     /// Where images may come from that is not public.
     package let imageNetworks: [AddressRange]
     /// Images that a node keeps in front of the store; 0: none.
@@ -83,6 +85,9 @@ package final class ProxySettings: Sendable {
             throw values.wrong(.cloudBrokerQueues)
         }
         cloudBrokerQueues = queueType
+        let virtualIP = values.text(.cloudVirtualIP)
+        cloudVirtualIP = virtualIP.isEmpty ? nil : virtualIP
+        cloudRestartsServers = try values.flag(.cloudRestartServers)
         imageNetworks = try values.networks(.imageNetworks)
         imageCacheBytes = Int64(try values.number(.imageCache, in: 0...1_000_000) * Double(1 << 30))
         let mirror = values.text(.imageCatalog)

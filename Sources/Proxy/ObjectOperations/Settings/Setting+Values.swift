@@ -52,6 +52,7 @@ extension Setting {
                 return "\(rawValue) takes \(form.rawValue). \(error.message)"
             }
             return nil
+        case .ipv4: return value.isEmpty || Self.isUnicastIPv4(value) ? nil : wrong(Array(value.utf8))
         case .realms, .targets: return problem(withEntries: value)
         case .flag, .rate, .sizedRates, .domains, .address, .characters, .gibibytes, .pattern, .prefix, .addresses,
             .cluster, .broker, .queueType, .url:
@@ -75,6 +76,12 @@ extension Setting {
     private static func isAccount(_ name: [UInt8]) -> Bool {
         name.first != UInt8(ascii: "'") && !name.contains { $0 <= 32 || ":;/*\"[]".utf8.contains($0) }
             && !String(decoding: name, as: UTF8.self).contains(where: \.isWhitespace)
+    }
+
+    private static func isUnicastIPv4(_ text: String) -> Bool {
+        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let bytes = parts.compactMap { part in UInt8(part).flatMap { "\($0)" == part ? $0 : nil } }
+        return parts.count == 4 && bytes.count == 4 && (1..<224).contains(bytes[0]) && bytes[0] != 127
     }
 
     private static func isHost(_ name: [UInt8]) -> Bool {

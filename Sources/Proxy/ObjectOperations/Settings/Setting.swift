@@ -35,6 +35,8 @@ package enum Setting: String, CaseIterable, Sendable {
     case imageCatalog = "images.catalog"
     case cloudBroker = "cloud.broker"
     case cloudBrokerQueues = "cloud.broker-queues"
+    case cloudVirtualIP = "cloud.virtual-ip"
+    case cloudRestartServers = "cloud.restart-servers"
 
     /// What a value looks like.
     package enum Form: String, Sendable {
@@ -47,6 +49,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case emails = "pairs ADDRESS=ACCOUNT, separated by commas"
         case depth = "a number from 0 to 10"
         case address = "an IPv4 address, perhaps with :PORT"
+        case ipv4 = "an IPv4 address"
         case characters = "characters"
         case length = "a number of bytes, 0 for any"
         case gibibytes = "a number of gibibytes, 0 for none"
@@ -127,6 +130,10 @@ package enum Setting: String, CaseIterable, Sendable {
             (.broker, "", "The message broker for OpenStack notifications. Shows the password.")
         case .cloudBrokerQueues:
             (.queueType, "transient", "The type of new queues at cloud.broker. Durable where transient is refused.")
+        case .cloudVirtualIP:
+            (.ipv4, "", "An unused address that one of the nodes with OpenStack services always serves.")
+        case .cloudRestartServers:
+            (.flag, "yes", "The servers of a lost host are restarted on other hosts.")
         case .imageNetworks:
             (.addresses, "", "Non-public addresses that images can also be imported from.")
         case .imageCatalog:

@@ -7,12 +7,29 @@ import Synchronization
 
 /// Opens the services of OpenStack beside a store: at once, or as soon as their database can be reached. The store does not wait for that.
 final class CloudStart: Sendable {
+    /// The services' database is being prepared.
+    struct NotYet: Error {
+        let reason: String
+    }
+
+    /// What one opening has started.
+    struct Opened: Sendable {
+        let cloud: CloudAssembly
+        let membership: CloudMembership
+
+        func close() {
+            membership.close()
+            cloud.close()
+        }
+    }
+
     private struct State {
-        var cloud: CloudAssembly?
+        var opened: Opened?
         var isClosed = false
     }
 
-    private let open: @Sendable (_ isLate: Bool) throws -> CloudAssembly
+    private let open: @Sendable (_ isLate: Bool) throws -> Opened
+    private let standIn: @Sendable () -> CloudStandIn?
     private let health: HealthMonitor
     private let logger: Logger
     private let state = Mutex(State())
@@ -24,17 +41,21 @@ final class CloudStart: Sendable {
 
     /// - Parameters:
     ///   - waits: whether a database that can't be reached is waited for. Otherwise that is an error: somebody has just named it.
+    ///   - standIn: who responds meanwhile. There is one if the cluster runs the database itself.
     ///   - open: leaves nothing behind when it throws. `isLate`: the node already serves without the services.
     init(
-        waits: Bool, health: HealthMonitor, logger: Logger, open: @escaping @Sendable (_ isLate: Bool) throws -> CloudAssembly
+        waits: Bool, health: HealthMonitor, logger: Logger, standIn: @escaping @Sendable () -> CloudStandIn?,
+        open: @escaping @Sendable (_ isLate: Bool) throws -> Opened
     ) throws {
         self.health = health
         self.open = open
+        self.standIn = standIn
         self.logger = logger
         guard let problem = try attempt(isLate: false) else { return }
         guard waits else { throw CommandError(problem) }
         health.setCloud(.failed(HealthCheck.databaseFailure.because(problem)))
-        logger.error(
+        logger.log(
+            level: standIn() == nil ? .error : .notice,
             "The OpenStack services will start when their database is reachable; the object store works without them",
             metadata: ["reason": "\(problem)"])
         // Nobody waits for its end: a server that hangs would hold up the stop.
@@ -43,25 +64,31 @@ final class CloudStart: Sendable {
 
     /// Why the database can't be reached; `nil` when all is open.
     private func attempt(isLate: Bool) throws -> String? {
+        defer { if state.withLock({ $0.opened == nil && !$0.isClosed }) { standIn()?.open() } }
         do {
-            let cloud = try open(isLate)
+            let opened = try open(isLate)
             let isClosed = state.withLock { state in
-                if !state.isClosed { state.cloud = cloud }
+                if !state.isClosed { state.opened = opened }
                 return state.isClosed
             }
-            if isClosed { cloud.close() } else { health.setCloud(.started) }
+            if isClosed { opened.close() } else { health.setCloud(.started) }
             return nil
         } catch let failure as SQLFailure where failure.kind == .unreachable {
             return failure.message
+        } catch let delay as NotYet {
+            return delay.reason
+        } catch  where standIn() != nil && (isLate || !(error is CommandError)) {
+            // A failover can interrupt any step of the opening.
+            return Finding.reason(error)
         }
     }
 
-    private func tryAgain(after first: String) {
+    private func tryAgain(after first: String?) {
         var last = first
         while true {
             let seen = bell.changes
             guard !state.withLock({ $0.isClosed }) else { return }
-            bell.wait(after: seen, nanoseconds: Self.pause)
+            if last != nil { bell.wait(after: seen, nanoseconds: Self.pause) }
             do {
                 guard let problem = try attempt(isLate: true) else {
                     return logger.notice("The OpenStack services have started; their database is reachable")
@@ -85,16 +112,27 @@ final class CloudStart: Sendable {
     }
 
     /// `nil` while the services wait for their database.
-    var dashboardURL: String? { state.withLock { $0.cloud }?.dashboardURL }
+    var cloud: CloudAssembly? { state.withLock { $0.opened?.cloud } }
+
+    /// Closes the services, and opens them again after `body`, whether or not it succeeds. Does nothing unless they are open.
+    func whileClosed(_ body: () throws -> Void) throws {
+        guard let opened = state.withLock({ $0.opened.take() }) else { return }
+        health.setCloud(.starting)
+        health.remove(opened.cloud.healthChecks)
+        opened.close()
+        let result = Result(catching: body)
+        _ = try ServiceThread(named: "cloud start") { [self] in tryAgain(after: nil) }
+        try result.get()
+    }
 
     /// Lets running requests end.
     func close() {
-        let cloud = state.withLock { state in
+        let opened = state.withLock { state in
             state.isClosed = true
-            return state.cloud
+            return state.opened
         }
         bell.change()
-        cloud?.close()
+        opened?.close()
     }
 }
 

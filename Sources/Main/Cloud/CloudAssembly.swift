@@ -23,6 +23,11 @@ final class CloudAssembly: Sendable {
     private let turns: Turns
     private let events: EventPost
     private let listener: HTTPListener
+    private let virtualListener: VirtualListener
+    private let proxy: ProxyAssembly
+    private let directory: ClusterDirectory
+    /// What the catalog and the clients' files were last written with.
+    private let published = Mutex<(password: String, virtualIP: String?)?>(nil)
     private let dashboard: Dashboard
     private let workers: WorkerPool
     private let movers: WorkerPool
@@ -46,11 +51,12 @@ final class CloudAssembly: Sendable {
     ///   - port: 0 takes any that is free.
     ///   - database: the address of a PostgreSQL server; `nil`: the tables are in files.
     init(
-        beside proxy: ProxyAssembly,
-        directory: ClusterDirectory, places: MemberOptions.Places, port: Int, database: String?,
-        certificates: ClientCertificates?, hostStart: HostStart, health: HealthMonitor,
-        group: MultiThreadedEventLoopGroup, logger: Logger
+        beside proxy: ProxyAssembly, member: Member, places: MemberOptions.Places, port: Int, database: String?,
+        hostStart: HostStart, health: HealthMonitor, group: MultiThreadedEventLoopGroup, logger: Logger
     ) throws {
+        let directory = member.directory
+        self.directory = directory
+        self.proxy = proxy
         let own = Self.directory(directory)
         try ClusterDirectory.makeDirectory(own)
         chmod(own, 0o700)
@@ -104,7 +110,8 @@ final class CloudAssembly: Sendable {
             imagesService = images.service
             imagesService.formerCaller = identity.formerCaller
             let context = try ServiceContext(
-                proxy: proxy, directory: directory, address: places.host, server: database,
+                proxy: proxy, directory: directory, cluster: MapClusterView(service: member.map, proxy: proxy),
+                address: places.host, server: database,
                 authentication: imagesService, trustToken: { try identity.token(ofTrust: $0) }, group: group,
                 events: events, world: world, hostStart: hostStart, health: health, logger: logger)
             [service, imagesService].forEach(context.register)
@@ -124,11 +131,9 @@ final class CloudAssembly: Sendable {
             workers.close()
             throw error
         }
-        var configuration = proxy.frontend.httpConfiguration
-        configuration.budget = proxy.buffers
-        if let certificates { configuration.encryption = { certificates.handler() } }
+        let configuration = proxy.httpConfiguration
         let application = ServiceApplication(
-            [service, imagesService] + started.flatMap(\.services), isEncrypted: certificates != nil,
+            [service, imagesService] + started.flatMap(\.services), isEncrypted: member.certificates != nil,
             workers: workers, movers: movers,
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
             tell: events.tell)
@@ -145,6 +150,8 @@ final class CloudAssembly: Sendable {
                 host: places.listen, port: port, group: group, application: dashboard, configuration: configuration,
                 logger: logger
             ).wait()
+            virtualListener = VirtualListener(
+                beside: listener, application: dashboard, configuration: configuration, group: group, logger: logger)
         } catch {
             opened?.close()
             for assembly in started.reversed() { assembly.close() }
@@ -222,14 +229,31 @@ final class CloudAssembly: Sendable {
     private var origin: String { frontend.cloudOrigin ?? origin(of: listener) }
 
     private func origin(of listener: HTTPListener) -> String {
-        "\(encryption.scheme)://\(Quoting.authority(host, listener.address.port ?? 0))"
+        "\(encryption.scheme)://\(Quoting.authority(proxy.cloudVirtualIP ?? host, listener.address.port ?? 0))"
     }
 
     /// Makes the first user and the catalog, lets the store accept tokens, and writes down how to sign in.
     ///
     /// - Parameter password: of the first user.
-    func open(for proxy: ProxyAssembly, directory: ClusterDirectory, password: [UInt8]) throws {
-        let password = String(decoding: password, as: UTF8.self)
+    func open(password: [UInt8]) throws {
+        let (password, virtualIP) = (String(decoding: password, as: UTF8.self), proxy.cloudVirtualIP)
+        try publish(password)
+        published.withLock { $0 = (password, virtualIP) }
+        proxy.users.trust(tokens)
+        sweep(wasWell: true)
+    }
+
+    /// Serves the cloud port on this address too, and names it to clients.
+    func listen(onVirtualIP address: String?) throws {
+        try virtualListener.listen(on: address)
+        try published.withLock { published in
+            guard let password = published?.password, published?.virtualIP != address else { return }
+            try publish(password)
+            published?.virtualIP = address
+        }
+    }
+
+    private func publish(_ password: String) throws {
         let store = "\(frontend.publicURL ?? origin(of: proxy.listener))/v1/AUTH_%(project_id)s"
         func place(_ type: String, _ name: String, _ path: String) -> IdentityService.Place {
             .init(
@@ -245,8 +269,6 @@ final class CloudAssembly: Sendable {
                     isOnEveryAddress: isOnEveryAddress && frontend.publicURL == nil),
                 place("image", "glance", "/image"),
             ] + assemblies.flatMap(\.catalog).map { place($0.type, $0.name, $0.path) })
-        proxy.users.trust(tokens)
-        sweep(wasWell: true)
         let authority = encryption == .own ? ClientCertificates.authorityFile(directory) : nil
         try AtomicFile.write(
             Array(clouds(password, authority).utf8), to: directory.file("clouds.yaml"), mode: 0o600)
@@ -313,7 +335,9 @@ final class CloudAssembly: Sendable {
     /// Lets running requests end.
     func close() {
         isClosing.store(true, ordering: .relaxed)
+        let virtual = virtualListener.drain(within: .seconds(10))
         try? listener.drain(within: .seconds(10)).wait()
+        try? virtual?.wait()
         dashboard.close()
         for assembly in assemblies.reversed() { assembly.close() }
         pages.close()

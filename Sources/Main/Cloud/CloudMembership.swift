@@ -56,7 +56,7 @@ final class CloudMembership: Sendable {
             return database
         } catch let error where error is CommandError || error is DatabaseOwner.Refusal {
             // The port is remembered, and would keep the node from starting without the services.
-            if !hasFile, !hasUsedServer { try forgetPort() }
+            if !hasFile, !hasUsedServer { try Self.forgetPort(in: member.directory) }
             throw CommandError("\(error)")
         }
     }
@@ -92,18 +92,20 @@ final class CloudMembership: Sendable {
     private static func refusal(_ other: MapNode) -> CommandError {
         let advice =
             other.cloudDatabase == .sqlite
-            ? "on its own SQLite database. To run them on several nodes, restart \(other.name) with --cloud-database "
-                + "URL first, then give this node the same database"
+            ? "on its own SQLite database. Start this node without --cloud-database, and the cluster runs PostgreSQL "
+                + "itself. To use your own, restart \(other.name) with --cloud-database URL first"
+            : other.controlRole != nil
+                ? "on the cluster's own PostgreSQL. Start this node without --cloud-database"
             : "on a PostgreSQL database. Give this node the same database with --cloud-database"
         return CommandError(
             "node \(other.name) already runs the OpenStack services \(advice). If \(other.name) is gone for good, "
                 + "remove it with `ringfort node remove`")
     }
 
-    private func forgetPort() throws {
-        var file = try MemberFile.openOrCreate(member.directory)
+    static func forgetPort(in directory: ClusterDirectory) throws {
+        var file = try MemberFile.openOrCreate(directory)
         file.cloudPort = nil
-        try file.write(to: member.directory)
+        try file.write(to: directory)
     }
 
     // MARK: While the services run

@@ -1,0 +1,136 @@
+import Addressing
+import ClusterMap
+import ControlNode
+import Daemon
+import Glibc
+import Logging
+import Membership
+import PlatformKit
+import Synchronization
+
+/// The OpenStack services of a node with what they stand on: their database, the control plane and the virtual IP.
+final class CloudRun: Sendable {
+    /// What the node has been told about the services.
+    struct Options: Sendable {
+        let port: Int
+        /// The site's own PostgreSQL, and whether it has had the tables before. Then the store does not wait for it.
+        var database: String?
+        var isDatabaseKnown = false
+        /// False if `--cloud-database sqlite` keeps the cloud on this node.
+        var mayGrow = true
+        var virtualIP: String?
+    }
+
+    /// For so long a node that joins the control plane holds back its ready line.
+    private static let joinTime = Duration.seconds(180)
+
+    private let control: ControlPlaneAssembly?
+    private let address: VirtualIPAssembly
+    private let standIn: CloudStandIn
+    private let start = Mutex<CloudStart?>(nil)
+    private let tasks = Mutex<[PeriodicTask]>([])
+
+    /// - Parameter password: of the first user.
+    init(
+        _ options: Options, member: Member, proxy: ProxyAssembly, places: MemberOptions.Places, host: HostStart,
+        password: [UInt8], health: HealthMonitor, process: ServerProcess
+    ) throws {
+        let (logger, group) = (process.logger, process.group)
+        let files = ControlDirectory(
+            in: try member.directory.resolvedPath(), nodeID: member.map.nodeID, clusterKey: member.identity.accessKey,
+            clusterID: member.identity.clusterID)
+        let listen = MachineAddresses.resolve(places.listen)?.description ?? places.listen
+        let control =
+            options.database == nil && options.mayGrow
+            ? try ControlPlaneAssembly(member, files: files, listen: listen, health: health, logger: logger) : nil
+        self.control = control
+        address = VirtualIPAssembly(member, proxy: proxy, files: files, health: health)
+        let standIn = CloudStandIn(
+            listen: places.listen, port: options.port, configuration: proxy.httpConfiguration, health: health,
+            group: group, logger: logger)
+        self.standIn = standIn
+        if control == nil, member.map.map?.node(member.map.nodeID)?.controlRole != nil {
+            member.map.propose(.setControlPlane(node: member.map.nodeID, joins: false)) { _ in }
+        }
+        if let option = options.virtualIP { try VirtualIPAssembly.apply(option: option, of: member) }
+        let isJoining = try control?.isInUse == true && !MemberFile.openOrCreate(member.directory).usesControlPlane
+        do {
+            try startTasks(health, logger)
+            let cloud = try CloudStart(
+                waits: options.isDatabaseKnown || control?.isInUse == true, health: health, logger: logger,
+                standIn: { control?.isInUse == true ? standIn : nil }
+            ) { isLate in
+                let server = try control?.database() ?? options.database
+                let membership = CloudMembership(member, server: server, logger: logger)
+                let database = try membership.join()
+                standIn.close()
+                let cloud = try CloudAssembly(
+                    beside: proxy, member: member, places: places, port: options.port, database: server,
+                    hostStart: isLate ? host.unattended : host, health: health, group: group, logger: logger)
+                do {
+                    try cloud.open(password: password)
+                    if let control, let server {
+                        try control.record(server)
+                    } else {
+                        try MemberFile.note(cloudDatabase: server, in: member.directory)
+                    }
+                    health.watch(cloud.tasks)
+                    try health.add(cloud.healthChecks)
+                    try membership.start(cloud.identity, on: database)
+                } catch {
+                    cloud.close()
+                    throw error
+                }
+                member.share(cloud.tokens)
+                return CloudStart.Opened(cloud: cloud, membership: membership)
+            }
+            start.withLock { $0 = cloud }
+        } catch {
+            close()
+            throw error
+        }
+        let deadline = ContinuousClock.now + Self.joinTime
+        while isJoining, dashboardURL == nil || control?.isComplete == false, ContinuousClock.now < deadline,
+            !process.isAskedToStop
+        {
+            usleep(100_000)
+        }
+    }
+
+    /// `nil` while the services wait for their database.
+    var dashboardURL: String? { start.withLock { $0 }?.cloud?.dashboardURL }
+
+    /// Hands the virtual IP over first, and the database last.
+    func close() {
+        for task in tasks.withLock({ $0 }) { task.stop() }
+        address.close()
+        start.withLock { $0 }?.close()
+        standIn.close()
+        control?.close()
+    }
+
+    private func startTasks(_ health: HealthMonitor, _ logger: Logger) throws {
+        let chores = [
+            Chore("control-plane", everySeconds: 1) { [self] _ in try control?.run(start.withLock { $0 }) },
+            Chore("virtual-ip", everySeconds: 1) { [self] _ in
+                address.run { address in
+                    try standIn.listen(onVirtualIP: address)
+                    try start.withLock { $0 }?.cloud?.listen(onVirtualIP: address)
+                }
+            },
+        ]
+        let started = try chores.start(logger: logger)
+        tasks.withLock { $0 = started }
+        health.watch(started)
+        try health.add([address.healthCheck])
+    }
+}
+
+extension ClusterDirectory {
+    /// The absolute path without symbolic links, for other programs.
+    func resolvedPath() throws -> String {
+        guard let text = realpath(path, nil) else { throw FileError(operation: "resolve", path: path, code: errno) }
+        defer { free(text) }
+        return String(cString: text)
+    }
+}

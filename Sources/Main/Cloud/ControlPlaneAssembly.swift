@@ -1,0 +1,206 @@
+import ClusterMap
+import ControlNode
+import Daemon
+import Glibc
+import Logging
+import Membership
+import PlatformKit
+import SQL
+import Synchronization
+
+/// Connects a node to the PostgreSQL that the cluster runs itself, and moves a cloud of one node there when it grows.
+///
+/// The node's `member.json` decides where its rows are. A move that ends before that is written has changed nothing.
+final class ControlPlaneAssembly: Sendable {
+    private struct State {
+        /// Whether the services' tables are in that database.
+        var isInUse: Bool
+        var supervisor: ControlSupervisor?
+        var tasks: [PeriodicTask] = []
+        /// The address with which the services were opened, and the one that has the current control nodes.
+        var openedURL, currentURL: String?
+        var lastMove: ContinuousClock.Instant?
+    }
+
+    /// After a move that has failed. Each attempt interrupts the APIs.
+    private static let movePause = Duration.seconds(60)
+
+    private let member: Member
+    private let files: ControlDirectory
+    private let listen: String
+    private let health: HealthMonitor
+    private let logger: Logger
+    private let state: Mutex<State>
+
+    /// For a node that has been given no database. Throws if it has to join the control plane and cannot.
+    init(_ member: Member, files: ControlDirectory, listen: String, health: HealthMonitor, logger: Logger) throws {
+        self.member = member
+        self.files = files
+        self.listen = listen
+        self.health = health
+        self.logger = logger
+        let file = try MemberFile.openOrCreate(member.directory)
+        let others = member.map.map?.cloudNodes(except: file.node) ?? []
+        let isEstablished = others.contains { $0.controlRole != nil && $0.cloudDatabase != .sqlite }
+        let hasRows = access(CloudAssembly.database(of: "identity", member.directory, server: nil), F_OK) == 0
+        // With a role, the rows are from before the move: the data directory has been restored.
+        let joins =
+            hasRows
+            ? isEstablished && member.map.map?.node(file.node)?.controlRole != nil
+            : isEstablished || others.map(\.cloudDatabase) == [.sqlite]
+        state = Mutex(State(isInUse: file.usesControlPlane || joins))
+        // A service's store has to keep serving; `doctor` then names the packages.
+        guard joins, !file.usesControlPlane, CommandEnvironment.isTyped(anyOf: CloudOptions.self) else { return }
+        do { try checkRequirements() } catch {
+            if !hasRows { try CloudMembership.forgetPort(in: member.directory) }
+            throw CommandError("node \(others.first?.name ?? "") already runs the OpenStack services, and \(error)")
+        }
+    }
+
+    var isInUse: Bool { state.withLock { $0.isInUse } }
+
+    /// Whether the control plane has all that it should have, so that a node that joins need wait no longer.
+    var isComplete: Bool { state.withLock { $0.supervisor }?.isComplete ?? true }
+
+    private var plan: ControlPlan {
+        let (map, id) = (member.map.map, member.map.nodeID)
+        let nodes = map?.nodes ?? []
+        let isEstablished = nodes.contains { $0.controlRole != nil && ($0.cloudDatabase ?? .sqlite) != .sqlite }
+        let members = (map?.controlMembers ?? []).map {
+            ControlMember(id: $0.id, name: $0.name, host: $0.host, storagePort: $0.storagePort)
+        }
+        return ControlPlan(
+            members: members, isFounder: !isInUse && !isEstablished, isEstablished: isEstablished,
+            isInMaintenance: map?.node(id)?.isInMaintenance ?? false)
+    }
+
+    /// The address for the services; `nil` while their tables are in files.
+    func database() throws -> String? {
+        guard isInUse else { return nil }
+        let plan = plan
+        if member.map.map?.node(member.map.nodeID)?.controlRole == nil {
+            do { try checkRequirements() } catch { throw CloudStart.NotYet(reason: "\(error)") }
+        }
+        guard try plan.isEstablished || MemberFile.openOrCreate(member.directory).usesControlPlane, !plan.members.isEmpty
+        else {
+            let founder = member.map.map?.cloudNodes(except: member.map.nodeID).first?.name ?? ""
+            throw CloudStart.NotYet(
+                reason: "node \(founder) has yet to move its rows to PostgreSQL. If that takes minutes, run "
+                    + "`ringfort doctor` there")
+        }
+        try files.prepare()
+        try archiveFiles()
+        let url = files.databaseURL(plan.members)
+        // An earlier use of this address may have been redirected.
+        try Database.redirect(url, toHostsOf: url)
+        state.withLock { ($0.openedURL, $0.currentURL) = (url, url) }
+        return url
+    }
+
+    /// To be called every second.
+    func run(_ cloud: CloudStart?) throws {
+        guard let map = member.map.map, let own = map.node(member.map.nodeID) else { return }
+        let isAskedToGrow = own.controlRole != nil && map.nodes.count(where: { $0.controlRole != nil }) > 1
+        guard isInUse || isAskedToGrow && plan.isFounder else { return }
+        let supervisor = try startSupervisor()
+        health.outage = health.report.cloud?.ready == true ? nil : supervisor.outage
+        guard isInUse else {
+            try checkRequirements()
+            if supervisor.hasPrimary, let cloud { try grow(cloud) }
+            return
+        }
+        if own.controlRole == nil || own.controlRole == .client && map.controlMembers.count < ControlRole.maxMembers {
+            try checkRequirements()
+            _ = try MapChanger(member.map).change(.setControlPlane(node: own.id, joins: true))
+        }
+        try followMembers()
+    }
+
+    /// Call it after the services have closed.
+    func close() {
+        let (tasks, supervisor) = state.withLock { ($0.tasks, $0.supervisor) }
+        for task in tasks { task.stop() }
+        supervisor?.close()
+    }
+
+    private func checkRequirements() throws {
+        try ControlSupervisor.checkRequirements()
+        guard member.storagePort + ControlMember.portCount <= 65_535 else {
+            throw CommandError("a control node uses the four ports after --storage-port, so that must be lower")
+        }
+    }
+
+    private func startSupervisor() throws -> ControlSupervisor {
+        if let supervisor = state.withLock({ $0.supervisor }) { return supervisor }
+        let supervisor = try ControlSupervisor(
+            files, nodeID: member.map.nodeID, listen: listen, addresses: { MachineAddresses.all }
+        ) { [unowned self] in plan }
+        let tasks = try supervisor.chores.start(logger: logger)
+        state.withLock { ($0.supervisor, $0.tasks) = (supervisor, tasks) }
+        health.watch(tasks)
+        try health.add([supervisor.healthCheck])
+        return supervisor
+    }
+
+    private func followMembers() throws {
+        let members = plan.members
+        let url = files.databaseURL(members)
+        let (opened, current) = state.withLock { ($0.openedURL, $0.currentURL) }
+        guard let opened, !members.isEmpty else { return }
+        if url != current { try Database.redirect(opened, toHostsOf: url) }
+        state.withLock { $0.currentURL = url }
+        let file = try MemberFile.openOrCreate(member.directory)
+        if file.usesControlPlane, file.cloudDatabase != url { try record(url) }
+    }
+
+    /// From then on the node starts on the control plane, and commands find the database.
+    func record(_ url: String) throws {
+        try state.withLock { state in
+            var file = try MemberFile.openOrCreate(member.directory)
+            file.cloudDatabase = url
+            file.usesControlPlane = true
+            try file.write(to: member.directory)
+            state.isInUse = true
+        }
+    }
+
+    // MARK: Growing
+
+    private func grow(_ cloud: CloudStart) throws {
+        let url = files.databaseURL(plan.members)
+        // Patroni creates the database a moment after its server has started.
+        guard (try? Database.hasTables(at: url)) != nil else { return }
+        if let last = state.withLock({ $0.lastMove }), last.duration(to: .now) < Self.movePause {
+            throw CommandError("the last attempt to move the cloud's rows to PostgreSQL has failed; the log says why")
+        }
+        state.withLock { $0.lastMove = .now }
+        logger.notice("Moving the cloud's rows from SQLite to PostgreSQL; the APIs pause, and guests keep running")
+        try cloud.whileClosed {
+            // What an interrupted move has left is out of date.
+            for name in try databaseFiles() where name.hasSuffix(".db") {
+                try Database.dropTables(at: CloudAssembly.database(of: String(name.dropLast(3)), member.directory, server: url))
+            }
+            try CloudAssembly.moveTables(member.directory, to: url)
+            try record(url)
+        }
+    }
+
+    private func databaseFiles() throws -> [String] {
+        let folder = CloudAssembly.directory(member.directory)
+        guard access(folder, F_OK) == 0 else { return [] }
+        return try DirectoryListing.names(in: folder).filter { name in
+            [".db", ".db-wal", ".db-shm"].contains { name.hasSuffix($0) }
+        }
+    }
+
+    /// Puts the SQLite files where nothing imports them again.
+    private func archiveFiles() throws {
+        let folder = CloudAssembly.directory(member.directory)
+        for name in try databaseFiles() {
+            mkdir("\(folder)/sqlite", 0o700)
+            guard rename("\(folder)/\(name)", "\(folder)/sqlite/\(name)") == 0 else {
+                throw FileError(operation: "move", path: "\(folder)/\(name)", code: errno)
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+import ClusterMap
+import Glibc
+import Membership
+import NIOCore
+import NIOPosix
+import ServiceAPI
+import StorageWire
+
+/// What the compute service and its agent learn from the cluster map and from the links to the other nodes.
+struct MapClusterView: ClusterView {
+    let service: MapService
+    private(set) weak var proxy: ProxyAssembly?
+
+    private static let maxVoters = 5
+    private static let (requestTimeout, connectTimeout) = (TimeAmount.milliseconds(1500), TimeAmount.seconds(1))
+
+    var voters: [String] {
+        let nodes = (service.map?.nodes ?? []).filter { $0.cloudDatabase != nil }
+        return nodes.prefix(Self.maxVoters).map(\.id)
+    }
+
+    var restartsServers: Bool { proxy?.cloudRestartsServers ?? false }
+    var nodesInMaintenance: Set<String> { Set((service.map?.nodes ?? []).filter(\.isInMaintenance).map(\.id)) }
+
+    func contains(_ node: String) -> Bool { service.map?.node(node) != nil }
+
+    func silentNodes(among nodes: [String]) -> Set<String> {
+        let loop = service.group.next()
+        let probes = nodes.filter { $0 != service.nodeID }.map { ($0, isSilent($0, on: loop)) }
+        return Set(probes.filter { (try? $0.1.wait()) == true }.map(\.0))
+    }
+
+    /// A frozen machine may still accept connections, so only a response or a refusal counts.
+    private func isSilent(_ id: String, on loop: any EventLoop) -> EventLoopFuture<Bool> {
+        guard let node = service.map?.node(id), let peer = service.peers[id] else {
+            return loop.makeSucceededFuture(true)
+        }
+        let responds = loop.makePromise(of: Bool.self)
+        service.ask(peer.remote, .readMap(newerThan: .max), on: loop, timeout: Self.requestTimeout) { reply in
+            if case .mapStanding = reply { responds.succeed(true) } else { responds.succeed(false) }
+        }
+        return responds.futureResult.flatMap { responds in
+            guard !responds else { return loop.makeSucceededFuture(false) }
+            return ClientBootstrap(group: loop).connectTimeout(Self.connectTimeout)
+                .connect(host: node.host, port: node.storagePort).map { channel in
+                    channel.close(promise: nil)
+                    return true
+                }.recover { !Self.isRefusal($0) }
+        }
+    }
+
+    private static func isRefusal(_ error: any Error) -> Bool {
+        let causes = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
+        return causes.contains { ($0 as? IOError)?.errnoCode == ECONNREFUSED }
+    }
+}

@@ -1,0 +1,99 @@
+import Encoding
+import HTTPClient
+import JSON
+import PlatformKit
+
+/// Follows the state of the database through Patroni's API, and makes the few changes that Patroni leaves to an operator.
+struct DatabaseWatch: Sendable {
+    /// What the control nodes say.
+    struct Status: Sendable {
+        var primary: ControlMember?
+        /// Those that receive the primary's log, and the one of them that commits wait for.
+        var standbys: [ControlMember] = []
+        var synchronous: ControlMember?
+        /// Known only while there is no primary.
+        var unresponsive: [ControlMember] = []
+    }
+
+    /// A running standby that the primary has not fed for so long needs log that is gone.
+    private static let staleTime = Duration.seconds(120)
+
+    private let client: HTTPClient
+    private let password: String
+    private(set) var status = Status()
+    /// What this node has last set `synchronous_mode_strict` to.
+    private var isStrict: Bool?
+    private var staleSince: ContinuousClock.Instant?
+
+    init(_ directory: ControlDirectory) {
+        client = HTTPClient(HTTPClientConfiguration(caFile: directory.authorityFile, proxies: .direct))
+        password = directory.password(of: "patroni")
+    }
+
+    mutating func refresh(_ members: [ControlMember]) {
+        var found = Status()
+        let last = status.primary
+        for member in members.filter({ $0 == last }) + members.filter({ $0 != last }) {
+            guard let report = try? send("GET", "/patroni", to: member) else {
+                found.unresponsive.append(member)
+                continue
+            }
+            guard ["master", "primary"].contains(report["role"]?.string), report["state"] == "running" else { continue }
+            found = Status(primary: member)
+            for link in report["replication"]?.array ?? [] where link["state"] == "streaming" {
+                guard let standby = members.first(where: { $0.engineName == link["application_name"]?.string }) else {
+                    continue
+                }
+                found.standbys.append(standby)
+                if link["sync_state"] == "sync" { found.synchronous = standby }
+            }
+            break
+        }
+        status = found
+    }
+
+    /// For a node that runs Patroni. `voters` is the number of etcd's.
+    mutating func tend(as own: ControlMember, _ plan: ControlPlan, voters: Int) throws {
+        guard status.primary == own else {
+            isStrict = nil
+            return try reinitializeIfStale(own)
+        }
+        staleSince = nil
+        // Strict: without a standby, commits wait. So no acknowledged change is ever on one machine only.
+        let wanted = voters == 1 ? false : status.standbys.isEmpty ? isStrict : true
+        if let wanted, wanted != isStrict {
+            try send("PATCH", "/config", ["synchronous_mode_strict": .bool(wanted)], to: own)
+            isStrict = wanted
+        }
+        if plan.isInMaintenance, let next = status.synchronous {
+            try send("POST", "/switchover", ["leader": .string(own.engineName), "candidate": .string(next.engineName)], to: own)
+        }
+    }
+
+    private mutating func reinitializeIfStale(_ own: ControlMember) throws {
+        guard status.primary != nil, !status.standbys.contains(own),
+            ["running", "starting", "start failed"].contains(try? send("GET", "/patroni", to: own)["state"]?.string)
+        else { return staleSince = nil }
+        let since = staleSince ?? .now
+        staleSince = since
+        guard since.duration(to: .now) > Self.staleTime else { return }
+        staleSince = nil
+        try send("POST", "/reinitialize", ["force": true], to: own)
+    }
+
+    @discardableResult
+    private func send(_ method: String, _ path: String, _ body: JSONValue? = nil, to member: ControlMember) throws
+        -> JSONValue
+    {
+        let login = "Basic " + String(decoding: ByteText.base64(Array("patroni:\(password)".utf8)), as: UTF8.self)
+        let headers = body == nil ? [] : [(name: "Authorization", value: login), ("Content-Type", "application/json")]
+        var request = try HTTPClientRequest(method, url: member.patroniURL + path, headers: headers)
+        request.connectTimeout = .seconds(2)
+        request.idleTimeout = .seconds(body == nil ? 3 : 30)
+        let response = try client.send(request, body: body.map { .bytes($0.encoded) } ?? .none)
+        guard body == nil || response.isSuccess else {
+            throw ControlError("Patroni has refused \(path): \(String(decoding: response.body.prefix(300), as: UTF8.self))")
+        }
+        return (try? JSONValue(parsing: response.body)) ?? .null
+    }
+}

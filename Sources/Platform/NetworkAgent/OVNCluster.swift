@@ -1,0 +1,171 @@
+import Addressing
+import Daemon
+import Glibc
+import HostNetwork
+
+/// This host's servers in the Raft clusters of OVN's two databases.
+///
+/// A new server reports its ID before it starts, so the leader can remove every server that the plan does not list.
+struct OVNCluster: Sendable {
+    struct Database: Sendable {
+        let process, name, schema: String
+        let clientPort, raftPort: Int
+    }
+
+    /// What `cluster/status` prints.
+    struct Status {
+        let isMember, hasLeft, isLeader: Bool
+        /// The first four digits of each server's ID.
+        let servers: [String]
+
+        init(_ text: String) {
+            let lines = text.split(separator: "\n")
+            isMember = lines.contains("Status: cluster member")
+            hasLeft = lines.contains("Status: left cluster") || lines.contains("Status: failed")
+            isLeader = lines.contains("Role: leader")
+            servers = lines.drop { $0 != "Servers:" }.dropFirst().compactMap { $0.split(separator: " ").first }
+                .map(String.init)
+        }
+    }
+
+    static let databases = [
+        Database(process: "ovnnb", name: "OVN_Northbound", schema: "ovn-nb", clientPort: 6641, raftPort: 6643),
+        Database(process: "ovnsb", name: "OVN_Southbound", schema: "ovn-sb", clientPort: 6642, raftPort: 6644),
+    ]
+    /// In milliseconds. OVSDB's default of one second holds elections whenever a host is busy.
+    private static let electionTimer = 2000
+    /// In seconds, between two looks at the clusters' members.
+    private static let checkInterval: Int64 = 10
+
+    private let daemons: Daemons
+    private let node: String
+    private let address: IPAddress
+    /// For `HostReport.ovnServers`.
+    private(set) var servers = ""
+    /// Whether both servers have been members since the node started.
+    private(set) var hasJoined = false
+    private var checkedAt: Int64 = 0
+    /// The servers that the last check found in a cluster but not in the plan.
+    private var strangers: Set<String> = []
+
+    init(_ daemons: Daemons, node: String, address: IPAddress) throws {
+        self.daemons = daemons
+        self.node = node
+        self.address = address
+        try readServers()
+    }
+
+    /// Where clients reach one of the databases.
+    static func addresses(of members: [HostPlan.OVNMember], port: Int) -> [String] {
+        members.compactMap { IPAddress($0.address) }.map { "ssl:\($0.with(port: port))" }
+    }
+
+    /// Creates or joins the clusters, and keeps their servers and ovn-northd running.
+    ///
+    /// - Parameter isFresh: whether the plan has just been read. An older one removes nobody.
+    mutating func run(_ members: [HostPlan.OVNMember], isFresh: Bool, certificates: String, now: Int64) throws {
+        let others = members.filter { $0.node != node && !$0.servers.isEmpty }
+        if servers.isEmpty {
+            guard isFresh else { return }
+            try daemons.stop(Daemons.centralNames)
+            for database in Self.databases { try others.isEmpty ? found(database) : join(database, others) }
+            try readServers()
+        }
+        guard others.isEmpty || members.contains(where: { $0.node == node && $0.servers == servers }) else { return }
+        let tls = Daemons.tlsOptions(certificates)
+        let listen = address.version == 6 ? "[\(address)]" : "\(address)"
+        for database in Self.databases {
+            let remotes = ["punix:\(daemons.runDirectory)/\(database.process).sock", "pssl:\(database.clientPort):\(listen)"]
+            try daemons.ensure(database.process, ["ovsdb-server", file(database)] + remotes.map { "--remote=\($0)" } + tls)
+        }
+        let lists = Self.databases.map { Self.addresses(of: members, port: $0.clientPort).sorted().joined(separator: ",") }
+        try daemons.ensure("northd", ["ovn-northd", "--ovnnb-db=\(lists[0])", "--ovnsb-db=\(lists[1])"] + tls)
+        guard isFresh, !hasJoined || abs(now - checkedAt) >= Self.checkInterval else { return }
+        try check(members, isAlone: others.isEmpty, now: now)
+    }
+
+    /// Deletes this host's servers, if it has any.
+    mutating func leave() throws {
+        try daemons.stop(Daemons.centralNames)
+        guard !servers.isEmpty else { return }
+        for database in Self.databases { unlink(file(database)) }
+        servers = ""
+        hasJoined = false
+    }
+
+    private mutating func check(_ members: [HostPlan.OVNMember], isAlone: Bool, now: Int64) throws {
+        let statuses = try Self.databases.map { Status(try control($0, "cluster/status", $0.name)) }
+        if statuses.contains(where: \.hasLeft) { return try leave() }
+        hasJoined = hasJoined || statuses.allSatisfy(\.isMember)
+        guard abs(now - checkedAt) >= Self.checkInterval else { return }
+        checkedAt = now
+        let planned = members.flatMap { $0.servers.split(separator: ",") } + servers.split(separator: ",")
+        let known = strangers
+        strangers = Set(statuses.flatMap(\.servers).filter { id in !planned.contains { $0.hasPrefix(id) } })
+        for (database, status) in zip(Self.databases, statuses) {
+            let confirmed = status.servers.filter(known.intersection(strangers).contains)
+            if isAlone, !confirmed.isEmpty {
+                // The others are gone for good, and without them there is no majority to remove them.
+                try daemons.stop(Daemons.centralNames)
+                try found(database)
+                try readServers()
+            } else if status.isLeader {
+                for id in confirmed { try control(database, "cluster/kick", database.name, id) }
+            }
+        }
+    }
+
+    /// Makes a cluster of one from the data that this host has, so that no tunnel key changes under running guests.
+    private func found(_ database: Database) throws {
+        let path = file(database)
+        var source = access(path, F_OK) == 0 ? path : schema(database)
+        let (copy, draft) = (path + ".standalone", path + ".new")
+        defer { unlink(copy) }
+        for leftover in [copy, draft] { unlink(leftover) }
+        if isClustered(database) {
+            try Command.run(["ovsdb-tool", "cluster-to-standalone", copy, path])
+            source = copy
+        }
+        let timer = "--election-timer=\(Self.electionTimer)"
+        try Command.run(["ovsdb-tool", timer, "create-cluster", draft, source, raftAddress(database)])
+        try replace(path, with: draft)
+    }
+
+    private func join(_ database: Database, _ others: [HostPlan.OVNMember]) throws {
+        let draft = file(database) + ".new"
+        unlink(draft)
+        try Command.run(
+            ["ovsdb-tool", "join-cluster", draft, database.name, raftAddress(database)]
+                + Self.addresses(of: others, port: database.raftPort))
+        try replace(file(database), with: draft)
+    }
+
+    private func replace(_ path: String, with draft: String) throws {
+        guard rename(draft, path) == 0 else { throw FileError(operation: "rename", path: path, code: errno) }
+        try AtomicFile.syncDirectory(daemons.directory)
+    }
+
+    private mutating func readServers() throws {
+        guard Self.databases.allSatisfy(isClustered) else { return servers = "" }
+        servers = try Self.databases.map { try Command.run(["ovsdb-tool", "db-sid", file($0)]) }.joined(separator: ",")
+    }
+
+    /// By the magic word of its first record (ovsdb(5)), so that a tool that fails cannot make it look standalone.
+    private func isClustered(_ database: Database) -> Bool {
+        let descriptor = open(file(database), O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        let magic = Array("OVSDB CLUSTER".utf8)
+        var start = magic.map { _ in UInt8(0) }
+        return read(descriptor, &start, start.count) == magic.count && start == magic
+    }
+
+    @discardableResult
+    private func control(_ database: Database, _ words: String...) throws -> String {
+        try Command.run(["ovs-appctl", "--timeout=5", "-t", "\(daemons.runDirectory)/\(database.process).ctl"] + words)
+    }
+
+    private func file(_ database: Database) -> String { "\(daemons.directory)/\(database.process).db" }
+    private func schema(_ database: Database) -> String { "/usr/share/ovn/\(database.schema).ovsschema" }
+    private func raftAddress(_ database: Database) -> String { "ssl:\(address.with(port: database.raftPort))" }
+}
