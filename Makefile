@@ -212,6 +212,12 @@ bench-compute: release
 	.venv/bin/python benchmarks/Compute/idle.py
 	.venv/bin/python benchmarks/Compute/launch.py
 
+# Three machines in namespaces, as root: how soon the cloud recovers from a power cut. `make bench-failover ARGS="--rounds 1"`.
+.PHONY: bench-failover
+bench-failover: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Failover/bench.py $(ARGS)
+
 # Builds the images of the database engines and registers them in the cloud of the OS_* variables. `make database-images ENGINES=redis`.
 ENGINES ?=
 .PHONY: database-images bench-databases

@@ -35,7 +35,7 @@ struct ModelLink: ControlPlane {
     }
 
     func register(_ resources: HostResources) throws { try open.register(resources) }
-    func heartbeat() throws -> Bool { try open.heartbeat() }
+    func heartbeat(_ load: HostLoad) throws -> Bool { try open.heartbeat(load) }
     func summaries() throws -> [GuestSummary] { try open.summaries() }
     func size(ofVolume id: String) throws -> Int { try open.size(ofVolume: id) }
     func migrationTarget(of server: String) throws -> MigrationTarget { try open.migrationTarget(of: server) }

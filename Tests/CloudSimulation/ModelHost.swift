@@ -4,6 +4,7 @@ import TestWorld
 /// A hypervisor as `HypervisorDriver` describes it, without QEMU.
 final class ModelHost: HypervisorDriver, @unchecked Sendable {
     let isHostStopping = false
+    let load = HostLoad()
     private(set) var domains: [String: GuestStatus] = [:] {
         didSet { cloud.notePortChange() }
     }

@@ -91,6 +91,12 @@ class MachineCloud:
         except AssertionError as error:
             raise AssertionError(f"{error}: {seen}\n{self.tail()}") from None
 
+    def grow(self, count=3):
+        while len(self.machines) < count:
+            self.add_machine()
+        self.machines[0].ringfort("rebalance", "status", "--watch")
+        self.wait_until_healthy()
+
     def primary(self, asking=None):
         return (asking or self.machines[0]).status()["cloud_facts"]["database_primary"]
 

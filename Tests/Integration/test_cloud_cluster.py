@@ -168,7 +168,7 @@ class SharedDatabaseTests(JoinTestCase):
         self.restart(first)
         token = first.sign_in()
         image = first.create_image(token)
-        for options in ((), self.shared):
+        for options in (("--cloud-database", "sqlite"), self.shared):
             with self.assertRaisesRegex(AssertionError, "node one already runs .* on its own SQLite"):
                 self.restart(second, *options)
         # The refused port was not remembered.

@@ -36,6 +36,21 @@ struct DeviceCommand: ParsableCommand {
         return device
     }
 
+    static func replace(_ device: String, with path: String, force: Bool, _ client: ClusterClient) throws -> ChangeResult {
+        guard path.hasPrefix("/") else { throw CommandError("\(path) is not an absolute path") }
+        let map = try client.newestMap()
+        let found = try find(device, map)
+        let statuses = try client.statuses(map)
+        if !force, let obstacle = Settling.obstacle(toLosing: found, statuses, in: map) {
+            throw CommandError(
+                "\(device) may have the last copy of something, since \(obstacle): wait "
+                    + "(`ringfort rebalance status --watch`), or use --force if it is lost")
+        }
+        // Only its own node can look at the folder.
+        let owner = statuses[found.node] == nil ? nil : map.node(found.node)
+        return try client.change(.replaceDevice(id: found.id, path: path), by: owner)
+    }
+
     /// - Throws: `CommandError` when one of the devices has data that is not known to be elsewhere, or its node can't say.
     static func checkEmpty(_ devices: [MapDevice], _ map: ClusterMap, _ client: ClusterClient) throws {
         let settling = Settling(map, statuses: try client.statuses(map))
@@ -186,20 +201,7 @@ struct DeviceCommand: ParsableCommand {
         @Flag(help: "Replace the device even if it may hold the last replica of some data.") var force = false
 
         func run() throws {
-            guard path.hasPrefix("/") else { throw CommandError("\(path) is not an absolute path") }
-            let result = try options.ask { client in
-                let map = try client.newestMap()
-                let found = try DeviceCommand.find(device, map)
-                let statuses = try client.statuses(map)
-                if !force, let obstacle = Settling.obstacle(toLosing: found, statuses, in: map) {
-                    throw CommandError(
-                        "\(device) may have the last copy of something, since \(obstacle): wait "
-                            + "(`ringfort rebalance status --watch`), or use --force if it is lost")
-                }
-                // Only its own node can look at the folder.
-                let owner = statuses[found.node] == nil ? nil : map.node(found.node)
-                return try client.change(.replaceDevice(id: found.id, path: path), by: owner)
-            }
+            let result = try options.ask { try DeviceCommand.replace(device, with: path, force: force, $0) }
             result.print("\(device) is at \(path)", json: options.json)
         }
     }

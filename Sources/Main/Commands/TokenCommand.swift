@@ -46,7 +46,6 @@ struct TokenCommand: ParsableCommand {
         }
 
         func run() throws {
-            let identity = try ClusterDirectory(data).open()
             if let member = try MemberFile.open(ClusterDirectory(data)), member.advertise == nil,
                 ["0.0.0.0", "::"].contains(member.listen)
             {
@@ -55,41 +54,12 @@ struct TokenCommand: ParsableCommand {
                     + "--advertise ADDRESS`, or restart `ringfort up` with that option.\n"
                 _ = write(STDERR_FILENO, note, note.utf8.count)
             }
-            let claim = JoinToken.Claim(
-                id: try RandomBytes.make(16), role: role.tokenCode,
-                expiry: UInt64(WallClock.system.seconds) + UInt64(ttl))
-            let text = String(decoding: JoinToken(claim, clusterKey: identity.accessKey).text, as: UTF8.self)
-            let command = try joinCommand(token: text)
-            guard json else {
-                if let command { Terminal.say("On the next machine, install the packages and run:\n  \(command)\nThe token alone:") }
-                return print(text)
+            let invitation = try Invitation(from: ClusterDirectory(data), role: role, seconds: ttl)
+            guard !json else { return print(invitation.json.text) }
+            if let command = invitation.command {
+                Terminal.say("On the next machine, install the packages and run:\n  \(command)\nThe token alone:")
             }
-            let value = JSONValue.object([
-                JSONMember("token", .string(text)), JSONMember("role", .string(role.rawValue)),
-                JSONMember("expires", .integer(Int(claim.expiry))),
-                JSONMember("command", command.map { .string($0) } ?? .null),
-            ])
-            print(value.text)
-        }
-
-        /// `nil` unless this node has an address and a client port that another machine can use.
-        private func joinCommand(token: String) throws -> String? {
-            let directory = ClusterDirectory(data)
-            guard let member = try MemberFile.open(directory), let node = try directory.storedMap()?.node(member.node),
-                node.apiPort != 0, node.host != "localhost", node.host != "::1", !node.host.hasPrefix("127.")
-            else { return nil }
-            let url = "\(member.encryption.scheme)://\(Quoting.authority(node.host, node.apiPort))"
-            let host = try HostSettings(directory)
-            var options = ["--yes", "--join", url, "--token", token]
-            if role == .storage || member.cloudPort == nil || member.cloudDatabase != nil && !member.usesControlPlane {
-                options.append("--no-hypervisor")
-            } else {
-                // Addresses differ from host to host, so a network with one is left to the operator.
-                let networks = (host.physicalNetworks ?? "").split(separator: ",").filter { !$0.contains("/") }
-                options += ["--cloud-port", "\(member.cloudPort ?? 0)"] + networks.flatMap { ["--physical-network", String($0)] }
-                if let type = host.virtType { options += ["--virt-type", type] }
-            }
-            return (["ringfort", "init"] + options.map { Quoting.shell($0) }).joined(separator: " ")
+            print(invitation.token)
         }
     }
 }

@@ -72,7 +72,8 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             }
             try agent.open()
             compute.use { agent.handle($0) }
-            let tasks = try (agent.chores + compute.hostChores).start(logger: context.logger)
+            let chores = agent.chores + compute.hostChores + (context.isShared ? [compute.metadataChore] : [])
+            let tasks = try chores.start(logger: context.logger)
             cleanups.append { for task in tasks { task.stop() } }
             (driver as? LibvirtDriver)?.serveCommands { compute.receive(command: $0) }
             let endpoint = Endpoint(version: "1.0") { compute.receive(command: $0["command"]) }

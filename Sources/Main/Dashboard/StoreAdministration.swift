@@ -9,7 +9,7 @@ import StorageWire
 final class StoreAdministration: ServiceAssembly {
     let catalog: [CatalogEntry] = []
     let tasks: [PeriodicTask] = []
-    private let context: ServiceContext
+    let context: ServiceContext
     private let traffic: TrafficHistory
     private let sampler: PeriodicTask
     /// Its own threads, because a node that is down takes seconds to time out.
@@ -38,6 +38,9 @@ final class StoreAdministration: ServiceAssembly {
             Route("GET", "/v1/workers", read) { _ in Reply(200, try self.ask(self.workers)) },
             Route("GET", "/v1/traffic", read) { _ in Reply(200, self.traffic.json) },
             Route("PUT", "/v1/workers/{node}/{name}", Rule("store:update_worker"), updateWorker),
+            Route("POST", "/v1/join-tokens", Rule("store:create_join_token"), invite),
+            Route("PUT", "/v1/nodes/{node}/maintenance", Rule("store:update_node"), setMaintenance),
+            Route("POST", "/v1/devices/{id}/replacement", Rule("store:replace_device"), replaceDevice),
         ]
         var service = Service(
             name: "store", routes: routes, caller: context.caller, challenge: { _ in "Keystone" },
@@ -59,7 +62,7 @@ final class StoreAdministration: ServiceAssembly {
 
     static func moveTables(_ place: (_ database: String) -> (file: String, server: String)) {}
 
-    private func ask<Result>(_ body: (ClusterClient, ClusterMap) throws -> Result) throws -> Result {
+    func ask<Result>(_ body: (ClusterClient, ClusterMap) throws -> Result) throws -> Result {
         do {
             let node = try NodeFile.read(from: context.directory)
             let client = ClusterClient(client: try NodeClient(identity: try context.directory.open()), node: node)
@@ -96,15 +99,33 @@ final class StoreAdministration: ServiceAssembly {
             JSONMember("usable_used_bytes", .integer(Int(capacity.usableTotal - capacity.usableFree))),
             JSONMember("raw_used_bytes", .integer(Int(capacity.rawTotal - capacity.rawFree))),
         ]
-        let states = nodes.map {
-            $0.json.with([JSONMember("state", .string($0.standing == nil ? "unreachable" : $0.node.state.rawValue))])
+        let cloud = context.health.report
+        let states = nodes.map { view in
+            view.json.with([
+                JSONMember("state", .string(view.standing == nil ? "unreachable" : view.node.stateText)),
+                JSONMember("maintenance", .bool(view.node.isInMaintenance)),
+                JSONMember("duties", .array(Self.duties(of: view.node, cloud).map { .string($0) })),
+            ])
         }
         return [
             "health": findings.contains(where: \.isProblem) ? "problem" : "healthy",
             "map_version": .integer(Int(map.version)),
             "capacity": capacity.json.with(used), "nodes": .array(states), "devices": .array(devices),
             "findings": .array((findings.filter(\.isProblem) + findings.filter { !$0.isProblem }).map(\.stored)),
+            "cloud_facts": cloud.json["cloud_facts"] ?? .null,
         ]
+    }
+
+    private static func duties(of node: MapNode, _ cloud: HealthReport) -> [String] {
+        func isNamed(in fact: HealthReport.Fact) -> Bool {
+            (cloud.facts[fact] ?? "").split(separator: ", ").contains { $0 == node.name }
+        }
+        let duties = [
+            ("storage", node.role.hasDevices), ("S3 and Swift", node.role.hasAPI),
+            ("OpenStack APIs", node.cloudDatabase != nil), ("control node", node.controlRole == .member),
+            ("database primary", isNamed(in: .databasePrimary)), ("database standby", isNamed(in: .databaseStandbys)),
+        ]
+        return duties.filter(\.1).map(\.0)
     }
 
     private func rebalance(_ client: ClusterClient, _ map: ClusterMap) throws -> JSONValue {

@@ -29,7 +29,10 @@ extension NetworkingAssembly {
             try start(agent, networking, context)
             let task = try agent.startTask(logger: context.logger)
             cleanups.append(task.stop)
-            context.health.watch([task])
+            let copying = try (context.isShared ? [networking.directoryChore(for: context.host.name)] : [])
+                .start(logger: context.logger)
+            cleanups += copying.map { $0.stop }
+            context.health.watch([task] + copying)
             let checks = try HostCommand.hostSwitch(of: context.directory).healthChecks + [agent.healthCheck]
             try context.watch(checks, until: &cleanups)
             context.hostNetwork = agent

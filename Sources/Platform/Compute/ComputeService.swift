@@ -9,6 +9,7 @@ package import ServiceAPI
 /// OpenStack's compute API (Nova 2.1).
 package final class ComputeService: Sendable {
     let context: Context
+    private let metadataCopies = MetadataCopies()
 
     /// Opens the tables.
     package init(_ configuration: ComputeConfiguration, logger: Logger) throws {
@@ -49,6 +50,11 @@ package final class ComputeService: Sendable {
         [Chore("compute-addresses", everySeconds: 60) { [ownHost] _ in try ownHost.refreshAddresses() }]
     }
 
+    /// Keeps guests' metadata available while a database on another machine is away.
+    package var metadataChore: Chore {
+        Chore("compute-metadata", everySeconds: 5) { [self] _ in try metadataCopies.refresh(context) }
+    }
+
     private var ownHost: HostControl {
         let node = context.configuration
         return HostControl(context: context, name: node.hostName, nodeID: node.nodeID, ipAddress: node.address)
@@ -73,7 +79,7 @@ package final class ComputeService: Sendable {
 
     /// Responds to a guest of this host.
     package func metadata(for request: MetadataRequest) -> MetadataResponse {
-        MetadataHandler(context: context).respond(to: request)
+        MetadataHandler(context: context, copies: metadataCopies).respond(to: request)
     }
 
     /// The console that a token opens; `nil` if it is unknown or has expired.

@@ -18,7 +18,7 @@ struct Routes {
             UsageReports(context: context).routes, LegacyHostHandlers(context: context).routes,
             StorageProxies(context: context).routes, ChannelHandlers(context: context).routes,
             NetworkProxies(context: context).routes, ExternalEvents(context: context).routes,
-            CDROMHandlers(context: context).routes, MaintenanceHandlers(context: context).routes,
+            CDROMHandlers(context: context).routes, NodeHandlers(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]
         let below = groups.flatMap { $0 }.map { route in

@@ -92,6 +92,8 @@ enum Schema {
         """,
         """
         ALTER TABLE compute_host ADD COLUMN lost_at INTEGER;
+        ALTER TABLE compute_host ADD COLUMN cpu_percent INTEGER;
+        ALTER TABLE compute_host ADD COLUMN used_ram INTEGER;
         -- A node has found a host silent. That counts only while the host's last heartbeat is still this one.
         CREATE TABLE host_vote (
             host TEXT NOT NULL, node TEXT NOT NULL, heartbeat INTEGER NOT NULL, cast_at INTEGER NOT NULL,

@@ -83,3 +83,12 @@ package struct GuestStatistics: Sendable, Codable, Equatable {
 
     package init() {}
 }
+
+/// How busy a host is now, with all that runs on it.
+package struct HostLoad: Sendable, Codable, Equatable {
+    /// The load average of the last minute, as a percentage of the processors.
+    package var cpuPercent = 0
+    package var usedMemoryMiB = 0
+
+    package init() {}
+}

@@ -21,6 +21,7 @@ package protocol HypervisorDriver: AnyObject, Sendable {
     // MARK: The host
 
     func resources() throws -> HostResources
+    var load: HostLoad { get }
 
     /// Whether the host is shutting its guests down, to start them again later. No guest can start meanwhile.
     var isHostStopping: Bool { get }

@@ -11,6 +11,7 @@ package final class NetworkingService: Sendable {
     private let leases: Leases
     private let logger: Logger
     private let progress: ReconcilerProgress
+    private let directory = HostDirectory()
 
     private static let leaseName = "ovn"
 
@@ -92,12 +93,23 @@ package final class NetworkingService: Sendable {
 
     /// The port that has sent a request to the metadata service.
     package func identify(_ source: MetadataSource) throws -> PortIdentity? {
-        try context.read { try Agents.identify(source, $0) }
+        do { return try context.read { try Agents.identify(source, $0) } } catch {
+            guard let port = directory.identify(source) else { throw error }
+            return port
+        }
     }
 
     /// What to do with a DNS query from a guest on a network.
     package func resolve(_ name: String, on network: String, from guest: IPAddress) throws -> NameLookup {
-        try context.lookUp { try PortNames.lookUp(name, on: network, from: guest, $0) }
+        do { return try context.lookUp { try PortNames.lookUp(name, on: network, from: guest, $0) } } catch {
+            guard let records = directory.records(of: name, on: network) else { throw error }
+            return .records(records)
+        }
+    }
+
+    /// Keeps `identify` and `resolve` working for a host's guests while a database on another machine is away.
+    package func directoryChore(for host: String) -> Chore {
+        Chore("network-directory", everySeconds: 5) { [self] _ in try directory.refresh(for: host, context) }
     }
 
     /// Creates the network `public` that `host` routes, or moves it to other addresses.

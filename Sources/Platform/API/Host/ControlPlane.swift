@@ -6,7 +6,7 @@ package protocol ControlPlane: Sendable {
     /// Records what the host offers, and that it is up.
     func register(_ resources: HostResources) throws
     /// Returns false if the host has to register again.
-    func heartbeat() throws -> Bool
+    func heartbeat(_ load: HostLoad) throws -> Bool
 
     /// The servers that are on this host, or are moving to or from it.
     func summaries() throws -> [GuestSummary]

@@ -15,11 +15,12 @@ struct HostControl: ControlPlane {
 
     // MARK: The host
 
-    func heartbeat() throws -> Bool {
+    func heartbeat(_ load: HostLoad) throws -> Bool {
         try context.write(locking: [.host(name)]) { change in
             try change.rows.run(
-                "UPDATE compute_host SET updated_at = ?, lost_at = NULL WHERE name = ? AND node_id = ?",
-                [.integer(change.now), .text(name), .text(nodeID)]) > 0
+                "UPDATE compute_host SET updated_at = ?, lost_at = NULL, cpu_percent = ?, used_ram = ? "
+                    + "WHERE name = ? AND node_id = ?",
+                [.integer(change.now), .integer(Int64(load.cpuPercent)), .integer(Int64(load.usedMemoryMiB)), .text(name), .text(nodeID)]) > 0
         }
     }
 

@@ -27,6 +27,8 @@ struct Host: Record {
     var updatedAt: Int64 = 0
     /// When a majority of the voters declared it lost. Its next heartbeat ends that.
     var lostAt: Int64?
+    /// The `HostLoad` of its last heartbeat.
+    var cpuPercent, usedRam: Int?
 
     func isUp(at now: Int64) -> Bool { !isForcedDown && now - updatedAt < Self.timeout }
 

@@ -12,8 +12,16 @@ struct MetadataDocuments {
     ]
     static let ec2Versions = ["1.0", "2007-01-19", "2008-02-01", "2008-09-01", "2009-04-04", "latest"]
 
+    /// What the documents need besides the server's row.
+    struct Surroundings: Sendable {
+        let zone: String
+        let networkData: JSONValue
+    }
+
     let context: Context
     let server: Server
+    /// With these, the documents read no table.
+    var known: Surroundings?
 
     var userData: [UInt8]? { server.userData.flatMap(Validation.base64) }
 
@@ -26,7 +34,7 @@ struct MetadataDocuments {
     func file(_ name: String, isForDrive: Bool = false) throws -> [UInt8]? {
         switch name {
         case "meta_data.json": try metaData(isForDrive: isForDrive).encoded
-        case "network_data.json": try networkData().encoded
+        case "network_data.json": try (known?.networkData ?? networkData()).encoded
         case "vendor_data.json", "vendor_data2.json": Array("{}".utf8)
         case "user_data": userData
         default: nil
@@ -43,7 +51,11 @@ struct MetadataDocuments {
         return files
     }
 
-    private func zone() throws -> String { try context.read { try Zones(in: $0)[server.host ?? ""] } }
+    func surroundings() throws -> Surroundings { Surroundings(zone: try zone(), networkData: try networkData()) }
+
+    private func zone() throws -> String {
+        try known?.zone ?? context.read { try Zones(in: $0)[server.host ?? ""] }
+    }
 
     private func metaData(isForDrive: Bool) throws -> JSONValue {
         let seed = ByteText.base64((0..<512).map { _ in UInt8.random(in: .min ... .max) })

@@ -9,26 +9,37 @@ struct MetadataHandler {
     private static let maxPasswordSize = 1020
 
     let context: Context
+    let copies: MetadataCopies
 
     func respond(to request: MetadataRequest) -> MetadataResponse {
         do {
-            // Users can set a port's device_id to anything, so the server itself must have the port.
-            guard let server = try context.read({ try Server.find(request.deviceID, in: $0) }), server.deletedAt == nil,
-                server.projectID == request.projectID, server.portIDs.contains(request.portID)
-            else { return MetadataResponse(status: 404) }
-            let path = request.path.split(separator: "/").map(String.init)
-            let isPassword = path.count == 3 && path[0] == "openstack" && path[2] == "password"
-            if isPassword, request.method == "POST" { return try store(request.body, for: server) }
-            guard ["GET", "HEAD"].contains(request.method) else { return MetadataResponse(status: 405) }
-            let documents = MetadataDocuments(context: context, server: server)
-            let body =
-                path.first == "openstack" ? try openStack(Array(path.dropFirst()), documents) : try ec2(path, documents)
-            let type = request.path.hasSuffix(".json") ? "application/json" : "text/plain"
-            return body.map { MetadataResponse(contentType: type, body: $0) } ?? MetadataResponse(status: 404)
+            do {
+                let server = try context.read { try Server.find(request.deviceID, in: $0) }
+                return try respond(to: request, from: server.map { MetadataDocuments(context: context, server: $0) })
+            } catch {
+                guard request.method != "POST", let copy = copies.documents(of: request.deviceID, context) else {
+                    throw error
+                }
+                return try respond(to: request, from: copy)
+            }
         } catch {
             context.logger.warning("A metadata request has failed", metadata: ["reason": "\(error)"])
             return MetadataResponse(status: 503)
         }
+    }
+
+    private func respond(to request: MetadataRequest, from documents: MetadataDocuments?) throws -> MetadataResponse {
+        // Users can set a port's device_id to anything, so the server itself must have the port.
+        guard let documents, documents.server.deletedAt == nil, documents.server.projectID == request.projectID,
+            documents.server.portIDs.contains(request.portID)
+        else { return MetadataResponse(status: 404) }
+        let path = request.path.split(separator: "/").map(String.init)
+        let isPassword = path.count == 3 && path[0] == "openstack" && path[2] == "password"
+        if isPassword, request.method == "POST" { return try store(request.body, for: documents.server) }
+        guard ["GET", "HEAD"].contains(request.method) else { return MetadataResponse(status: 405) }
+        let body = path.first == "openstack" ? try openStack(Array(path.dropFirst()), documents) : try ec2(path, documents)
+        let type = request.path.hasSuffix(".json") ? "application/json" : "text/plain"
+        return body.map { MetadataResponse(contentType: type, body: $0) } ?? MetadataResponse(status: 404)
     }
 
     private func lines(_ names: [String]) -> [UInt8] { Array(names.joined(separator: "\n").utf8) }
@@ -48,11 +59,11 @@ struct MetadataHandler {
             return path.count == 2 && path[1] == "user-data" ? documents.userData : nil
         }
         var server = documents.server
-        if path.last == "public-ipv4" {
+        if path.last == "public-ipv4", documents.known == nil {
             try NetworkCache(context: context).refresh(id: server.id)
             server = try context.read { [id = server.id] in try Server.find(id, in: $0) } ?? server
         }
-        var node = try MetadataDocuments(context: context, server: server).ec2()
+        var node = try MetadataDocuments(context: context, server: server, known: documents.known).ec2()
         for name in path.dropFirst(2) {
             guard let child = node[name] else { return nil }
             node = child

@@ -99,7 +99,7 @@ enum PortNames {
                 \.address.description)
     }
 
-    private static func fullName(of port: Entity, on network: Entity) -> String {
+    static func fullName(of port: Entity, on network: Entity) -> String {
         "\(hostName(of: port) ?? "").\(domain(port.text("dns_domain"), network.text("dns_domain")))"
     }
 

@@ -43,13 +43,14 @@ final class ReconcilerProgress: Sendable {
     func healthCheck(_ context: Context) -> HealthCheck {
         HealthCheck("ovn", grace: .seconds(5)) { [self] outcome in
             // This throws while the database is unreachable, which then is the cause of the lag.
-            let lostCentral = try context.read { tx in
-                try tx.first(Agents.self, "is_central = 1").flatMap { Agents.isAlive($0, tx) ? nil : $0.text("host") }
+            let (memberCount, down) = try context.read { tx in
+                let members = try tx.all(Agents.self, "is_central = 1")
+                return (members.count, members.filter { !Agents.isAlive($0, tx) }.map { $0.text("host") }.sorted())
             }
             let state = state.withLock { $0 }
             let lag = Duration.nanoseconds(clock.nanoseconds - state.caughtUpAt)
             outcome.gauges[.ovnLag] = lag / .seconds(1)
-            outcome.findings = Self.findings(state, lag: lag) + [lostCentral.map(Self.centralDown)].compactMap { $0 }
+            outcome.findings = Self.findings(state, lag: lag) + Self.findings(down: down, of: memberCount)
         }
     }
 
@@ -71,12 +72,12 @@ final class ReconcilerProgress: Sendable {
         return (lag > maxLag ? [behind] : []) + (state.refused.isEmpty ? [] : [refused])
     }
 
-    private static func centralDown(_ host: String) -> Finding {
-        .problem(
-            "ovn-central-down",
-            "Host \(host), which runs OVN's databases, is down, so changes to networks have no effect.",
-            fix:
-                "Start it. If it is lost, delete its agent with `openstack network agent delete`; another host takes over."
-        )
+    private static func findings(down: [String], of memberCount: Int) -> [Finding] {
+        guard !down.isEmpty else { return [] }
+        let hosts = "Host \(down.joined(separator: " and ")), which runs OVN's databases, is down"
+        let fix = "Start it. If it is lost, delete its agent with `openstack network agent delete`; another host takes over."
+        return down.count * 2 >= memberCount
+            ? [.problem("ovn-central-down", "\(hosts), so changes to networks have no effect.", fix: fix)]
+            : [.problem("ovn-member-down", "\(hosts). The others go on, but do not survive another loss.", fix: fix)]
     }
 }

@@ -3,14 +3,41 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
-/// `GET /ringfort/nodes/{node}/maintenance`: how far a node's host has been emptied, or filled again.
-struct MaintenanceHandlers: Sendable {
+/// `/ringfort/nodes`: the real load of the nodes' hosts, and how far one has been emptied or filled again.
+struct NodeHandlers: Sendable {
     /// Of the servers for which a reason is looked up.
     private static let maxExplained = 50
 
     let context: Context
 
-    var routes: [Route] { [Route("GET", "/ringfort/nodes/{node}/maintenance", .admin("os-services"), show)] }
+    var routes: [Route] {
+        [
+            Route("GET", "/ringfort/nodes", .admin("os-hypervisors"), list),
+            Route("GET", "/ringfort/nodes/{node}/maintenance", .admin("os-services"), show),
+        ]
+    }
+
+    private func list(_ call: Call) throws -> Reply {
+        let (hosts, counts) = try context.read { rows in
+            (
+                try Host.all(where: "1 = 1 ORDER BY name", in: rows),
+                try rows.rows("SELECT host, count(*) AS n FROM server WHERE deleted_at IS NULL GROUP BY host")
+            )
+        }
+        let servers = Dictionary(counts.map { ($0.text("host") ?? "", Int($0.integer("n") ?? 0)) }) { first, _ in first }
+        let views = hosts.map { host -> JSONValue in
+            let isUp = host.isUp(at: context.world.now)
+            let state =
+                host.disabledReason == Maintenance.reason
+                ? "maintenance" : host.lostAt != nil ? "lost" : !isUp ? "down" : host.isDisabled ? "disabled" : "up"
+            return [
+                "id": host.nodeID.stored, "host": host.name.stored, "state": state.stored,
+                "servers": (servers[host.name] ?? 0).stored, "cpu_percent": (isUp ? host.cpuPercent : nil).stored,
+                "used_memory_mb": (isUp ? host.usedRam : nil).stored, "memory_mb": host.ram.stored,
+            ]
+        }
+        return Reply(200, ["nodes": .array(views)])
+    }
 
     private func show(_ call: Call) throws -> Reply {
         let (host, servers, away) = try context.read { rows in

@@ -1,0 +1,148 @@
+"""The life of a cloud of three real nodes: it grows from one, is maintained, and has machines replaced.
+
+The tests run in order, on one cloud.
+"""
+
+import json
+import signal
+import subprocess
+import time
+import unittest
+
+import isolation
+from machine_clients import APIWriter, Counter, Pinger
+from machine_cloud import MachineCloud, Unavailable
+from machines import wait_until
+
+
+def setUpModule():
+    isolation.enter()
+
+
+class MachineTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cloud = MachineCloud(disk_size="3G")
+        cls.addClassCleanup(cls.cloud.remove)
+        cls.guest = cls.cloud.launch("web", cls.cloud.add_machine())
+        cls.boot = cls.guest.shell.boot_id()
+
+    def assert_guest_is_untouched(self):
+        self.assertEqual(self.guest.shell.boot_id(), self.boot)
+
+    def assert_networks_can_change(self):
+        """Through OVN's databases, ovn-northd and the guest's ovn-controller."""
+        cloud, guest = self.cloud, self.guest
+
+        def answers():
+            return subprocess.run(["ping", "-c1", "-W1", guest.address], capture_output=True).returncode == 0
+
+        port = cloud.retry(cloud, "GET", f"/networking/v2.0/ports?device_id={guest.show()['id']}")["ports"][0]["id"]
+        for groups in ([], [cloud.group]):
+            cloud.retry(cloud, "PUT", f"/networking/v2.0/ports/{port}", {"port": {"security_groups": groups}})
+            wait_until(lambda groups=groups: answers() == bool(groups), "the security group applies")
+
+    def test_1_one_machine_grows_to_three_while_its_guest_runs(self):
+        cloud, first = self.cloud, self.cloud.machines[0]
+        with APIWriter(cloud) as api, Counter(self.guest) as counter:
+            cloud.add_machine()
+            notes = {note["check"]: note["message"] for note in first.status()["notes"]}
+            self.assertIn("does not survive the loss of store-1", notes["control-plane-small"])
+            cloud.grow()
+            for client in (api, counter):
+                client.wait_for_success()
+        self.assertEqual(api.lost(), [])
+        self.assert_guest_is_untouched()
+        status = first.status()
+        self.assertEqual([node["name"] for node in status["nodes"]], ["store-1", "store-2", "store-3"])
+        self.assertEqual(status["cloud_facts"]["database_standbys"], "store-2, store-3")
+        self.assertEqual(list(first.data.glob("cloud/*.db")), [])
+        self.assert_networks_can_change()
+
+    def test_2_each_machine_is_rebooted_in_turn(self):
+        cloud, guest = self.cloud, self.guest
+        with APIWriter(cloud) as api, Pinger(guest) as pings, Counter(guest) as counter:
+            for machine in cloud.machines:
+                guest.move_to(machine)
+                other = next(one for one in cloud.machines if one is not machine)
+                machine.ringfort("node", "maintenance", machine.name, "on")
+                self.assertIsNot(guest.host(), machine)
+                self.assertNotEqual(cloud.primary(machine), machine.name)
+                wait_until(lambda machine=machine: machine not in cloud.holders_of_virtual_ip(), "the address moves")
+                with self.assertRaisesRegex(AssertionError, f"control node {machine.name} is in maintenance"):
+                    other.ringfort("node", "maintenance", other.name, "on")
+                machine.stop()
+                machine.power_off()
+                for client in (api, pings, counter):
+                    client.wait_for_success()
+                machine.power_on()
+                other.ringfort("node", "maintenance", machine.name, "off")
+                self.assertIs(guest.host(), machine)
+                cloud.wait_until_healthy()
+        self.assertEqual((api.lost(), pings.duplicates()), ([], []))
+        self.assert_guest_is_untouched()
+
+    def test_3_metadata_and_names_work_while_the_database_is_away(self):
+        cloud, guest = self.cloud, self.guest
+        port = cloud.neutron("port", network_id=cloud.networks[1], dns_name="never-asked-for")
+        cloud("PUT", f"{guest.path}/metadata/role", {"meta": {"role": "new"}})
+        workers = ("compute-metadata", "network-directory")
+        host, changed = guest.host(), time.time()
+
+        def has_copies():
+            listed = json.loads(host.ringfort("workers", "--json"))["workers"]
+            own = [one for one in listed if one["name"] in workers and one["node"] == host.name]
+            return [one["last_pass"] > changed + 5 for one in own] == [True, True]
+
+        wait_until(has_copies, "the host has copies")
+
+        def signal_database(number):
+            for machine in cloud.machines:
+                machine.run("pkill", f"-{number}", "-x", "patroni|postgres")
+
+        def is_away():
+            try:
+                cloud("GET", "/compute/v2.1/flavors", timeout=3)
+            except Unavailable as error:
+                return "no majority" in str(error)
+
+        signal_database(int(signal.SIGSTOP))
+        try:
+            wait_until(is_away, "the database is away")
+            document = guest.shell("httpget http://169.254.169.254/openstack/latest/meta_data.json")
+            self.assertEqual(json.loads(document)["meta"], {"role": "new"})
+            self.assertIn(port["fixed_ips"][0]["ip_address"], guest.shell("nslookup never-asked-for || true"))
+        finally:
+            signal_database(int(signal.SIGCONT))
+        cloud.wait_until_healthy()
+        self.assert_guest_is_untouched()
+
+    def test_4_a_lost_control_node_is_replaced_by_a_machine_with_its_name_and_address(self):
+        cloud, guest = self.cloud, self.guest
+        lost = cloud.machine(cloud.primary())
+        survivor = next(machine for machine in cloud.machines if machine is not lost)
+        guest.move_to(survivor)
+        cloud.drop(lost)
+        survivor.ringfort("node", "remove", lost.name, "--force")
+        new = cloud.add_machine(lost.number, through=survivor)
+        cloud.grow()
+        guest.move_to(new)
+        self.assert_networks_can_change()
+        # The new one counts in all three clusters.
+        survivor.power_off()
+        try:
+            self.assert_networks_can_change()
+        finally:
+            survivor.power_on()
+        cloud.wait_until_healthy()
+        self.assert_guest_is_untouched()
+
+    def test_5_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
+        cloud, survivor = self.cloud, self.guest.host()
+        lost = [machine for machine in cloud.machines if machine is not survivor]
+        for machine in lost:
+            cloud.drop(machine)
+        survivor.ringfort("node", "forget", *(machine.name for machine in lost))
+        with APIWriter(cloud):
+            self.assertEqual(self.guest.show()["name"], "web")
+        self.assert_networks_can_change()
