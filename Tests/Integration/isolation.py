@@ -26,7 +26,7 @@ def enter():
         raise OSError(ctypes.get_errno(), "unshare")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
     # The machine's own Open vSwitch, OVN and libvirt, if it has any, must not be found.
-    for name in ("netns", "openvswitch", "ovn", "libvirt", "ringfort-ovn"):
+    for name in ("netns", "openvswitch", "ovn", "libvirt", "ringfort-ovn", "ringfort-control"):
         directory = pathlib.Path("/run", name)
         directory.mkdir(exist_ok=True)
         subprocess.run(["mount", "-t", "tmpfs", "tmpfs", directory], check=True)

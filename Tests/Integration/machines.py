@@ -112,7 +112,7 @@ class Machine:
         script = f"""hostname {self.name}; mount -t tmpfs -o mode=755 tmpfs /run; mount -t tmpfs tmpfs /dev/shm
             ip link set lo up; touch "$0"; while :; do sleep 3600 & wait; done"""
         namespaces = ("--net", "--pid", "--mount-proc", "--uts", "--kill-child")
-        self.system = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, "bash", "-c", script, booted])
+        self.system = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, "bash", "-c", script, booted], stderr=subprocess.DEVNULL)
         wait_until(booted.exists, f"{self.name} boots", pause=0.02)
         self.init = int(run("pgrep", "-P", self.system.pid))
         for link in LINKS:

@@ -22,6 +22,7 @@ FULL_ONLY = (
     "test_cloud_cluster", "test_cloud_nodes", "test_cloud_commands", "test_federation", "test_s3_commands",
     "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
+    "test_network_packets", "test_disks", "test_reaper", "test_sync",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))

@@ -1,35 +1,32 @@
-"""Servers on two simulated hosts that share PostgreSQL and RabbitMQ: migration, evacuation and takeover."""
+"""Servers on two simulated hosts: migration, evacuation and takeover."""
 
 import json
 
+import isolation
+import ringfort as program
 from broker import Broker
 from compute_api import DEADLINE_SECONDS, HOST, SIMULATED_HOST, ComputeAPI
+from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_join import JoinTestCase, eventually
 
+# A node that joins waits for PostgreSQL to be created.
+program.START_SECONDS = 240
 TINY = {"VCPU": 1, "MEMORY_MB": 512}
 
 
-class TwoHostTests(JoinTestCase):
-    def setUp(self):
-        super().setUp()
-        database = PostgreSQL()
-        self.addCleanup(database.remove)
-        database.start()
-        self.broker = Broker(self.scratch, free_port())
-        self.addCleanup(self.broker.stop)
-        self.first, self.second = self.nodes[0], self.node("two")
-        ringfort("settings", "set", "--data", self.first.data, "cloud.broker", self.broker.url)
-        self.second.join(self.first.token("--role", "proxy"))
-        url, apis = database.url(database.make_database()), []
-        for node in (self.first, self.second):
-            node.stop()
-            node.prefix, port = SIMULATED_HOST, free_port()
-            node.up("--cloud-port", port, "--cloud-database", url, "--host-name", node.name)
-            apis.append(ComputeAPI(node, port, password=self.first.credentials()["ST_KEY"]))
-        self.api, self.other_api = apis
-        self.image = self.api.public_image()
+def setUpModule():
+    # The control plane's ports are fixed by the storage port.
+    isolation.enter()
+
+
+class TwoHosts:
+    def serve(self, node, *options):
+        node.stop()
+        node.prefix, port = SIMULATED_HOST, free_port()
+        node.up("--cloud-port", port, "--host-name", node.name, *options)
+        return ComputeAPI(node, port, password=self.first.credentials()["ST_KEY"])
 
     def assert_on(self, host, server, volume):
         self.assertEqual((self.api.server(server)[HOST], self.api.claims(server)), (host, {host: TINY}))
@@ -39,15 +36,14 @@ class TwoHostTests(JoinTestCase):
             self.assertEqual(self.api.claims(migration["uuid"]), {})
 
     # One test, because starting the cluster costs more than all the steps.
-    def test_servers_move(self):
-        volume = self.api.new_volume()
+    def move_servers(self, volume):
         disk = {"source_type": "volume", "destination_type": "volume", "uuid": volume}
         server = self.api.boot(self.image, host="two", block_device_mapping_v2=[disk])
         self.assert_on("two", server, volume)
         self.check_migrations(server, volume)
         self.check_groups()
         self.check_evacuation(server, volume)
-        self.check_events(server)
+        return server
 
     def check_migrations(self, server, volume):
         self.assertEqual(self.api.do(server, "migrate", "VERIFY_RESIZE")[HOST], "one")
@@ -90,6 +86,39 @@ class TwoHostTests(JoinTestCase):
             return all(any(stale in line for line in lines) for stale in (server, doomed))
 
         eventually(removed, "the host removes its stale guests", DEADLINE_SECONDS)
+
+
+class OwnControlPlaneTests(TwoHosts, JoinTestCase):
+    def test_a_cloud_of_one_node_grows_and_its_servers_move_without_a_broker(self):
+        self.first, self.second = self.nodes[0], self.node("two")
+        # Unlike a kill, this ends etcd and PostgreSQL.
+        self.addCleanup(self.first.stop)
+        self.api = self.serve(self.first, "--storage-port", 6200)
+        self.image, volume = self.api.public_image(), self.api.new_volume()
+        self.second.join(self.first.token("--role", "proxy"))
+        self.other_api = self.serve(self.second)
+        self.move_servers(volume)
+        self.assertEqual(self.first.status()["cloud_facts"]["database_primary"], "one")
+        self.first.stop()
+        with self.assertRaisesRegex(AssertionError, "in the cluster's own PostgreSQL"):
+            self.first.up("--cloud-database", "sqlite")
+
+
+class SiteServicesTests(TwoHosts, JoinTestCase):
+    @full_only
+    def test_servers_move_on_the_sites_database_and_broker(self):
+        database = PostgreSQL()
+        self.addCleanup(database.remove)
+        database.start()
+        self.broker = Broker(self.scratch, free_port())
+        self.addCleanup(self.broker.stop)
+        self.first, self.second = self.nodes[0], self.node("two")
+        ringfort("settings", "set", "--data", self.first.data, "cloud.broker", self.broker.url)
+        self.second.join(self.first.token("--role", "proxy"))
+        url = database.url(database.make_database())
+        self.api, self.other_api = (self.serve(node, "--cloud-database", url) for node in (self.first, self.second))
+        self.image = self.api.public_image()
+        self.check_events(self.move_servers(self.api.new_volume()))
 
     def check_events(self, server):
         seen = []

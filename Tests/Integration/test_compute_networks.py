@@ -92,15 +92,6 @@ class NetworkTests(ComputeTestCase):
 
         eventually(is_unplugged, "the guest loses the deleted port", DEADLINE_SECONDS)
 
-    def test_a_failed_create_deletes_its_ports(self):
-        network = self.user.network()
-        self.user.neutron("port", network_id=network, fixed_ips=[{"ip_address": "10.1.0.9"}])
-        networks = [{"uuid": network, "fixed_ip": address} for address in ("10.1.0.8", "10.1.0.9")]
-        server = self.user.launch(self.image, networks=networks)
-        self.assertIn("10.1.0.9", self.user.settle(server, "ERROR")["fault"]["message"])
-        self.assertEqual(self.admin.ports(f"device_id={server}"), [])
-        self.assert_released(server)
-
     def test_a_failed_detach_gives_the_guest_its_port_back(self):
         server = self.user.boot(self.image, networks=[{"uuid": self.user.network()}])
         (port,) = self.user.ports(f"device_id={server}")

@@ -523,12 +523,32 @@ class AdministratorTests(DashboardTestCase):
         eventually(lambda: (auditor()["state"], auditor()["pace"]) == ("paused", 12345), "the auditor pauses", 60)
         self.assertEqual(self.user.get("workers").status, 403)
         token = self.api().token
-        for method, path in (("GET", "status"), ("GET", "traffic"), ("PUT", "workers/any/auditor")):
+        changes = (("POST", "join-tokens"), ("PUT", "nodes/any/maintenance"), ("POST", "devices/0/replacement"))
+        for method, path in (("GET", "status"), ("GET", "traffic"), ("PUT", "workers/any/auditor"), *changes):
             for headers, status in (({}, 401), ({"X-Auth-Token": token}, 403)):
                 self.assertEqual(call(CLOUD.cloud_port, method, f"/store/v1/{path}", None, headers).status, status)
 
 
 class DeploymentTests(unittest.TestCase):
+    def test_nodes_and_disks_are_managed_on_the_cluster_page(self):
+        cloud = Cloud()
+        self.addCleanup(cloud.remove)
+        admin = cloud.start().visitor()
+
+        def listed(kind):
+            return ringfort_json(kind, "list", "--data", cloud.data)[kind + "s"]
+
+        self.assertRegex(admin.do(admin.get("store"), "Add node", role="Storage only").text, r"[\w-]{70,}")
+        name = listed("node")[0]["name"]
+        for title, is_on in (("Start maintenance", True), ("End maintenance", None)):
+            admin.do(admin.get("store").table("nodes").row(name), title)
+            self.assertEqual(listed("node")[0].get("maintenance"), is_on)
+        form = admin.click(admin.get("store").table("devices").row(f"{name}/d1"), "Replace disk")
+        self.assertIn("is the disk mounted", admin.submit(form, path="/no/such/disk").text)
+        path = str(cloud.scratch / "new")
+        admin.do(admin.get("store").table("devices").row(f"{name}/d1"), "Replace disk", path=path)
+        self.assertEqual(listed("device")[0]["path"], path)
+
     @full_only
     def test_an_expired_password_is_changed_at_sign_in(self):
         cloud = Cloud()

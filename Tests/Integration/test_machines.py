@@ -46,8 +46,8 @@ class MachineTests(unittest.TestCase):
         cloud, first = self.cloud, self.cloud.machines[0]
         with APIWriter(cloud) as api, Counter(self.guest) as counter:
             cloud.add_machine()
-            notes = {note["check"]: note["message"] for note in first.status()["notes"]}
-            self.assertIn("does not survive the loss of store-1", notes["control-plane-small"])
+            note = "does not survive the loss of store-1"
+            wait_until(lambda: note in first.ringfort("status"), "status says what two nodes lack", 30)
             cloud.grow()
             for client in (api, counter):
                 client.wait_for_success()

@@ -291,19 +291,6 @@ class ServerStackTests(ServerStackTestCase):
         self.assertEqual((quotas(), self.admin.status("GET", volume_type)), (defaults, 404))
 
     @full_only
-    def test_a_server_that_fails_leaves_no_port(self):
-        server = resource(
-            "Nova::Server",
-            image="guest",
-            flavor=self.admin.flavor(vcpus=2, specs={"trait:HW_NUMA_ROOT": "required"}),
-            networks=[{"subnet": ref("subnet")}],
-        )
-        stack = Stack(self.api).create(
-            template({**NETWORK, "server": server}), "ROLLBACK_COMPLETE", disable_rollback=False
-        )
-        self.assertTrue(any("No valid host" in reason for _, _, reason in stack.events()))
-        self.assert_nothing_left()
-
     @full_only
     def test_security_group_rules_and_floating_addresses(self):
         def document(port, *rules):

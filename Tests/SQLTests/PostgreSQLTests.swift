@@ -131,6 +131,7 @@ final class PostgreSQLTests {
             """
             CREATE TABLE user (id TEXT PRIMARY KEY, boss TEXT REFERENCES user(id) ON DELETE CASCADE, photo BLOB);
             CREATE TABLE event (n INTEGER PRIMARY KEY, id TEXT NOT NULL REFERENCES user(id));
+            CREATE TABLE policy (n INTEGER PRIMARY KEY);
             INSERT INTO user (id) VALUES ('first');
             """
         ]
@@ -138,6 +139,8 @@ final class PostgreSQLTests {
         defer { for suffix in ["", "-wal", "-shm"] { unlink(path + suffix) } }
         try Database(path: path, migrations: migrations).write { rows in
             try rows.run("INSERT INTO user VALUES ('a', NULL, NULL), ('z', NULL, ?)", [.blob([0, 1])])
+            // No sequence can be set to this.
+            try rows.run("INSERT INTO policy VALUES (0)")
             // Rows refer to others that come later.
             try rows.run("UPDATE user SET boss = 'z' WHERE id = 'a'")
             for number in 1...2500 { try rows.run("INSERT INTO event VALUES (?, 'a')", [.integer(Int64(number))]) }

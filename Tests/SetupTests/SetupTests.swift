@@ -103,7 +103,7 @@ struct SetupPlanTests {
         let joining = try plan(["join-url": "https://127.0.0.1:8080", "token": "t"], answers: [""])
         #expect(joining["listen"] == "127.0.0.1")
         #expect(joining["tls"] == "true")
-        #expect(joining["hypervisor"] == "false")
-        #expect(joining["cloud-port"] == nil)
+        #expect(joining["hypervisor"] == "true")
+        #expect(joining["cloud-port"] == "5000")
     }
 }

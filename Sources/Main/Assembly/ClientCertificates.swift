@@ -92,7 +92,7 @@ final class ClientCertificates: Sendable {
     func handler() -> any ChannelHandler { shown.withLock { $0.tls }.handler() }
 
     /// What can't be used is reported, and the certificate of before is shown on.
-    private func renew() {
+    func renew() {
         shown.withLock { shown in
             do {
                 let basis = try Self.basis(source, shown.basis)

@@ -146,6 +146,7 @@ final class Member: Sendable {
                 metadata: ["path": "\(folder)"])
         }
         listener.require(encryption: map.encryptsLinks)
+        certificates?.renew()
         followed.withLock { $0 = map.version }
         if let last, node.role.hasAPI { wait(for: Retirement(from: last, to: rings.now)) }
         // The devices have noted what is new to them in these.
@@ -191,6 +192,7 @@ final class Member: Sendable {
 
     private func follow(_ map: ClusterMap, _ running: Running, local: LocalNode, registry: MetricsRegistry) {
         listener.require(encryption: map.encryptsLinks)
+        certificates?.renew()
         let rings = ClusterRings(map: map, hasher: identity.hasher)
         do {
             try running.storage.serve(localDevices(map))

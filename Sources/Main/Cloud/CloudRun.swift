@@ -36,9 +36,7 @@ final class CloudRun: Sendable {
         password: [UInt8], health: HealthMonitor, process: ServerProcess
     ) throws {
         let (logger, group) = (process.logger, process.group)
-        let files = ControlDirectory(
-            in: try member.directory.resolvedPath(), nodeID: member.map.nodeID, clusterKey: member.identity.accessKey,
-            clusterID: member.identity.clusterID)
+        let files = try ControlDirectory(member.directory, node: member.map.nodeID, member.identity)
         let listen = MachineAddresses.resolve(places.listen)?.description ?? places.listen
         let control =
             options.database == nil && options.mayGrow
@@ -58,7 +56,7 @@ final class CloudRun: Sendable {
             try startTasks(health, logger)
             let cloud = try CloudStart(
                 waits: options.isDatabaseKnown || control?.isInUse == true, health: health, logger: logger,
-                standIn: { control?.isInUse == true ? standIn : nil }
+                standIn: standIn, usesControlPlane: { control?.isInUse == true }
             ) { isLate in
                 let server = try control?.database() ?? options.database
                 let membership = CloudMembership(member, server: server, logger: logger)
@@ -123,6 +121,13 @@ final class CloudRun: Sendable {
         tasks.withLock { $0 = started }
         health.watch(started)
         try health.add([address.healthCheck])
+    }
+}
+
+extension ControlDirectory {
+    init(_ directory: ClusterDirectory, node: String, _ identity: ClusterIdentity) throws {
+        self.init(
+            in: try directory.resolvedPath(), nodeID: node, clusterKey: identity.accessKey, clusterID: identity.clusterID)
     }
 }
 

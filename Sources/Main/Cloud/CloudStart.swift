@@ -29,7 +29,8 @@ final class CloudStart: Sendable {
     }
 
     private let open: @Sendable (_ isLate: Bool) throws -> Opened
-    private let standIn: @Sendable () -> CloudStandIn?
+    private let standIn: CloudStandIn
+    private let usesControlPlane: @Sendable () -> Bool
     private let health: HealthMonitor
     private let logger: Logger
     private let state = Mutex(State())
@@ -41,21 +42,23 @@ final class CloudStart: Sendable {
 
     /// - Parameters:
     ///   - waits: whether a database that can't be reached is waited for. Otherwise that is an error: somebody has just named it.
-    ///   - standIn: who responds meanwhile. There is one if the cluster runs the database itself.
+    ///   - standIn: responds meanwhile, if the cluster runs the database itself.
     ///   - open: leaves nothing behind when it throws. `isLate`: the node already serves without the services.
     init(
-        waits: Bool, health: HealthMonitor, logger: Logger, standIn: @escaping @Sendable () -> CloudStandIn?,
+        waits: Bool, health: HealthMonitor, logger: Logger, standIn: CloudStandIn,
+        usesControlPlane: @escaping @Sendable () -> Bool,
         open: @escaping @Sendable (_ isLate: Bool) throws -> Opened
     ) throws {
         self.health = health
         self.open = open
         self.standIn = standIn
+        self.usesControlPlane = usesControlPlane
         self.logger = logger
         guard let problem = try attempt(isLate: false) else { return }
         guard waits else { throw CommandError(problem) }
         health.setCloud(.failed(HealthCheck.databaseFailure.because(problem)))
         logger.log(
-            level: standIn() == nil ? .error : .notice,
+            level: usesControlPlane() ? .notice : .error,
             "The OpenStack services will start when their database is reachable; the object store works without them",
             metadata: ["reason": "\(problem)"])
         // Nobody waits for its end: a server that hangs would hold up the stop.
@@ -64,7 +67,7 @@ final class CloudStart: Sendable {
 
     /// Why the database can't be reached; `nil` when all is open.
     private func attempt(isLate: Bool) throws -> String? {
-        defer { if state.withLock({ $0.opened == nil && !$0.isClosed }) { standIn()?.open() } }
+        defer { if state.withLock({ $0.opened == nil && !$0.isClosed }), usesControlPlane() { standIn.open() } }
         do {
             let opened = try open(isLate)
             let isClosed = state.withLock { state in
@@ -77,7 +80,7 @@ final class CloudStart: Sendable {
             return failure.message
         } catch let delay as NotYet {
             return delay.reason
-        } catch  where standIn() != nil && (isLate || !(error is CommandError)) {
+        } catch  where usesControlPlane() && (isLate || !(error is CommandError)) {
             // A failover can interrupt any step of the opening.
             return Finding.reason(error)
         }
@@ -120,6 +123,7 @@ final class CloudStart: Sendable {
         health.setCloud(.starting)
         health.remove(opened.cloud.healthChecks)
         opened.close()
+        standIn.open()
         let result = Result(catching: body)
         _ = try ServiceThread(named: "cloud start") { [self] in tryAgain(after: nil) }
         try result.get()

@@ -19,7 +19,7 @@ final class ControlPlaneAssembly: Sendable {
         var tasks: [PeriodicTask] = []
         /// The address with which the services were opened, and the one that has the current control nodes.
         var openedURL, currentURL: String?
-        var lastMove: ContinuousClock.Instant?
+        var failedMove: (time: ContinuousClock.Instant, error: CommandError)?
     }
 
     /// After a move that has failed. Each attempt interrupts the APIs.
@@ -71,7 +71,7 @@ final class ControlPlaneAssembly: Sendable {
         }
         return ControlPlan(
             members: members, isFounder: !isInUse && !isEstablished, isEstablished: isEstablished,
-            isInMaintenance: map?.node(id)?.isInMaintenance ?? false)
+            handsOver: map?.node(id)?.isInMaintenance == true || files.isNearlyFull)
     }
 
     /// The address for the services; `nil` while their tables are in files.
@@ -170,11 +170,16 @@ final class ControlPlaneAssembly: Sendable {
         let url = files.databaseURL(plan.members)
         // Patroni creates the database a moment after its server has started.
         guard (try? Database.hasTables(at: url)) != nil else { return }
-        if let last = state.withLock({ $0.lastMove }), last.duration(to: .now) < Self.movePause {
-            throw CommandError("the last attempt to move the cloud's rows to PostgreSQL has failed; the log says why")
-        }
-        state.withLock { $0.lastMove = .now }
+        if let (time, error) = state.withLock({ $0.failedMove }), time.duration(to: .now) < Self.movePause { throw error }
         logger.notice("Moving the cloud's rows from SQLite to PostgreSQL; the APIs pause, and guests keep running")
+        do { try move(to: url, cloud) } catch {
+            let failure = CommandError("the cloud's rows could not be moved to PostgreSQL, and stay in SQLite: \(error)")
+            state.withLock { $0.failedMove = (.now, failure) }
+            throw failure
+        }
+    }
+
+    private func move(to url: String, _ cloud: CloudStart) throws {
         try cloud.whileClosed {
             // What an interrupted move has left is out of date.
             for name in try databaseFiles() where name.hasSuffix(".db") {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterMap
+import ControlNode
 import Daemon
 import Glibc
 import Logging
@@ -106,7 +107,8 @@ struct HostCleanCommand: ParsableCommand {
         commandName: "clean",
         abstract: "Power off a stopped node's guests and remove its bridges, firewall rules and daemons.",
         discussion: """
-            Guests and packet forwarding outlive `ringfort up`. This ends them. Servers, volumes and networks stay in the \
+            Guests and packet forwarding outlive `ringfort up`, and its databases outlive a crash. This ends them. \
+            Servers, volumes and networks stay in the \
             cloud's database and the store, and the next start with --hypervisor sets the host up again.
             """)
 
@@ -124,6 +126,8 @@ struct HostCleanCommand: ParsableCommand {
         let lock = try DirectoryLock(directory: directory.path)
         let guests = try HypervisorAssembly.clean(directory)
         try hostSwitch.clean()
+        try ControlSupervisor.stopEngines(
+            in: ControlDirectory(directory, node: MemberFile.openOrCreate(directory).node, directory.open()))
         if let owner {
             let devices = try directory.storedMap()?.devices(of: MemberFile.openOrCreate(directory).node) ?? []
             // The data directory is last, because its owner decides who the node and this command run as.

@@ -11,9 +11,10 @@ import PlatformKit
 /// namespace in which this directory is also at `enginePath`.
 package struct ControlDirectory: Sendable {
     static let engineUser = "postgres"
+    private static let minFreeBytes: UInt64 = 64 << 20
 
     let path: String
-    /// For process ids. Under root it is in memory, so it works when the disk is full.
+    /// For process ids and configuration files. Under root it is in memory, so it works when the disk is full.
     let runPath: String
     let isRoot = geteuid() == 0
     private let clusterKey: ClusterKey
@@ -44,6 +45,12 @@ package struct ControlDirectory: Sendable {
             + "&connect_timeout=2&sslmode=verify-ca&sslrootcert=\(RequestTarget.encoded(authorityFile))"
     }
 
+    /// A primary on a full disk keeps running, and fails every change.
+    package var isNearlyFull: Bool {
+        var facts = statvfs()
+        return statvfs(path, &facts) == 0 && UInt64(facts.f_bavail) * UInt64(facts.f_frsize) < Self.minFreeBytes
+    }
+
     func exists(_ name: String) -> Bool { access("\(path)/\(name)", F_OK) == 0 }
 
     func read(_ name: String) throws -> String? {
@@ -52,20 +59,19 @@ package struct ControlDirectory: Sendable {
 
     /// Writes a file that the engines can read, unless it has this text. Returns whether it did.
     @discardableResult
-    func write(_ name: String, _ text: String) throws -> Bool {
-        guard try read(name) != text else { return false }
-        // The directory keeps other users out, and gives new files its group.
-        try AtomicFile.write(Array(text.utf8), to: "\(path)/\(name)", mode: 0o600)
-        if isRoot { chmod("\(path)/\(name)", 0o640) }
+    func write(_ name: String, _ text: String, in folder: String? = nil) throws -> Bool {
+        let file = "\(folder ?? path)/\(name)"
+        guard try AtomicFile.read(file, limit: 1 << 16) != Array(text.utf8) else { return false }
+        // The directory gives new files its group.
+        try AtomicFile.write(Array(text.utf8), to: file, mode: 0o600)
+        if isRoot { chmod(file, 0o640) }
         return true
     }
 
     func makeRunDirectory() {
         guard isRoot else { return }
-        for folder in ["/run/ringfort-control", runPath, enginePath] {
-            mkdir(folder, 0o755)
-            chmod(folder, 0o755)
-        }
+        for folder in ["/run/ringfort-control", runPath, enginePath] { mkdir(folder, 0o700) }
+        chmod("/run/ringfort-control", 0o755)
     }
 
     /// Creates what a client of the database needs.
@@ -84,8 +90,10 @@ package struct ControlDirectory: Sendable {
             throw ControlError("there is no user \(Self.engineUser)")
         }
         let (owner, group) = (user.pw_uid, user.pw_gid)
-        chown(path, 0, group)
-        chmod(path, 0o2750)
+        for folder in [path, runPath] {
+            chown(folder, 0, group)
+            chmod(folder, 0o2750)
+        }
         for name in try DirectoryListing.names(in: path) {
             var facts = stat()
             let entry = "\(path)/\(name)"

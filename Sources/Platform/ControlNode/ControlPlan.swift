@@ -36,14 +36,14 @@ package struct ControlPlan: Equatable, Sendable {
     package let isFounder: Bool
     /// Whether the rows are in the database.
     package let isEstablished: Bool
-    /// Of this node.
-    let isInMaintenance: Bool
+    /// Whether this node should be neither the primary nor the standby that commits wait for.
+    let handsOver: Bool
 
-    package init(members: [ControlMember], isFounder: Bool, isEstablished: Bool, isInMaintenance: Bool) {
+    package init(members: [ControlMember], isFounder: Bool, isEstablished: Bool, handsOver: Bool) {
         self.members = members
         self.isFounder = isFounder
         self.isEstablished = isEstablished
-        self.isInMaintenance = isInMaintenance
+        self.handsOver = handsOver
     }
 }
 

@@ -30,6 +30,15 @@ package final class ControlSupervisor: Sendable {
         throw ControlError("a cloud of several nodes needs \(missing), or --cloud-database. Install it with: \(packages)")
     }
 
+    /// Ends what a node that has crashed has left running.
+    package static func stopEngines(in directory: ControlDirectory) throws {
+        var (address, patroni) = (VirtualAddress(directory, clusterID: ""), Patroni(directory, listen: ""))
+        var etcd = try Etcd(directory, listen: "")
+        address.stop()
+        patroni.stop()
+        etcd.stop()
+    }
+
     /// - Parameters:
     ///   - listen: an IP address.
     ///   - addresses: those from which this machine may connect to others. etcd checks them against the certificate.

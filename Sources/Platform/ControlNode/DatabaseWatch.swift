@@ -65,7 +65,7 @@ struct DatabaseWatch: Sendable {
             try send("PATCH", "/config", ["synchronous_mode_strict": .bool(wanted)], to: own)
             isStrict = wanted
         }
-        if plan.isInMaintenance, let next = status.synchronous {
+        if plan.handsOver, let next = status.synchronous {
             try send("POST", "/switchover", ["leader": .string(own.engineName), "candidate": .string(next.engineName)], to: own)
         }
     }

@@ -16,7 +16,7 @@ struct Patroni: Sendable {
     init(_ directory: ControlDirectory, listen: String) {
         self.directory = directory
         self.listen = listen
-        process = EngineProcess("patroni", marker: "\(directory.enginePath)/patroni.yml", in: directory)
+        process = EngineProcess("patroni", marker: "\(directory.runPath)/patroni.yml", in: directory)
     }
 
     /// The newest major version of PostgreSQL whose server is installed.
@@ -33,8 +33,8 @@ struct Patroni: Sendable {
         if plan.isFounder { try directory.write("create.sql", creation) }
         // JSON is YAML.
         let text = configuration(own, plan, programs: "\(Self.programs)/\(version)/bin").text
-        if try directory.write("patroni.yml", text) { process.reload() }
-        let command = directory.unprivileged(["patroni", "\(directory.enginePath)/patroni.yml"])
+        if try directory.write("patroni.yml", text, in: directory.runPath) { process.reload() }
+        let command = directory.unprivileged(["patroni", "\(directory.runPath)/patroni.yml"])
         try process.ensure(command)
     }
 
@@ -90,7 +90,7 @@ struct Patroni: Sendable {
         let all: JSONValue = [
             "scope": "ringfort", "name": .string(own.engineName), "log": ["level": "WARNING"], "restapi": api,
             "ctl": ["cacert": ca], "etcd3": etcd, "postgresql": server, "watchdog": ["mode": "off"],
-            "tags": ["nosync": .bool(plan.isInMaintenance)],
+            "tags": ["nosync": .bool(plan.handsOver)],
         ]
         // Without this section Patroni never creates an empty database, whatever etcd has lost.
         return plan.isFounder ? all.with([JSONMember("bootstrap", bootstrap(programs: programs))]) : all

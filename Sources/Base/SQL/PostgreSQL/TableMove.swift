@@ -82,7 +82,7 @@ struct TableMove {
             try server.runScript(
                 """
                 SELECT setval(pg_get_serial_sequence('\(table)', '\(column)'), max("\(column)")) FROM \(table)
-                HAVING count(*) > 0
+                HAVING max("\(column)") > 0
                 """)
         }
     }

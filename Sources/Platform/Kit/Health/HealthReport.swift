@@ -31,7 +31,6 @@ package struct HealthReport: Sendable, Equatable {
         case databaseStandbys = "database_standbys"
         case virtualIP = "virtual_ip"
         case hostLoss = "host_loss"
-        case lastBackup = "last_backup"
 
         package var title: String {
             switch self {
@@ -40,7 +39,6 @@ package struct HealthReport: Sendable, Equatable {
             case .databaseStandbys: "Database standbys"
             case .virtualIP: "Virtual IP"
             case .hostLoss: "Loss of a host"
-            case .lastBackup: "Last backup of the cloud's rows"
             }
         }
     }

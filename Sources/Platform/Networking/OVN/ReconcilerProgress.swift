@@ -47,10 +47,26 @@ final class ReconcilerProgress: Sendable {
                 let members = try tx.all(Agents.self, "is_central = 1")
                 return (members.count, members.filter { !Agents.isAlive($0, tx) }.map { $0.text("host") }.sorted())
             }
+            let exposed = try context.read(nil, Self.networksOfOneHost)
             let state = state.withLock { $0 }
             let lag = Duration.nanoseconds(clock.nanoseconds - state.caughtUpAt)
             outcome.gauges[.ovnLag] = lag / .seconds(1)
-            outcome.findings = Self.findings(state, lag: lag) + Self.findings(down: down, of: memberCount)
+            outcome.findings = Self.findings(state, lag: lag) + Self.findings(down: down, of: memberCount) + exposed
+        }
+    }
+
+    /// External networks whose routers have only one possible gateway, in a cloud that could survive a loss.
+    private static func networksOfOneHost(_ tx: Transaction) throws -> [Finding] {
+        guard try tx.count("agent", "1 = 1") >= 3 else { return [] }
+        let agents = try tx.all(Agents.self)
+        return try tx.all(Networks.self, "router_external = 1").compactMap { network in
+            let hosts = agents.filter { Agents.reaches($0, network) }
+            guard hosts.count == 1 else { return nil }
+            return .note(
+                "single-gateway",
+                "Only host \(hosts[0].text("host")) reaches the external network \(network.id), so its floating IPs "
+                    + "do not survive the loss of that host.",
+                fix: "Use an external network on a --physical-network that several hosts have.")
         }
     }
 

@@ -1,0 +1,43 @@
+import Testing
+
+@testable import ClusterMap
+
+struct ControlRoleTests {
+    private static let ids = (1...4).map { String(repeating: "\($0)", count: 32) }
+    private var map: ClusterMap
+
+    /// The last of four nodes has the cloud's rows.
+    init() throws {
+        map = try ClusterMapTests.pair()
+        map.nodes = Self.ids.enumerated().map { number, id in
+            var node = ClusterMapTests.node(id, "n\(number + 1)")
+            node.number = number
+            return node
+        }
+        for index in map.devices.indices { map.devices[index].node = Self.ids[0] }
+        map.nodes[3].cloudDatabase = .sqlite
+    }
+
+    private mutating func apply(_ change: MapChange) throws {
+        #expect(MapChange(json: change.json) == change)
+        map = try ClusterMap(decoding: map.applying(change, id: "\(map.version)", now: 1_000_002).map.encoded())
+    }
+
+    @Test mutating func theNodeWithTheRowsIsAlwaysAmongTheThreeMembers() throws {
+        for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
+        #expect(map.nodes.map(\.controlRole) == [.member, .member, .client, .member])
+        try apply(.setControlPlane(node: Self.ids[0], joins: false))
+        try apply(.setControlPlane(node: Self.ids[2], joins: true))
+        #expect(map.nodes.map(\.controlRole) == [nil, .member, .member, .member])
+    }
+
+    @Test mutating func onlyOneMemberIsInMaintenanceAtATime() throws {
+        for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
+        for name in ["n1", "n1", "n3"] { try apply(.setMaintenance(name: name, true)) }
+        let second = try? apply(.setMaintenance(name: "n2", true))
+        #expect(second == nil)
+        try apply(.setMaintenance(name: "n1", false))
+        try apply(.setMaintenance(name: "n2", true))
+        #expect(map.nodes.map(\.isInMaintenance) == [false, true, true, false])
+    }
+}
