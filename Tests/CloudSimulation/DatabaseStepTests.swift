@@ -78,7 +78,7 @@ struct DatabaseStepTests {
 
     private static let cases = creations + changes + roles
 
-    @Test(arguments: cases)
+    @Test(arguments: SimulatedCloud.chosen(cases))
     func anOperationSurvivesAFaultAtEachStep(_ scenario: Case) throws {
         let owner = try DatabaseOwner(seed: TestRun.seed)
         defer { owner.databases.close() }

@@ -8,7 +8,7 @@ import Testing
 
 /// Fails, crashes and repeats every step of every operation, including those that it starts in other services.
 struct EveryStepTests {
-    @Test(arguments: Scenario.all)
+    @Test(arguments: SimulatedCloud.chosen(Scenario.all))
     func anOperationSurvivesAFaultAtEachStep(_ scenario: Scenario) throws {
         let tenant = try Tenant(seed: TestRun.seed)
         let cloud = tenant.cloud

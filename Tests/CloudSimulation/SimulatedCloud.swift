@@ -8,6 +8,7 @@ import Placement
 import SQL
 import TestRun
 import TestWorld
+import Testing
 import VirtualDisk
 
 @testable import Images
@@ -83,6 +84,12 @@ final class SimulatedCloud: @unchecked Sendable {
     static func seeds(quick: UInt64, full: UInt64) -> [UInt64] {
         let count = getenv("SEEDS").flatMap { UInt64(String(cString: $0)) } ?? (TestRun.isFull ? full : quick)
         return (0..<count).map { TestRun.seed + $0 }
+    }
+
+    /// The cases of a test that the variable CASES names, separated by commas; without it, all.
+    static func chosen<Case: CustomTestStringConvertible>(_ cases: [Case]) -> [Case] {
+        guard let names = getenv("CASES").map({ String(cString: $0).split(separator: ",") }) else { return cases }
+        return cases.filter { names.contains($0.testDescription[...]) }
     }
 
     func run(_ chores: [Chore], in process: SimulatedProcess, while isAble: @escaping @Sendable () -> Bool = { true }) {

@@ -134,7 +134,7 @@ struct StackStepTests {
         #expect(differences == [], context)
     }
 
-    @Test(arguments: StackScenario.all)
+    @Test(arguments: SimulatedCloud.chosen(StackScenario.all))
     func aStackSurvivesAFaultAtEachStep(_ scenario: StackScenario) throws {
         let owner = try StackOwner(seed: TestRun.seed)
         defer { owner.stacks.close() }

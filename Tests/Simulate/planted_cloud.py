@@ -13,18 +13,18 @@ from planted import COPY, ROOT, SWITCH, prepare, run
 
 BUILD = ROOT / ".build/planted/cloud"
 STEPS, RANDOM, STACKS, DATABASES = "EveryStepTests", "RandomTests", "StackStepTests", "DatabaseStepTests"
-# Name, the tests that must find it, the file below Sources/Platform, what is there, and what takes its place.
+# Name, the tests and their cases that must find it, the file below Sources/Platform, what is there, and what takes its place.
 BUGS = [
     (
         "a rebuild gives up the old disk first",
-        STEPS,
+        (STEPS, "rebuild"),
         "Compute/Operations/RebuildServer.swift",
         "server.setDisks(replaced, to: .kept)",
         "server.setDisks(replaced, to: PLANTED ? .discarded : .kept)",
     ),
     (
         "the undo of new disks changes only the row",
-        STEPS,
+        (STEPS, "rebuild"),
         "Compute/Operations/Steps/ServerSteps+Disks.swift",
         "try drop(server.disks(among: staged))",
         "try PLANTED ? { row, _ in row.disks.removeAll { staged.contains($0.volumeID) } }"
@@ -32,56 +32,56 @@ BUGS = [
     ),
     (
         "the undo of scheduling keeps the claim",
-        STEPS,
+        (STEPS, "create,unshelve"),
         "Compute/Operations/Steps/ServerSteps+Hosts.swift",
         "try placement().release(server.id)",
         "if !PLANTED { try placement().release(server.id) }",
     ),
     (
         "a move does not fence the old host",
-        STEPS,
+        (STEPS, "evacuate"),
         "Compute/Operations/Steps/ServerSteps+Disks.swift",
         "try resources.dropStaleAttachments(of: disks)",
         "if !PLANTED { try resources.dropStaleAttachments(of: disks) }",
     ),
     (
         "a failed resize keeps counting the larger flavor",
-        STEPS,
+        (STEPS, "resize"),
         "Compute/Operations/Steps/MoveSteps.swift",
         "try abandon(change)\n        server.use(server.flavor)",
         "try abandon(change)\nif !PLANTED { server.use(server.flavor) }",
     ),
     (
         "a repeated step creates its ports again",
-        STEPS,
+        (STEPS, "create,attachPort"),
         "Compute/Operations/Steps/ServerResources.swift",
         "filter { !server.portIDs.contains($0.id) }",
         "filter { !PLANTED && !server.portIDs.contains($0.id) }",
     ),
     (
         "a host keeps the guest of an evacuated server",
-        STEPS,
+        (STEPS, "evacuate"),
         "Host/Reconciler.swift",
         "guard try driver.status(of: id) != nil else { return }",
         "guard try !PLANTED && driver.status(of: id) != nil else { return }",
     ),
     (
         "a replaced disk stays in the store",
-        STEPS,
+        (STEPS, "retype"),
         "BlockStorage/Operations/VolumeOperation.swift",
         "try change.discard(volume.disk)",
         "if !PLANTED { try change.discard(volume.disk) }",
     ),
     (
         "a lost signal is never noticed",
-        RANDOM,
+        (RANDOM, ""),
         "Compute/Operations/ServerOperation.swift",
         "{ try common.hasHappened($0) }",
         "{ try !PLANTED && common.hasHappened($0) }",
     ),
     (
         "a stack deletes a resource before it makes its replacement",
-        STACKS,
+        (STACKS, "new server"),
         "Orchestration/Engine/Steps.swift",
         "let new = try current.row.action == .initial",
         "if PLANTED, current.row.physicalID != nil { return start(.delete, current) }\n"
@@ -89,7 +89,7 @@ BUGS = [
     ),
     (
         "a replica is promoted before it has caught up",
-        DATABASES,
+        (DATABASES, "promote"),
         "Databases/Operations/PromoteReplica.swift",
         "where replica.id != formerPrimary {",
         "where replica.id != formerPrimary && !PLANTED {",
@@ -110,7 +110,7 @@ def planted(root):
     return texts
 
 
-def first_failure(program, number, tests):
+def first_failure(program, number, tests, cases):
     """What the tests report first with one of the bugs switched on, or None if they pass."""
     command = [
         program,
@@ -121,6 +121,7 @@ def first_failure(program, number, tests):
         f"CloudSimulation\\.({tests})",
     ]
     environment = {**os.environ, "PLANTED": str(number), "NO_COLOR": "1", "SWIFT_DETERMINISTIC_HASHING": "1"}
+    environment["CASES"] = cases
     with subprocess.Popen(
         command, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
     ) as child:
@@ -147,12 +148,13 @@ def main():
     if made.returncode != 0:
         sys.exit(f"planted: the copy does not build\n{made.stdout[-3000:]}")
     program = BUILD / "debug/ringfortPackageTests.xctest"
-    if found := first_failure(program, 0, "|".join(sorted({bug[1] for bug in BUGS}))):
+    suites, cases = zip(*(tests for name, tests, *_ in BUGS if options.only in name), strict=True)
+    if found := first_failure(program, 0, "|".join(sorted(set(suites))), ",".join(cases)):
         sys.exit(f"planted: the simulation fails without any of the bugs: {found}")
     missed = 0
     for number, (name, tests, *_) in enumerate(BUGS, 1):
         if options.only in name:
-            found = first_failure(program, number, tests)
+            found = first_failure(program, number, *tests)
             missed += found is None
             print(f"{name}: {(found or 'NOT FOUND')[:200]}", flush=True)
     sys.exit(1 if missed else 0)
