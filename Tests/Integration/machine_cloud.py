@@ -48,7 +48,9 @@ class MachineCloud:
             shown = json.loads((through or self.machines[0]).ringfort("token", "create", "--json"))["command"]
             program, verb, yes, join, *options = shlex.split(shown)
             assert (program, verb, yes, join) == ("ringfort", "init", "--yes", "--join"), shown
-            arguments = ("join", *options, *own)
+            # As many devices as replicas, so that any machine can go on alone.
+            devices = [word for name in "abc" for word in ("--device", machine.disk / name)]
+            arguments = ("join", *options, *own, *devices)
         else:
             cloud = ("--cloud-port", "5000", "--virtual-ip", VIRTUAL_IP, "--virt-type", "qemu")
             arguments = ("up", *cloud, "--physical-network", "physnet:eth1", *own)

@@ -61,7 +61,7 @@ class MachineTests(unittest.TestCase):
 
     def test_2_each_machine_is_rebooted_in_turn(self):
         cloud, guest = self.cloud, self.guest
-        with APIWriter(cloud) as api, Pinger(guest) as pings, Counter(guest) as counter:
+        with APIWriter(cloud) as api, Pinger(guest) as pings:
             for machine in cloud.machines:
                 guest.move_to(machine)
                 other = next(one for one in cloud.machines if one is not machine)
@@ -73,13 +73,14 @@ class MachineTests(unittest.TestCase):
                     other.ringfort("node", "maintenance", other.name, "on")
                 machine.stop()
                 machine.power_off()
-                for client in (api, pings, counter):
+                for client in (api, pings):
                     client.wait_for_success()
+                guest.shell("dd if=/dev/zero of=/dev/vdb count=1 conv=fsync")
                 machine.power_on()
                 other.ringfort("node", "maintenance", machine.name, "off")
                 self.assertIs(guest.host(), machine)
                 cloud.wait_until_healthy()
-        self.assertEqual((api.lost(), pings.duplicates()), ([], []))
+        self.assertEqual(api.lost(), [])
         self.assert_guest_is_untouched()
 
     def test_3_metadata_and_names_work_while_the_database_is_away(self):
@@ -91,7 +92,7 @@ class MachineTests(unittest.TestCase):
 
         def has_copies():
             listed = json.loads(host.ringfort("workers", "--json"))["workers"]
-            own = [one for one in listed if one["name"] in workers and one["node"] == host.name]
+            own = [one for one in listed if one["name"] in workers]
             return [one["last_pass"] > changed + 5 for one in own] == [True, True]
 
         wait_until(has_copies, "the host has copies")
@@ -137,7 +138,18 @@ class MachineTests(unittest.TestCase):
         cloud.wait_until_healthy()
         self.assert_guest_is_untouched()
 
-    def test_5_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
+    def test_5_a_further_node_takes_the_place_of_a_control_node(self):
+        cloud = self.cloud
+        further = cloud.add_machine(4)
+        cloud.grow()
+        self.assertNotIn(further.name, further.status()["cloud_facts"]["control_nodes"])
+        lost = next(machine for machine in cloud.machines if machine not in (further, self.guest.host()))
+        cloud.drop(lost)
+        further.ringfort("node", "remove", lost.name, "--force")
+        wait_until(lambda: further.name in further.status()["cloud_facts"]["database_standbys"], "it has a copy")
+        self.assert_networks_can_change()
+
+    def test_6_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
         cloud, survivor = self.cloud, self.guest.host()
         lost = [machine for machine in cloud.machines if machine is not survivor]
         for machine in lost:

@@ -66,6 +66,8 @@ struct MaintenanceCommand: ParsableCommand {
             do {
                 let cloud = try session ?? CloudAccessOptions.signIn(openrcIn: options.data)
                 session = cloud
+                // A connection to the virtual IP goes silent when the address moves.
+                cloud.idleTimeout = .seconds(5)
                 guard let remaining = try remaining(cloud.maintenance(of: node.id), health()) else { return }
                 waitingFor = remaining
             } catch let error where CloudSession.isTemporary(error) {

@@ -28,8 +28,8 @@ package final class CloudSession {
     private var token: Token
 
     private static let computeVersion = "compute 2.79"
-    /// Longer than the image service takes to read a publisher's index and checksums.
-    private static let idleTimeout = Duration.seconds(120)
+    /// By default, longer than the image service takes to read a publisher's index and checksums.
+    package var idleTimeout = Duration.seconds(120)
 
     /// Signs in.
     package init(_ credentials: CloudCredentials) throws {
@@ -91,13 +91,14 @@ package final class CloudSession {
         var headers = [(name: "X-Auth-Token", value: token.text), (name: "Accept", value: "application/json")]
         if service == .compute { headers.append(("OpenStack-API-Version", Self.computeVersion)) }
         var request = try HTTPClientRequest(method, url: base.withoutFinalSlash + path, headers: headers)
-        request.idleTimeout = Self.idleTimeout
+        request.idleTimeout = idleTimeout
         return request
     }
 
     private static func signIn(_ credentials: CloudCredentials, _ client: HTTPClient) throws -> Token {
         guard let url = HTTPURL(credentials.tokenURL) else { throw LaunchError("OS_AUTH_URL is not a valid URL") }
-        let request = HTTPClientRequest("POST", url, headers: [HTTPField("Content-Type", "application/json")])
+        var request = HTTPClientRequest("POST", url, headers: [HTTPField("Content-Type", "application/json")])
+        request.idleTimeout = .seconds(20)
         let response: HTTPClientResponse
         do { response = try exchange(request, .bytes(credentials.request.encoded), client) } catch let error as Refusal
         {
