@@ -34,7 +34,7 @@ struct ControlRoleTests {
     @Test mutating func onlyOneMemberIsInMaintenanceAtATime() throws {
         for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
         for name in ["n1", "n1", "n3"] { try apply(.setMaintenance(name: name, true)) }
-        let second = try? apply(.setMaintenance(name: "n2", true))
+        let second = try? map.applying(.setMaintenance(name: "n2", true), id: "other", now: 1_000_002)
         #expect(second == nil)
         try apply(.setMaintenance(name: "n1", false))
         try apply(.setMaintenance(name: "n2", true))

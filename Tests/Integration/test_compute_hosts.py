@@ -95,6 +95,9 @@ class OwnControlPlaneTests(TwoHosts, JoinTestCase):
         self.addCleanup(self.first.stop)
         self.api = self.serve(self.first, "--storage-port", 6200)
         self.image, volume = self.api.public_image(), self.api.new_volume()
+        # Neither an operator's own file nor a database whose creation was interrupted is in the way.
+        (self.first.data / "cloud/identity-old.db").touch()
+        (self.first.data / "control/postgresql/data/base").mkdir(parents=True)
         self.second.join(self.first.token("--role", "proxy"))
         self.other_api = self.serve(self.second)
         self.move_servers(volume)

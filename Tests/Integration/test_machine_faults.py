@@ -1,6 +1,7 @@
 """Three real nodes and a real guest, through the loss of each machine in every way, while clients keep working."""
 
 import contextlib
+import re
 import time
 import unittest
 
@@ -11,6 +12,7 @@ from machines import wait_until
 
 # Each fault, and what ends it.
 FAULTS = {"power_off": "power_on", "cut_off": "reconnect", "freeze": "thaw"}
+LINK_IS_DOWN = r"tap\S+: <(?![^>]*\bUP\b)"
 
 
 def setUpModule():
@@ -62,7 +64,7 @@ class FaultTests(unittest.TestCase):
                 findings = self.others(machine)[0].status()["problems"]
                 self.assertIn("host-lost", [finding["check"] for finding in findings])
                 if fault == "cut_off":
-                    self.assertRegex(machine.run("ip", "-o", "link"), r"tap\S+: <(?![^>]*\bUP\b)")
+                    self.assertRegex(machine.run("ip", "-o", "link"), LINK_IS_DOWN)
                     with self.assertRaisesRegex(AssertionError, "no majority"):
                         machine.run("curl", "-sS", "--fail-with-body", f"http://{machine.address}:5000/compute/")
             finally:
@@ -84,6 +86,18 @@ class FaultTests(unittest.TestCase):
 
     def test_each_machine_is_frozen_and_thawed(self):
         self.lose_each("freeze")
+
+    def test_a_node_that_starts_while_it_is_cut_off_takes_its_guest_off_the_network(self):
+        machine = self.guest.host()
+        with self.clients():
+            machine.stop()
+            machine.cut_off()
+            try:
+                machine.start()
+                wait_until(lambda: re.search(LINK_IS_DOWN, machine.run("ip", "-o", "link")), "the link goes down")
+                self.guest.wait_until_active(away_from=machine)
+            finally:
+                machine.reconnect()
 
     def test_each_machine_fills_its_disk(self):
         boot = self.guest.shell.boot_id()

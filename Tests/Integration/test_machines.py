@@ -48,6 +48,12 @@ class MachineTests(unittest.TestCase):
             cloud.add_machine()
             note = "does not survive the loss of store-1"
             wait_until(lambda: note in first.ringfort("status"), "status says what two nodes lack", 30)
+            first.ringfort("node", "drain", first.name)
+            first.ringfort("rebalance", "status", "--watch")
+            with self.assertRaisesRegex(AssertionError, "only copy of the cloud's database"):
+                first.ringfort("node", "remove", first.name)
+            for number in range(1, 5):
+                first.ringfort("device", "set-weight", f"{first.name}/d{number}", "100")
             cloud.grow()
             for client in (api, counter):
                 client.wait_for_success()

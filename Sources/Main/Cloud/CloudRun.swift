@@ -5,7 +5,9 @@ import Daemon
 import Glibc
 import Logging
 import Membership
+import NetworkAgent
 import PlatformKit
+import ServiceAPI
 import Synchronization
 
 /// The OpenStack services of a node with what they stand on: their database, the control plane and the virtual IP.
@@ -53,7 +55,7 @@ final class CloudRun: Sendable {
         if let option = options.virtualIP { try VirtualIPAssembly.apply(option: option, of: member) }
         let isJoining = try control?.isInUse == true && !MemberFile.openOrCreate(member.directory).usesControlPlane
         do {
-            try startTasks(health, logger)
+            try startTasks(host.isHypervisor ? [isolationChore(member, proxy)] : [], health, logger)
             let cloud = try CloudStart(
                 waits: options.isDatabaseKnown || control?.isInUse == true, health: health, logger: logger,
                 standIn: standIn, usesControlPlane: { control?.isInUse == true }
@@ -107,8 +109,20 @@ final class CloudRun: Sendable {
         control?.close()
     }
 
-    private func startTasks(_ health: HealthMonitor, _ logger: Logger) throws {
-        let chores = [
+    /// The compute agent isolates a cut-off host's guests, but it cannot start without the database.
+    private func isolationChore(_ member: Member, _ proxy: ProxyAssembly) -> Chore {
+        let cluster = MapClusterView(service: member.map, proxy: proxy)
+        return Chore("host-isolation", everySeconds: 3) { [self] _ in
+            func isWaiting() -> Bool { start.withLock { $0.map { $0.cloud == nil } ?? false } }
+            guard isWaiting(), cluster.canDeclareHostsLost,
+                cluster.isMajority(cluster.silentNodes(among: cluster.voters).count), isWaiting()
+            else { return }
+            try HostCommand.hostSwitch(of: member.directory).takeGuestLinksDown()
+        }
+    }
+
+    private func startTasks(_ more: [Chore], _ health: HealthMonitor, _ logger: Logger) throws {
+        let chores = more + [
             Chore("control-plane", everySeconds: 1) { [self] _ in try control?.run(start.withLock { $0 }) },
             Chore("virtual-ip", everySeconds: 1) { [self] _ in
                 address.run { address in

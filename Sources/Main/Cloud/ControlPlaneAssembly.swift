@@ -101,6 +101,10 @@ final class ControlPlaneAssembly: Sendable {
     func run(_ cloud: CloudStart?) throws {
         guard let map = member.map.map, let own = map.node(member.map.nodeID) else { return }
         let isAskedToGrow = own.controlRole != nil && map.nodes.count(where: { $0.controlRole != nil }) > 1
+        if !isInUse, own.controlRole != nil, plan.isEstablished {
+            // The data directory is from before the move, and the node has only now heard of that.
+            try cloud?.whileClosed { state.withLock { $0.isInUse = true } }
+        }
         guard isInUse || isAskedToGrow && plan.isFounder else { return }
         let supervisor = try startSupervisor()
         health.outage = health.report.cloud?.ready == true ? nil : supervisor.outage
@@ -168,8 +172,8 @@ final class ControlPlaneAssembly: Sendable {
 
     private func grow(_ cloud: CloudStart) throws {
         let url = files.databaseURL(plan.members)
-        // Patroni creates the database a moment after its server has started.
-        guard (try? Database.hasTables(at: url)) != nil else { return }
+        // Before the APIs pause: Patroni creates the database a moment after its server has started.
+        _ = try Database.hasTables(at: url)
         if let (time, error) = state.withLock({ $0.failedMove }), time.duration(to: .now) < Self.movePause { throw error }
         logger.notice("Moving the cloud's rows from SQLite to PostgreSQL; the APIs pause, and guests keep running")
         do { try move(to: url, cloud) } catch {
@@ -182,8 +186,8 @@ final class ControlPlaneAssembly: Sendable {
     private func move(to url: String, _ cloud: CloudStart) throws {
         try cloud.whileClosed {
             // What an interrupted move has left is out of date.
-            for name in try databaseFiles() where name.hasSuffix(".db") {
-                try Database.dropTables(at: CloudAssembly.database(of: String(name.dropLast(3)), member.directory, server: url))
+            for schema in try DatabaseBackup.serviceSchemas(at: url) {
+                try Database.dropTables(at: CloudAssembly.database(of: schema, member.directory, server: url))
             }
             try CloudAssembly.moveTables(member.directory, to: url)
             try record(url)

@@ -1,5 +1,7 @@
 import ArgumentParser
 import ClusterMap
+import OperatorTools
+import PlatformKit
 import Ring
 
 /// `ringfort node`: the members of the cluster.
@@ -64,7 +66,8 @@ struct NodeCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Remove a node from the cluster.",
             discussion: """
-                Fails while the node's devices still have partitions or data. Use --force for a lost node: all of its \
+                Fails while the node's devices still have partitions or data, or it has the only copy of the cloud's \
+                database. Use --force for a lost node: all of its \
                 data is then rebuilt from the other replicas at once.
 
                 Example: ringfort node remove --data ./data store-3 --force
@@ -79,11 +82,21 @@ struct NodeCommand: ParsableCommand {
                     let map = try client.map()
                     if let node = map.nodes.first(where: { $0.name == name }) {
                         try DeviceCommand.checkEmpty(map.devices(of: node.id), map, client)
+                        if node.controlRole == .member { try checkDatabaseRemains(client) }
                     }
                 }
                 return try client.change(.removeNode(name: name, force: force))
             }
             result.print("\(name) is removed", json: options.json)
+        }
+
+        private func checkDatabaseRemains(_ client: ClusterClient) throws {
+            let facts = try HealthFile(ClusterDirectory(options.data)).read(of: client.node).facts
+            let holders = [facts[.databasePrimary], facts[.databaseStandbys]].flatMap { ($0 ?? "").split(separator: ", ") }
+            guard !holders.contains(where: { $0 != name && $0 != "none" }) else { return }
+            throw CommandError(
+                "\(name) may have the only copy of the cloud's database. Join control nodes until `ringfort status` on "
+                    + "one of them shows a standby, and run this command there")
         }
     }
 

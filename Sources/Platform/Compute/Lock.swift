@@ -3,12 +3,12 @@ import SQL
 /// What a write locks, so that on PostgreSQL it holds up only those that touch the same rows. Locks are taken in the order
 /// of these cases. Rare writes, such as those of flavors, quotas and aggregates, lock the whole service instead.
 enum Lock {
-    /// A host's heartbeat.
-    case host(String)
     /// A server with its actions, migrations and operations.
     case server(String)
     /// What counts against a project's quota, and which of its servers has a volume or a port.
     case project(String)
+    /// A host's heartbeat, and the votes against it.
+    case host(String)
     /// The hosts of a server group's members.
     case group(String)
 

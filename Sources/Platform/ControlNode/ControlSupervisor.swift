@@ -97,6 +97,7 @@ package final class ControlSupervisor: Sendable {
             let now = WallClock.system.seconds
             if engines.certifiedAt.map({ abs(now - $0) > Self.certificateInterval }) ?? true {
                 try Self.checkRequirements()
+                if plan.isFounder, engines.certifiedAt == nil { try startOver(&engines.etcd, &engines.patroni) }
                 try directory.prepareForEngines()
                 try directory.issueCertificate(for: [own.host, "localhost"] + addresses(), now: Int(now))
                 engines.patroni.process.reload()
@@ -115,11 +116,20 @@ package final class ControlSupervisor: Sendable {
         }
     }
 
+    /// Patroni does not finish a creation that was interrupted. The founder's rows are still in SQLite, so it begins again.
+    private func startOver(_ etcd: inout Etcd, _ patroni: inout Patroni) throws {
+        try patroni.setDataAside()
+        try etcd.discardData()
+    }
+
     private func watchDatabase() throws {
         let plan = plan()
         try watch.withLock { watch in
             watch.refresh(plan.members)
-            let known = summary.withLock { [status = watch.status] summary in
+            var status = watch.status
+            // Patroni does not respond before etcd has a majority.
+            status.unresponsive.removeAll { $0.id == nodeID }
+            let known = summary.withLock { [status] summary in
                 summary.status = status
                 return summary
             }

@@ -70,7 +70,7 @@ struct Etcd: Sendable {
         isRecovering = false
     }
 
-    private mutating func discardData() throws {
+    mutating func discardData() throws {
         stop()
         try remember([])
         try ChildProcess.run(["rm", "-rf", "\(directory.path)/etcd/data"], seconds: 60)

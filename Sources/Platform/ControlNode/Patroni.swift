@@ -1,4 +1,5 @@
 import Daemon
+import DiskImages
 import Glibc
 import JSON
 import PlatformKit
@@ -40,6 +41,17 @@ struct Patroni: Sendable {
 
     /// A primary hands over to its synchronous standby as it ends.
     mutating func stop() { process.stop(within: .seconds(15)) }
+
+    /// Keeps only the last directory that was set aside.
+    mutating func setDataAside() throws {
+        stop()
+        guard directory.exists("postgresql/data") else { return }
+        let folder = "\(directory.path)/postgresql"
+        try ChildProcess.run(["rm", "-rf", "\(folder)/abandoned"], seconds: 60)
+        guard rename("\(folder)/data", "\(folder)/abandoned") == 0 else {
+            throw FileError(operation: "rename", path: "\(folder)/data", code: errno)
+        }
+    }
 
     private var creation: String {
         """

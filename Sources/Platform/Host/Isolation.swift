@@ -22,6 +22,8 @@ final class Isolation: Sendable {
         var doubtedAt: Int64
         /// The guests that are off the network. `nil` at first: an earlier process may have left any of them so.
         var isolated: Set<String>?
+        /// Those of them whose links are all known to be down.
+        var finished: Set<String> = []
         /// The guests whose servers are never restarted elsewhere.
         var exempt: Set<String> = []
     }
@@ -65,13 +67,20 @@ final class Isolation: Sendable {
         try links.withLock { _ in
             let spared = state.withLock { state in
                 state.doubtedAt = Self.time(world)
-                return state.exempt.union(state.isolated ?? [])
+                return state.exempt.union(state.finished)
             }
+            var failure: (any Error)?
             for guest in try driver.guests().keys.sorted() where !spared.contains(guest) {
                 logger.warning("The host is cut off; taking a guest off the network", metadata: ["server": "\(guest)"])
-                try driver.setLinks(of: guest, isUp: false)
+                // First, because some of its links can be down after a failure.
                 state.withLock { _ = $0.isolated?.insert(guest) }
+                do { try driver.setLinks(of: guest, isUp: false) } catch {
+                    failure = error
+                    continue
+                }
+                state.withLock { _ = $0.finished.insert(guest) }
             }
+            if let failure { throw failure }
         }
     }
 
@@ -85,6 +94,7 @@ final class Isolation: Sendable {
             guard isActive, state.withLock({ heartbeat >= $0.doubtedAt }) else { return }
             let present = Set(try driver.guests().keys)
             var isolated = state.withLock { $0.isolated ?? present }.intersection(present)
+            state.withLock { $0.finished = [] }
             for server in servers where server.isHere && !server.isBeingEvacuated && isolated.contains(server.id) {
                 try driver.setLinks(of: server.id, isUp: true)
                 isolated.remove(server.id)

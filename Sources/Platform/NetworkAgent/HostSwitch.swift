@@ -79,6 +79,14 @@ package struct HostSwitch: Sendable {
         try externalIDs(in: table).compactMapValues { $0["ringfort"] }
     }
 
+    /// Takes all guests off the network. The compute agent reconnects those that belong here.
+    package func takeGuestLinksDown() throws {
+        guard daemons.isSwitchRunning else { return }
+        for (name, role) in try marked("interface") where role == "port" && Command.hasDevice(name) {
+            try Command.run(line: "ip link set \(name) down")
+        }
+    }
+
     /// `settings` apply to a new bridge.
     func ensureBridge(_ name: String, settings: String = "") throws {
         // The database outlives a reboot, after which the kernel module may have come or gone.

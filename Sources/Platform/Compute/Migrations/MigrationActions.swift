@@ -25,6 +25,8 @@ struct MigrationActions: Sendable {
     ) throws -> String {
         _ = try Host.requested(host, in: change.rows)
         guard host == nil || host != server.host else { throw Fault.invalid("The target host can't be the same one.") }
+        // A host that returns reconnects its guests once its heartbeat is stored and it finds no evacuation.
+        if type == .evacuation, let source = server.host { try change.rows.lock(Lock.host(source).name) }
         let isUp = try Host.find(named: server.host, in: change.rows)?.isUp(at: change.now) ?? false
         guard isUp || type == .evacuation else { throw Fault.conflict("The server's host is down.") }
         guard !isUp || type != .evacuation else {
