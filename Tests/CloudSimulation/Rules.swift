@@ -8,6 +8,7 @@ import ServiceAPI
 
 @testable import BlockStorage
 @testable import Compute
+@testable import Networking
 
 /// What must hold, whatever has gone wrong.
 extension SimulatedCloud {
@@ -120,6 +121,8 @@ extension SimulatedCloud {
         if server.vmState != .resized, (server.cores, server.ram) != (server.flavor.vcpus, server.flavor.ram) {
             problems.append("counts as \(server.ram) MiB")
         }
+        let ports = try networking.context.read { try $0.texts("SELECT id FROM port WHERE device_id = ?", server.id) }
+        if !Set(ports).isSubset(of: server.portIDs) { problems.append("does not know one of its ports") }
         let guest = nodes.first { $0.name == server.host }?.host.domains[server.id]
         let expected: [Server.State: PowerState] = [
             .active: .running, .rescued: .running, .paused: .paused, .suspended: .suspended, .stopped: .shutOff,

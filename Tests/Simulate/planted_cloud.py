@@ -24,7 +24,7 @@ BUGS = [
     ),
     (
         "the undo of new disks changes only the row",
-        (STEPS, "rebuild"),
+        (STEPS, "rescue"),
         "Compute/Operations/Steps/ServerSteps+Disks.swift",
         "try drop(server.disks(among: staged))",
         "try PLANTED ? { row, _ in row.disks.removeAll { staged.contains($0.volumeID) } }"
