@@ -177,7 +177,8 @@ final class FailoverTests {
         cloud.nodesInMaintenance = ["a"]
         pass(6)
         let progress = try cloud.send("compute", "GET", "v2.1/ringfort/nodes/a/maintenance")["maintenance"]
-        #expect(progress?.items("stuck_servers").map { [$0.field("id"), $0.field("reason")] } == [[id, "It is SUSPENDED."]])
+        #expect(
+            progress?.items("stuck_servers").map { [$0.field("id"), $0.field("reason")] } == [[id, "It is SUSPENDED."]])
     }
 }
 

@@ -127,7 +127,8 @@ struct Tenant {
 
     /// With a local root disk, or else with a new volume as its root disk.
     @discardableResult
-    func launch(fromVolume: Bool = false, attaching volume: String? = nil, with more: JSONValue = [:]) throws -> String {
+    func launch(fromVolume: Bool = false, attaching volume: String? = nil, with more: JSONValue = [:]) throws -> String
+    {
         var mappings: [JSONValue] = []
         if fromVolume {
             mappings.append([

@@ -68,18 +68,21 @@ final class SimulatedNode: @unchecked Sendable {
             channel: { [unowned cloud] request, server, address, _ in
                 try cloud.databases?.engines.exchange(request, with: server, at: address) ?? .null
             }, service: { [unowned self] in services[$0] }, caller: { _ in nil },
-            agents: { [unowned self] command, host, _ in try send(command, to: host) }, cluster: cluster, publish: { _ in true }, work: process.work, world: world
+            agents: { [unowned self] command, host, _ in try send(command, to: host) }, cluster: cluster,
+            publish: { _ in true }, work: process.work, world: world
         )
         let compute = try ComputeService(configuration, logger: cloud.logger)
         services["volume"] = local(volumes.service, process)
         services["compute"] = local(compute.service, process)
         let agent = HostAgent(
-            name: name, driver: host, control: ModelLink(compute.controlPlane, of: self), cluster: cluster, world: world, logger: cloud.logger)
+            name: name, driver: host, control: ModelLink(compute.controlPlane, of: self), cluster: cluster,
+            world: world, logger: cloud.logger)
         try cloud.withoutFaults { try agent.open() }
         compute.use { agent.handle($0) }
         let housekeeping = Compute.Housekeeping(context: compute.context)
         housekeeping.listen()
-        let chores = housekeeping.chores + compute.hostChores + BlockStorage.Housekeeping(context: volumes.context).chores
+        let chores =
+            housekeeping.chores + compute.hostChores + BlockStorage.Housekeeping(context: volumes.context).chores
         cloud.run(agent.chores, in: process)
         cloud.run(chores, in: process) { [unowned self] in !isCutOff }
         run = Run(process: process, world: world, compute: compute, volumes: volumes)

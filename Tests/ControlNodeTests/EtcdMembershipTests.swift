@@ -42,7 +42,8 @@ struct EtcdMembershipTests {
 
     @Test func aMachineWithTheNameAndAddressOfALostOneIsAnotherMember() {
         let new = ControlMember(id: String(repeating: "d", count: 32), name: "c", host: c.host, storagePort: 6200)
-        let step = next([entry(a), entry(b), entry(c)], for: new, hasData: false, isRunning: false, among: [a, b, new])
+        let step = next(
+            [entry(a), entry(b), entry(c)], for: new, hasData: false, isRunning: false, among: [a, b, new])
         #expect(step == .remove(id: "c"))
     }
 

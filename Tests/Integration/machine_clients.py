@@ -43,7 +43,11 @@ class Client:
 
     def wait_for_success(self):
         began = time.monotonic()
-        wait_until(lambda: self.failure or (self.times and self.times[-1] > began), f"{type(self).__name__} succeeds", pause=0.1)
+        wait_until(
+            lambda: self.failure or (self.times and self.times[-1] > began),
+            f"{type(self).__name__} succeeds",
+            pause=0.1,
+        )
         if self.failure:
             raise self.failure
 
@@ -105,7 +109,11 @@ class S3Writer(Client):
             self.times.append(time.monotonic())
 
     def lost(self):
-        return [key for key in self.stored if self.patient.get_object(Bucket=self.bucket, Key=key)["Body"].read() != key.encode()]
+        return [
+            key
+            for key in self.stored
+            if self.patient.get_object(Bucket=self.bucket, Key=key)["Body"].read() != key.encode()
+        ]
 
 
 class Lines(Client):

@@ -32,7 +32,11 @@ class MachineCloud:
     def remove(self):
         for machine in self.machines:
             if kept := os.environ.get("KEEP"):
-                for log in (machine.folder / "log", *machine.data.glob("control/*.log"), *machine.data.glob("ovn/*.log")):
+                for log in (
+                    machine.folder / "log",
+                    *machine.data.glob("control/*.log"),
+                    *machine.data.glob("ovn/*.log"),
+                ):
                     pathlib.Path(kept, machine.name).mkdir(parents=True, exist_ok=True)
                     shutil.copy(log, pathlib.Path(kept, machine.name))
             machine.remove()
@@ -160,13 +164,20 @@ class MachineCloud:
         self.neutron("security_group_rule", security_group_id=self.group, direction="ingress")
         self.networks = public, private
         self.image = self("POST", "/image/v2/images", {"disk_format": "qcow2", "container_format": "bare"})["id"]
-        content = {"data": (GUEST / "guest.qcow2").read_bytes(), "headers": {"Content-Type": "application/octet-stream"}}
+        content = {
+            "data": (GUEST / "guest.qcow2").read_bytes(),
+            "headers": {"Content-Type": "application/octet-stream"},
+        }
         self("PUT", f"/image/v2/images/{self.image}/file", **content)
         self.key = self.scratch / "key"
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.key)
         pair = {"name": "key", "public_key": self.key.with_suffix(".pub").read_text()}
         self("POST", "/compute/v2.1/os-keypairs", {"keypair": pair})
-        self("POST", "/compute/v2.1/flavors", {"flavor": {"id": FLAVOR, "name": FLAVOR, "vcpus": 1, "ram": 128, "disk": 1}})
+        self(
+            "POST",
+            "/compute/v2.1/flavors",
+            {"flavor": {"id": FLAVOR, "name": FLAVOR, "vcpus": 1, "ram": 128, "disk": 1}},
+        )
 
     def launch(self, name, host):
         if not self.networks:
@@ -182,12 +193,16 @@ class Guest:
         public, private = cloud.networks
         port = cloud.neutron("port", network_id=private, security_groups=[cloud.group], dns_name=name)
         self.fixed_address = port["fixed_ips"][0]["ip_address"]
-        self.address = cloud.neutron("floatingip", floating_network_id=public, port_id=port["id"])["floating_ip_address"]
+        self.address = cloud.neutron("floatingip", floating_network_id=public, port_id=port["id"])[
+            "floating_ip_address"
+        ]
         root = {"boot_index": 0, "source_type": "image", "destination_type": "local", "uuid": cloud.image}
         volume = {"boot_index": -1, "source_type": "blank", "destination_type": "volume", "volume_size": 1}
         fields = {"name": name, "imageRef": cloud.image, "flavorRef": FLAVOR, "key_name": "key", "host": host.name}
         fields |= {"networks": [{"port": port["id"]}], "block_device_mapping_v2": [root, volume]}
-        self.path = "/compute/v2.1/servers/" + cloud("POST", "/compute/v2.1/servers", {"server": fields})["server"]["id"]
+        self.path = (
+            "/compute/v2.1/servers/" + cloud("POST", "/compute/v2.1/servers", {"server": fields})["server"]["id"]
+        )
         self.shell = Shell(self.address, cloud.key)
         self.wait_until_active()
         self.shell("true")

@@ -82,7 +82,9 @@ class Machine:
 
     def tail(self):
         logs = (self.folder / "log", *self.data.glob("control/*.log"))
-        return "\n".join(f"--- {log}\n" + "".join(log.read_text(errors="replace").splitlines(True)[-25:]) for log in logs)
+        return "\n".join(
+            f"--- {log}\n" + "".join(log.read_text(errors="replace").splitlines(True)[-25:]) for log in logs
+        )
 
     # The node
 
@@ -112,7 +114,10 @@ class Machine:
         script = f"""hostname {self.name}; mount -t tmpfs -o mode=755 tmpfs /run; mount -t tmpfs tmpfs /dev/shm
             ip link set lo up; touch "$0"; while :; do sleep 3600 & wait; done"""
         namespaces = ("--net", "--pid", "--mount-proc", "--uts", "--kill-child")
-        self.system = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, "bash", "-c", script, booted], stderr=subprocess.DEVNULL)
+        self.system = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, "bash", "-c", script, booted],
+            stderr=subprocess.DEVNULL,
+        )
         wait_until(booted.exists, f"{self.name} boots", pause=0.02)
         self.init = int(run("pgrep", "-P", self.system.pid))
         for link in LINKS:
@@ -182,5 +187,7 @@ class Machine:
                 name, lines = (folder / "comm").read_text().strip(), (folder / "smaps_rollup").read_text().splitlines()
             except OSError:
                 continue
-            sizes[name] = sizes.get(name, 0) + sum(int(line.split()[1]) for line in lines if line.startswith("Pss:")) / 1024
+            sizes[name] = (
+                sizes.get(name, 0) + sum(int(line.split()[1]) for line in lines if line.startswith("Pss:")) / 1024
+            )
         return sizes

@@ -42,7 +42,9 @@ class FaultTests(unittest.TestCase):
             for client in (api, s3, pings):
                 client.wait_for_success()
         # During a migration OVN also delivers to the destination, where the guest finds those packets when it resumes.
-        self.assertEqual((api.lost(), s3.lost(), counter.lost(), migrates or pings.duplicates()), ([], [], 0, migrates or []))
+        self.assertEqual(
+            (api.lost(), s3.lost(), counter.lost(), migrates or pings.duplicates()), ([], [], 0, migrates or [])
+        )
         wait_until(lambda: self.hosts_with_a_guest() == [guest.host()], "only one guest is left")
         self.assertEqual(len(cloud.holders_of_virtual_ip()), 1)
 
@@ -174,7 +176,9 @@ class FaultTests(unittest.TestCase):
             machine.power_off()
             try:
                 wait_until(lambda: status(stack, "stack", "stack_status") != "UPDATE_IN_PROGRESS", "the update ends")
-                wait_until(lambda: status(f"{volumes}/backups/{backup}", "backup", "status") != "creating", "the backup ends")
+                wait_until(
+                    lambda: status(f"{volumes}/backups/{backup}", "backup", "status") != "creating", "the backup ends"
+                )
             finally:
                 machine.power_on()
         self.assertEqual(status(stack, "stack", "stack_status"), "UPDATE_COMPLETE")

@@ -13,7 +13,7 @@ from planted import COPY, ROOT, SWITCH, prepare, run
 
 BUILD = ROOT / ".build/planted/cloud"
 STEPS, RANDOM, STACKS, DATABASES = "EveryStepTests", "RandomTests", "StackStepTests", "DatabaseStepTests"
-# Name, the tests and their cases that must find it, the file below Sources/Platform, what is there, and what takes its place.
+# Name, the tests and cases that must find it, the file below Sources/Platform, what is there, and its replacement.
 BUGS = [
     (
         "a rebuild gives up the old disk first",

@@ -61,7 +61,9 @@ def report_memory(cloud: Any) -> None:
     """Of the primary, which has the database's connections. libvirt and Open vSwitch count too."""
     time.sleep(IDLE_SECONDS)
     sizes = cloud.machine(cloud.primary()).memory()
-    parts = ", ".join(f"{name} {size:.0f}" for name, size in sorted(sizes.items(), key=lambda item: -item[1]) if size >= 5)
+    parts = ", ".join(
+        f"{name} {size:.0f}" for name, size in sorted(sizes.items(), key=lambda item: -item[1]) if size >= 5
+    )
     print(f"an idle control node: {sum(sizes.values()):.0f} MiB PSS (target 600): {parts}", flush=True)
 
 

@@ -96,7 +96,7 @@ final class CloudMembership: Sendable {
                 + "itself. To use your own, restart \(other.name) with --cloud-database URL first"
             : other.controlRole != nil
                 ? "on the cluster's own PostgreSQL. Start this node without --cloud-database"
-            : "on a PostgreSQL database. Give this node the same database with --cloud-database"
+                : "on a PostgreSQL database. Give this node the same database with --cloud-database"
         return CommandError(
             "node \(other.name) already runs the OpenStack services \(advice). If \(other.name) is gone for good, "
                 + "remove it with `ringfort node remove`")

@@ -122,15 +122,16 @@ final class CloudRun: Sendable {
     }
 
     private func startTasks(_ more: [Chore], _ health: HealthMonitor, _ logger: Logger) throws {
-        let chores = more + [
-            Chore("control-plane", everySeconds: 1) { [self] _ in try control?.run(start.withLock { $0 }) },
-            Chore("virtual-ip", everySeconds: 1) { [self] _ in
-                address.run { address in
-                    try standIn.listen(onVirtualIP: address)
-                    try start.withLock { $0 }?.cloud?.listen(onVirtualIP: address)
-                }
-            },
-        ]
+        let chores =
+            more + [
+                Chore("control-plane", everySeconds: 1) { [self] _ in try control?.run(start.withLock { $0 }) },
+                Chore("virtual-ip", everySeconds: 1) { [self] _ in
+                    address.run { address in
+                        try standIn.listen(onVirtualIP: address)
+                        try start.withLock { $0 }?.cloud?.listen(onVirtualIP: address)
+                    }
+                },
+            ]
         let started = try chores.start(logger: logger)
         tasks.withLock { $0 = started }
         health.watch(started)
@@ -141,7 +142,8 @@ final class CloudRun: Sendable {
 extension ControlDirectory {
     init(_ directory: ClusterDirectory, node: String, _ identity: ClusterIdentity) throws {
         self.init(
-            in: try directory.resolvedPath(), nodeID: node, clusterKey: identity.accessKey, clusterID: identity.clusterID)
+            in: try directory.resolvedPath(), nodeID: node, clusterKey: identity.accessKey,
+            clusterID: identity.clusterID)
     }
 }
 

@@ -99,7 +99,8 @@ final class CloudStart: Sendable {
                 if problem != last {
                     health.setCloud(.failed(HealthCheck.databaseFailure.because(problem)))
                     logger.error(
-                        "The OpenStack services are still waiting for their database", metadata: ["reason": "\(problem)"])
+                        "The OpenStack services are still waiting for their database",
+                        metadata: ["reason": "\(problem)"])
                 }
                 last = problem
             } catch {

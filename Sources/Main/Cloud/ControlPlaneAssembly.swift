@@ -81,7 +81,8 @@ final class ControlPlaneAssembly: Sendable {
         if member.map.map?.node(member.map.nodeID)?.controlRole == nil {
             do { try checkRequirements() } catch { throw CloudStart.NotYet(reason: "\(error)") }
         }
-        guard try plan.isEstablished || MemberFile.openOrCreate(member.directory).usesControlPlane, !plan.members.isEmpty
+        guard try plan.isEstablished || MemberFile.openOrCreate(member.directory).usesControlPlane,
+            !plan.members.isEmpty
         else {
             let founder = member.map.map?.cloudNodes(except: member.map.nodeID).first?.name ?? ""
             throw CloudStart.NotYet(
@@ -174,10 +175,13 @@ final class ControlPlaneAssembly: Sendable {
         let url = files.databaseURL(plan.members)
         // Before the APIs pause: Patroni creates the database a moment after its server has started.
         _ = try Database.hasTables(at: url)
-        if let (time, error) = state.withLock({ $0.failedMove }), time.duration(to: .now) < Self.movePause { throw error }
+        if let (time, error) = state.withLock({ $0.failedMove }), time.duration(to: .now) < Self.movePause {
+            throw error
+        }
         logger.notice("Moving the cloud's rows from SQLite to PostgreSQL; the APIs pause, and guests keep running")
         do { try move(to: url, cloud) } catch {
-            let failure = CommandError("the cloud's rows could not be moved to PostgreSQL, and stay in SQLite: \(error)")
+            let failure = CommandError(
+                "the cloud's rows could not be moved to PostgreSQL, and stay in SQLite: \(error)")
             state.withLock { $0.failedMove = (.now, failure) }
             throw failure
         }

@@ -70,7 +70,9 @@ struct CloudOptions: ParsableArguments {
         guard file.cloudPort != nil || cloudDatabase == nil else {
             throw CommandError("--cloud-database requires --cloud-port")
         }
-        guard file.cloudPort != nil || virtualIp == nil else { throw CommandError("--virtual-ip requires --cloud-port") }
+        guard file.cloudPort != nil || virtualIp == nil else {
+            throw CommandError("--virtual-ip requires --cloud-port")
+        }
         guard !file.usesControlPlane || cloudDatabase == nil else {
             throw CommandError("the cloud's rows are in the cluster's own PostgreSQL: start without --cloud-database")
         }

@@ -102,7 +102,8 @@ struct MaintenanceCommand: ParsableCommand {
         guard [name, "none"].contains(health.facts[.databasePrimary]) else { return nil }
         guard health.facts[.databasePrimary] == "none" || health.facts[.databaseStandbys] != "none" else {
             throw CommandError(
-                "\(name) has no servers left, but no other node can take over the database: the APIs stop while it is down")
+                "\(name) has no servers left, but no other node can take over the database: the APIs stop while it is down"
+            )
         }
         return "another node to take over the database"
     }

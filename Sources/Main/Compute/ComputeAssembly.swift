@@ -64,7 +64,8 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         context.hypervisor.add { cleanups in
             guard let driver = try HypervisorAssembly.makeDriver(context) else { return }
             let agent = HostAgent(
-                name: context.host.name, driver: driver, control: compute.controlPlane, cluster: context.cluster, world: context.world,
+                name: context.host.name, driver: driver, control: compute.controlPlane, cluster: context.cluster,
+                world: context.world,
                 logger: context.logger)
             cleanups.append {
                 compute.use(agent: nil)

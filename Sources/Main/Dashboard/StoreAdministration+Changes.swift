@@ -24,7 +24,9 @@ extension StoreAdministration {
             throw Fault.invalid("Send 'enabled': true or false.")
         }
         return try ask { client, map in
-            guard map.nodes.contains(where: { $0.name == call["node"] }) else { throw Fault.missing("node", call["node"]) }
+            guard map.nodes.contains(where: { $0.name == call["node"] }) else {
+                throw Fault.missing("node", call["node"])
+            }
             return try Self.refusing { try client.change(.setMaintenance(name: call["node"], isOn)) }
         }
     }

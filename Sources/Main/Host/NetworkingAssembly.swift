@@ -42,7 +42,8 @@ final class NetworkingAssembly: ServiceAssembly {
             let endpoint = Endpoint(version: "1.0") { call in
                 guard call.method == "report" else { throw RemoteFailure.noSuchMethod(call.method) }
                 return try networking.receive(
-                    ValueDecoder.decode(HostReport.self, from: call["report"], named: "report", source: .lenientRequest),
+                    ValueDecoder.decode(
+                        HostReport.self, from: call["report"], named: "report", source: .lenientRequest),
                     isInCluster: context.cluster.contains
                 ).json
             }
@@ -108,7 +109,9 @@ final class NetworkingAssembly: ServiceAssembly {
     static func makeAgent(_ context: ServiceContext, _ networking: NetworkingService) throws -> NetworkAgent {
         let host = context.host
         // OVN takes no host names.
-        guard let address = MachineAddresses.resolve(context.address) else { throw CommandError("cannot resolve \(context.address)") }
+        guard let address = MachineAddresses.resolve(context.address) else {
+            throw CommandError("cannot resolve \(context.address)")
+        }
         var configuration = AgentConfiguration(
             directory: try ovnDirectory(context.directory), nodeID: context.nodeID, hostName: host.name,
             address: address,

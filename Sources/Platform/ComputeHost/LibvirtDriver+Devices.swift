@@ -189,7 +189,9 @@ extension LibvirtDriver {
 
     /// Makes the port's tap, and returns the XML of its interface.
     package func setLinks(of guest: String, isUp: Bool) throws {
-        for port in record(guest)?.interfaces ?? [] { try configuration.network?.setLink(port: port.portID, isUp: isUp) }
+        for port in record(guest)?.interfaces ?? [] {
+            try configuration.network?.setLink(port: port.portID, isUp: isUp)
+        }
     }
 
     func plug(_ interface: GuestInterface, into record: GuestRecord) throws -> String {

@@ -27,7 +27,8 @@ package final class ControlSupervisor: Sendable {
     package static func checkRequirements() throws {
         let missing = ["etcd", "etcdctl", "patroni"].first { !EngineProcess.isInstalled($0) }
         guard let missing = missing ?? (Patroni.installedVersion == nil ? "PostgreSQL" : nil) else { return }
-        throw ControlError("a cloud of several nodes needs \(missing), or --cloud-database. Install it with: \(packages)")
+        throw ControlError(
+            "a cloud of several nodes needs \(missing), or --cloud-database. Install it with: \(packages)")
     }
 
     /// Ends what a node that has crashed has left running.
@@ -148,7 +149,8 @@ package final class ControlSupervisor: Sendable {
             }
             outcome.facts[.controlNodes] = names(plan.members)
             outcome.findings = known.failing.sorted(by: <).map { name, log in
-                .problem("control-engine", "\(name) keeps exiting on this node.", fix: "Read \(log), and remove the cause.")
+                .problem(
+                    "control-engine", "\(name) keeps exiting on this node.", fix: "Read \(log), and remove the cause.")
             }
             guard let status = known.status, plan.isEstablished else { return }
             outcome.facts[.databasePrimary] = status.primary?.name ?? "none"
@@ -173,7 +175,8 @@ package final class ControlSupervisor: Sendable {
 
     private static func tooSmall(_ names: String) -> Finding {
         .note(
-            "control-plane-small", "With fewer than three control nodes, the cloud does not survive the loss of \(names).",
+            "control-plane-small",
+            "With fewer than three control nodes, the cloud does not survive the loss of \(names).",
             fix: "Join another node that runs the OpenStack services.")
     }
 

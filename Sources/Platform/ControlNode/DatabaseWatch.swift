@@ -66,7 +66,9 @@ struct DatabaseWatch: Sendable {
             isStrict = wanted
         }
         if plan.handsOver, let next = status.synchronous {
-            try send("POST", "/switchover", ["leader": .string(own.engineName), "candidate": .string(next.engineName)], to: own)
+            try send(
+                "POST", "/switchover", ["leader": .string(own.engineName), "candidate": .string(next.engineName)],
+                to: own)
         }
     }
 
@@ -92,7 +94,8 @@ struct DatabaseWatch: Sendable {
         request.idleTimeout = .seconds(body == nil ? 3 : 30)
         let response = try client.send(request, body: body.map { .bytes($0.encoded) } ?? .none)
         guard body == nil || response.isSuccess else {
-            throw ControlError("Patroni has refused \(path): \(String(decoding: response.body.prefix(300), as: UTF8.self))")
+            throw ControlError(
+                "Patroni has refused \(path): \(String(decoding: response.body.prefix(300), as: UTF8.self))")
         }
         return (try? JSONValue(parsing: response.body)) ?? .null
     }

@@ -35,7 +35,8 @@ struct EngineProcess: Sendable {
     var isRunning: Bool { id != nil }
 
     private var id: pid_t? {
-        guard let bytes = try? AtomicFile.read(pidFile, limit: 32), let id = pid_t(String(decoding: bytes, as: UTF8.self)),
+        guard let bytes = try? AtomicFile.read(pidFile, limit: 32),
+            let id = pid_t(String(decoding: bytes, as: UTF8.self)),
             id > 1
         else { return nil }
         let file = open("/proc/\(id)/cmdline", O_RDONLY | O_CLOEXEC)

@@ -40,7 +40,8 @@ package struct VirtualAddress: Sendable {
         if isPreferred != preference { try write("preference", isPreferred ? "50\n" : "0\n") }
         preference = isPreferred
         if applied != [address, own] + peers {
-            let check = "read seen <\(run)/alive; read now rest </proc/uptime; [ ${now%.*} -le $((seen + \(Self.maxSilence))) ]"
+            let check =
+                "read seen <\(run)/alive; read now rest </proc/uptime; [ ${now%.*} -le $((seen + \(Self.maxSilence))) ]"
             try write("alive.sh", check + "\n")
             try write("keepalived.conf", try configuration(address, own: own, peers: peers))
             process.reload()

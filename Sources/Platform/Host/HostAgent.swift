@@ -46,7 +46,9 @@ package final class HostAgent: Sendable {
         let reconciler = Reconciler(agent: self)
         return [
             Chore("compute-heartbeat", everySeconds: 5) { [self] _ in
-                try isolation.noting { if try !control.heartbeat(driver.load) { try control.register(driver.resources()) } }
+                try isolation.noting {
+                    if try !control.heartbeat(driver.load) { try control.register(driver.resources()) }
+                }
             },
             Chore("compute-isolation", everySeconds: 1) { [self] _ in try isolation.isolateIfCutOff() },
             Chore("compute-reconciler", everySeconds: 1) { _ in try reconciler.runIfDue() },

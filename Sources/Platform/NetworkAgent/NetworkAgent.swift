@@ -319,7 +319,8 @@ package final class NetworkAgent: HostNetworking {
 
     /// A machine that replaces a lost one may have its tunnel address, which OVN allows to one chassis only.
     private func removePredecessors(of chassis: String, southbound: String, certificates: String) throws {
-        let command = ["ovn-sbctl", "--db=\(southbound)", "--no-leader-only", "--timeout=2"] + Daemons.tlsOptions(certificates)
+        let command =
+            ["ovn-sbctl", "--db=\(southbound)", "--no-leader-only", "--timeout=2"] + Daemons.tlsOptions(certificates)
         let query = ["--bare", "--columns=chassis_name", "find", "Encap", "ip=\"\(configuration.tunnelAddress)\""]
         for name in Set(try Command.run(command + query).split(whereSeparator: \.isWhitespace)) where name != chassis {
             try Command.run(command + ["--", "--if-exists", "chassis-del", String(name)])
@@ -337,7 +338,8 @@ package final class NetworkAgent: HostNetworking {
         } else if runsOwn, plan.centralNode == node {
             if state.cluster?.servers != "" { try state.cluster?.leave() }
             let listen = configuration.address.version == 6 ? "[\(configuration.address)]" : "\(configuration.address)"
-            try hostSwitch.daemons.ensureCentral(listen: configuration.isShared ? listen : nil, certificates: certificates)
+            try hostSwitch.daemons.ensureCentral(
+                listen: configuration.isShared ? listen : nil, certificates: certificates)
             isServing = true
         } else {
             try state.cluster?.leave()
@@ -378,8 +380,9 @@ package final class NetworkAgent: HostNetworking {
             "ovn-bridge-mappings": mappings.map { "\($0):\($1)" }.joined(separator: ","),
             "ovn-chassis-mac-mappings": macs.joined(separator: ","),
             // Among several servers, one that has died should be noticed soon.
-            "ovn-remote-probe-interval": southbound.contains(",") && configuration.siteDatabases == nil ? "5000" : "60000",
- "ovn-openflow-probe-interval": "60",
+            "ovn-remote-probe-interval": southbound.contains(",") && configuration.siteDatabases == nil
+                ? "5000" : "60000",
+            "ovn-openflow-probe-interval": "60",
         ]
         try hostSwitch.control("set open . " + settings.map { "external_ids:\($0)=\"\($1)\"" }.joined(separator: " "))
         guard hostSwitch.daemons.usesSystemSwitch, southbound.hasPrefix("ssl:") else { return }

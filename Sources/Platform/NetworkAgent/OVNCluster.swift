@@ -75,10 +75,15 @@ struct OVNCluster: Sendable {
         let tls = Daemons.tlsOptions(certificates)
         let listen = address.version == 6 ? "[\(address)]" : "\(address)"
         for database in Self.databases {
-            let remotes = ["punix:\(daemons.runDirectory)/\(database.process).sock", "pssl:\(database.clientPort):\(listen)"]
-            try daemons.ensure(database.process, ["ovsdb-server", file(database)] + remotes.map { "--remote=\($0)" } + tls)
+            let remotes = [
+                "punix:\(daemons.runDirectory)/\(database.process).sock", "pssl:\(database.clientPort):\(listen)",
+            ]
+            try daemons.ensure(
+                database.process, ["ovsdb-server", file(database)] + remotes.map { "--remote=\($0)" } + tls)
         }
-        let lists = Self.databases.map { Self.addresses(of: members, port: $0.clientPort).sorted().joined(separator: ",") }
+        let lists = Self.databases.map {
+            Self.addresses(of: members, port: $0.clientPort).sorted().joined(separator: ",")
+        }
         try daemons.ensure("northd", ["ovn-northd", "--ovnnb-db=\(lists[0])", "--ovnsb-db=\(lists[1])"] + tls)
         guard isFresh, !hasJoined || abs(now - checkedAt) >= Self.checkInterval else { return }
         try check(members, isAlone: others.isEmpty, now: now)

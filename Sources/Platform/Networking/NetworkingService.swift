@@ -87,7 +87,8 @@ package final class NetworkingService: Sendable {
     }
 
     /// Records the report of a host's agent, and returns what that host should have.
-    package func receive(_ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }) throws -> HostPlan {
+    package func receive(_ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }) throws -> HostPlan
+    {
         try Agents.receive(report, context, isInCluster: isInCluster)
     }
 

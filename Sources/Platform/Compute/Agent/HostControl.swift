@@ -20,7 +20,10 @@ struct HostControl: ControlPlane {
             try change.rows.run(
                 "UPDATE compute_host SET updated_at = ?, lost_at = NULL, cpu_percent = ?, used_ram = ? "
                     + "WHERE name = ? AND node_id = ?",
-                [.integer(change.now), .integer(Int64(load.cpuPercent)), .integer(Int64(load.usedMemoryMiB)), .text(name), .text(nodeID)]) > 0
+                [
+                    .integer(change.now), .integer(Int64(load.cpuPercent)), .integer(Int64(load.usedMemoryMiB)),
+                    .text(name), .text(nodeID),
+                ]) > 0
         }
     }
 
@@ -65,7 +68,8 @@ struct HostControl: ControlPlane {
     // MARK: Its guests
 
     func summaries() throws -> [GuestSummary] {
-        let columns = "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata"
+        let columns =
+            "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata"
         return try servers(columns).map { row in
             var guest = GuestSummary(id: try row.value("id"))
             guest.isHere = row.text("host") == name

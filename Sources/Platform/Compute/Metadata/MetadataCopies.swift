@@ -12,7 +12,9 @@ final class MetadataCopies: Sendable {
     private let copies = Mutex<[String: Copy]>([:])
 
     func documents(of id: String, _ context: Context) -> MetadataDocuments? {
-        copies.withLock { $0[id] }.map { MetadataDocuments(context: context, server: $0.server, known: $0.surroundings) }
+        copies.withLock { $0[id] }.map {
+            MetadataDocuments(context: context, server: $0.server, known: $0.surroundings)
+        }
     }
 
     /// Reads only the servers that have changed.

@@ -37,7 +37,8 @@ struct MetadataHandler {
         let isPassword = path.count == 3 && path[0] == "openstack" && path[2] == "password"
         if isPassword, request.method == "POST" { return try store(request.body, for: documents.server) }
         guard ["GET", "HEAD"].contains(request.method) else { return MetadataResponse(status: 405) }
-        let body = path.first == "openstack" ? try openStack(Array(path.dropFirst()), documents) : try ec2(path, documents)
+        let body =
+            path.first == "openstack" ? try openStack(Array(path.dropFirst()), documents) : try ec2(path, documents)
         let type = request.path.hasSuffix(".json") ? "application/json" : "text/plain"
         return body.map { MetadataResponse(contentType: type, body: $0) } ?? MetadataResponse(status: 404)
     }

@@ -42,7 +42,8 @@ struct HostRecovery: Sendable {
                 try moves.request("evacuate", [:], on: server)
             else { continue }
             context.logger.notice(
-                "Restarting a server of a lost host", metadata: ["server": "\(server.id)", "host": "\(server.host ?? "")"])
+                "Restarting a server of a lost host",
+                metadata: ["server": "\(server.id)", "host": "\(server.host ?? "")"])
         }
     }
 }

@@ -60,7 +60,8 @@ struct Maintenance: Sendable {
         }
         guard host.isUp(at: context.world.now) else { return }
         let servers = try context.read {
-            try Server.all(where: "deleted_at IS NULL AND host = ? ORDER BY ram DESC, number", [.text(host.name)], in: $0)
+            try Server.all(
+                where: "deleted_at IS NULL AND host = ? ORDER BY ram DESC, number", [.text(host.name)], in: $0)
         }
         var room = Self.maxMoves - servers.count { $0.lastJobID != nil && $0.migrationID != nil }
         for server in servers where room > 0 && server.lastJobID == nil && Self.canMove(server) {

@@ -24,7 +24,8 @@ struct NodeHandlers: Sendable {
                 try rows.rows("SELECT host, count(*) AS n FROM server WHERE deleted_at IS NULL GROUP BY host")
             )
         }
-        let servers = Dictionary(counts.map { ($0.text("host") ?? "", Int($0.integer("n") ?? 0)) }) { first, _ in first }
+        let servers = Dictionary(counts.map { ($0.text("host") ?? "", Int($0.integer("n") ?? 0)) }) { first, _ in first
+        }
         let views = hosts.map { host -> JSONValue in
             let isUp = host.isUp(at: context.world.now)
             let state =
@@ -69,8 +70,10 @@ struct NodeHandlers: Sendable {
             (
                 try OwnMoves.migrations(of: server, in: rows).prefix(2),
                 try Maintenance.awaitsConfirmation(server, in: rows),
-                try ServerAction.all(where: "server_id = ? ORDER BY created_at DESC LIMIT 1", [.text(server.id)], in: rows)
-                    .first?.problem
+                try ServerAction.all(
+                    where: "server_id = ? ORDER BY created_at DESC LIMIT 1", [.text(server.id)], in: rows
+                )
+                .first?.problem
             )
         }
         guard !isUnconfirmed else { return nil }

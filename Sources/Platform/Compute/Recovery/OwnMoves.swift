@@ -58,7 +58,8 @@ final class OwnMoves: Sendable {
     @discardableResult
     func request(_ action: String, _ arguments: JSONValue, on server: Server) throws -> Bool {
         do {
-            try send("POST", ["servers", server.id, "action"], .object([JSONMember(action, arguments)]), server.projectID)
+            try send(
+                "POST", ["servers", server.id, "action"], .object([JSONMember(action, arguments)]), server.projectID)
         } catch let fault as Fault where [400, 404, 409].contains(fault.status) { return false }
         return true
     }

@@ -45,14 +45,16 @@ final class HostDirectory: Sendable {
             let latest = row.text("latest").map { Int64($0.hashValue) }
             let revision = [row.integer("own"), row.integer("ports"), row.integer("changes"), latest]
             let known = networks.withLock { $0[id] }
-            current[id] = try known?.revision == revision ? known : context.read { try Self.read(id, revision, host, $0) }
+            current[id] =
+                try known?.revision == revision ? known : context.read { try Self.read(id, revision, host, $0) }
         }
         networks.withLock { $0 = current }
     }
 
     private static func read(_ id: String, _ revision: [Int64?], _ host: String, _ tx: Transaction) throws -> Network? {
         guard let entity = try tx.find(Networks.self, id) else { return nil }
-        let condition = "network_id = ?1 AND (binding_host_id = ?2 OR dns_name <> '') "
+        let condition =
+            "network_id = ?1 AND (binding_host_id = ?2 OR dns_name <> '') "
             + "ORDER BY CASE WHEN binding_host_id = ?2 THEN 0 ELSE 1 END LIMIT \(maxPorts)"
         var network = Network(revision: revision)
         for port in try tx.all(Ports.self, where: (condition, [.text(id), .text(host)])) {
@@ -63,7 +65,9 @@ final class HostDirectory: Sendable {
             }
             guard let label = PortNames.hostName(of: port) else { continue }
             let full = PortNames.fullName(of: port, on: entity)
-            for name in [label, String(full.dropLast())] { network.records[name, default: []] += addresses.map(\.description) }
+            for name in [label, String(full.dropLast())] {
+                network.records[name, default: []] += addresses.map(\.description)
+            }
             for address in addresses where address.version == 4 {
                 let reverse = address.description.split(separator: ".").reversed().joined(separator: ".")
                 network.records[reverse + ".in-addr.arpa"] = [full]

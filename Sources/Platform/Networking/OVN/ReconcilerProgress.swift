@@ -91,7 +91,8 @@ final class ReconcilerProgress: Sendable {
     private static func findings(down: [String], of memberCount: Int) -> [Finding] {
         guard !down.isEmpty else { return [] }
         let hosts = "Host \(down.joined(separator: " and ")), which runs OVN's databases, is down"
-        let fix = "Start it. If it is lost, delete its agent with `openstack network agent delete`; another host takes over."
+        let fix =
+            "Start it. If it is lost, delete its agent with `openstack network agent delete`; another host takes over."
         return down.count * 2 >= memberCount
             ? [.problem("ovn-central-down", "\(hosts), so changes to networks have no effect.", fix: fix)]
             : [.problem("ovn-member-down", "\(hosts). The others go on, but do not survive another loss.", fix: fix)]

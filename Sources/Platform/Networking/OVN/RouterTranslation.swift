@@ -112,7 +112,8 @@ enum RouterTranslation {
         let hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
         let resting = Set(hosts.filter { $0.flag("is_in_maintenance") }.map { $0.text("chassis") })
         func order(_ chassis: String) -> (Int, UInt64) { (resting.contains(chassis) ? 1 : 0, rank(chassis)) }
-        return Set(hosts.map { $0.text("chassis") }).sorted { order($0) < order($1) }.prefix(maxGatewayHosts).enumerated()
+        return Set(hosts.map { $0.text("chassis") }).sorted { order($0) < order($1) }.prefix(maxGatewayHosts)
+            .enumerated()
             .map {
                 DesiredRow(
                     RowKey(.gatewayChassis, "lrp-\(gateway.id)_\($1)"),
