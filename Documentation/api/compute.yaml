@@ -214,6 +214,11 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
     delete: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
+  "/v2.1/ringfort/nodes":
+    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
+  "/v2.1/ringfort/nodes/{node}/maintenance":
+    parameters: [{$ref: "#/components/parameters/node"}]
+    get: {x-rule: "os_compute_api:os-services", x-roles: [admin]}
   "/v2.1/servers":
     get: {x-rule: "os_compute_api:servers:index", x-roles: [reader]}
     post: {x-rule: "os_compute_api:servers:create", x-roles: [member]}
@@ -588,6 +593,12 @@ paths:
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
     delete: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
+  "/v2.1/{project}/ringfort/nodes":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
+  "/v2.1/{project}/ringfort/nodes/{node}/maintenance":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/node"}]
+    get: {x-rule: "os_compute_api:os-services", x-roles: [admin]}
   "/v2.1/{project}/servers":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "os_compute_api:servers:index", x-roles: [reader]}
@@ -740,6 +751,7 @@ components:
     id: {name: id, in: path, required: true, schema: {type: string}}
     key: {name: key, in: path, required: true, schema: {type: string}}
     network: {name: network, in: path, required: true, schema: {type: string}}
+    node: {name: node, in: path, required: true, schema: {type: string}}
     number: {name: number, in: path, required: true, schema: {type: string}}
     port: {name: port, in: path, required: true, schema: {type: string}}
     power: {name: power, in: path, required: true, schema: {type: string}}

@@ -4,6 +4,14 @@ info: {title: Ringfort store API, version: "1"}
 servers: [{url: /store}]
 security: [{token: []}]
 paths:
+  "/v1/devices/{id}/replacement":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "store:replace_device", x-roles: [admin]}
+  "/v1/join-tokens":
+    post: {x-rule: "store:create_join_token", x-roles: [admin]}
+  "/v1/nodes/{node}/maintenance":
+    parameters: [{$ref: "#/components/parameters/node"}]
+    put: {x-rule: "store:update_node", x-roles: [admin]}
   "/v1/rebalance":
     get: {x-rule: "store:get_status", x-roles: [admin, system-reader]}
   "/v1/status":
@@ -19,5 +27,6 @@ components:
   securitySchemes:
     token: {type: apiKey, in: header, name: X-Auth-Token}
   parameters:
+    id: {name: id, in: path, required: true, schema: {type: string}}
     name: {name: name, in: path, required: true, schema: {type: string}}
     node: {name: node, in: path, required: true, schema: {type: string}}
