@@ -50,7 +50,7 @@ package final class ComputeService: Sendable {
         [Chore("compute-addresses", everySeconds: 60) { [ownHost] _ in try ownHost.refreshAddresses() }]
     }
 
-    /// Keeps guests' metadata available while a database on another machine is away.
+    /// Keeps guests' metadata available while a database on another machine is down.
     package var metadataChore: Chore {
         Chore("compute-metadata", everySeconds: 5) { [self] _ in try metadataCopies.refresh(context) }
     }

@@ -108,7 +108,7 @@ package final class NetworkingService: Sendable {
         }
     }
 
-    /// Keeps `identify` and `resolve` working for a host's guests while a database on another machine is away.
+    /// Keeps `identify` and `resolve` working for a host's guests while a database on another machine is down.
     package func directoryChore(for host: String) -> Chore {
         Chore("network-directory", everySeconds: 5) { [self] _ in try directory.refresh(for: host, context) }
     }

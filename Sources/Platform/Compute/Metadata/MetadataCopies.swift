@@ -2,7 +2,7 @@ import PlatformKit
 import SQL
 import Synchronization
 
-/// The metadata of one host's servers in memory, for the times when the database is away.
+/// The metadata of one host's servers in memory, for the times when the database is down.
 final class MetadataCopies: Sendable {
     private struct Copy {
         let server: Server

@@ -5,7 +5,7 @@ import PlatformKit
 import SQL
 import Synchronization
 
-/// The ports and names on one host's networks in memory, for the times when the database is away.
+/// The ports and names on one host's networks in memory, for the times when the database is down.
 final class HostDirectory: Sendable {
     private struct Network {
         /// Changes whenever the network or one of its ports does.
