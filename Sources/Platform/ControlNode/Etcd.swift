@@ -65,7 +65,10 @@ struct Etcd: Sendable {
         try start(own, cluster: "\(own.engineName)=\(own.etcdPeerURL)", state: "new", ["--force-new-cluster"])
         guard try listMembers(asking: [own])?.0.count == 1 else { return }
         // Otherwise Patroni would wait for the lost primary, or for its synchronous standby.
-        try control(own, "del", "\(Patroni.keyPrefix)/sync")
+        let identity = "\(directory.path)/identity.pem"
+        let tls = ["--ca-file=\(directory.authorityFile)", "--cert-file=\(identity)", "--key-file=\(identity)"]
+        let clearing = ["--endpoints=\(own.etcdURL)", "--no-sync", "set", "\(Patroni.keyPrefix)/sync", "{}"]
+        try ChildProcess.run(["env", "ETCDCTL_API=2", "etcdctl"] + tls + clearing, named: "etcdctl", seconds: 15)
         try remember([own.engineName])
         isRecovering = false
     }
@@ -114,7 +117,8 @@ struct Etcd: Sendable {
             "--listen-client-urls=https://\(authority(listen, own.etcdPort))", "--advertise-client-urls=\(own.etcdURL)",
             "--listen-peer-urls=https://\(authority(listen, own.etcdPeerPort))",
             "--initial-advertise-peer-urls=\(own.etcdPeerURL)", "--initial-cluster=\(cluster)",
-            "--initial-cluster-state=\(state)", "--pre-vote", "--heartbeat-interval=150", "--election-timeout=1500",
+            "--initial-cluster-state=\(state)", "--pre-vote", "--enable-v2", "--heartbeat-interval=150",
+            "--election-timeout=1500",
             "--snapshot-count=5000", "--max-wals=2", "--max-snapshots=2", "--auto-compaction-mode=revision",
             "--auto-compaction-retention=1000", "--logger=zap", "--log-level=warn",
         ]

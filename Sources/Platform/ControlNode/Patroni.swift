@@ -76,6 +76,8 @@ struct Patroni: Sendable {
             "authentication": ["username": "patroni", "password": .string(directory.password(of: "patroni"))],
         ]
         // Only this node's member: a dead one elsewhere would cost a timeout, just when the primary must hold its lease.
+        // Through the v2 API, where renewing the leader key compares its value. With v3, Patroni 3.0 trusts its cache,
+        // so a primary that returns from a partition takes the key from its successor, whose changes are then lost.
         let etcd: JSONValue = [
             "hosts": [.string(authority(own.host, own.etcdPort))], "use_proxies": true, "protocol": "https",
             "cacert": ca, "cert": identity, "key": identity,
@@ -101,7 +103,7 @@ struct Patroni: Sendable {
         ]
         let all: JSONValue = [
             "scope": "ringfort", "name": .string(own.engineName), "log": ["level": "WARNING"], "restapi": api,
-            "ctl": ["cacert": ca], "etcd3": etcd, "postgresql": server, "watchdog": ["mode": "off"],
+            "ctl": ["cacert": ca], "etcd": etcd, "postgresql": server, "watchdog": ["mode": "off"],
             "tags": ["nosync": .bool(plan.handsOver)],
         ]
         // Without this section Patroni never creates an empty database, whatever etcd has lost.
