@@ -116,7 +116,8 @@ class MachineTests(unittest.TestCase):
         signal_database(int(signal.SIGSTOP))
         try:
             wait_until(is_away, "the database is away")
-            document = guest.shell("httpget -O - http://169.254.169.254/openstack/latest/meta_data.json")
+            url = "http://169.254.169.254/openstack/latest/meta_data.json"
+            document = guest.shell(f"httpget -O /tmp/document {url} && cat /tmp/document")
             self.assertEqual(json.loads(document)["meta"], {"role": "new"})
             self.assertIn(port["fixed_ips"][0]["ip_address"], guest.shell("nslookup never-asked-for || true"))
         finally:
