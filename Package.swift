@@ -222,6 +222,10 @@ let package = Package(
             "ControlNode", "Platform/ControlNode",
             ["Access", "Addressing", "JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "PlatformKit"]),
 
+        target(
+            "CloudBackups", "Platform/CloudBackups",
+            ["JSON", "Daemon", "SQL", "PlatformKit", "VirtualDisk", "VolumeBackups", nioCore]),
+
         target("OpenAPI", "Platform/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 
         target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
@@ -266,7 +270,7 @@ let package = Package(
                 "Databases",
                 "Dashboard",
                 "Launch",
-                "OpenAPI", "ControlNode",
+                "OpenAPI", "ControlNode", "CloudBackups",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -323,6 +327,7 @@ let package = Package(
             "OrchestrationTests",
             ["Orchestration", "PlatformKit", "Cryptography", "JSON", "TestWorld", nioCore, logging]),
         tests("ControlNodeTests", ["ControlNode"]),
+        tests("CloudBackupsTests", ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "TestDatabases", nioCore]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

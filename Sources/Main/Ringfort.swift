@@ -36,7 +36,7 @@ struct Ringfort: ParsableCommand {
             UpCommand.self, TokenCommand.self, JoinCommand.self, NodeCommand.self, DeviceCommand.self,
             StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
             WorkersCommand.self,
-            VerifyCommand.self, DoctorCommand.self, BenchCommand.self, BackupCommand.self,
+            VerifyCommand.self, DoctorCommand.self, BenchCommand.self, BackupCommand.self, CloudCommand.self,
             UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
             ObjectCommand.self,
             LaunchCommand.self, ImageCommand.self,

@@ -121,6 +121,22 @@ package struct DiskLibrary: Sendable {
         return usage
     }
 
+    /// The ids of all disks, by listing them.
+    package func diskIDs() throws -> [String] {
+        let prefix = "\(Catalog.Namespace.disks.rawValue)/"
+        var ids: [String] = []
+        try catalog.store.forEachPage(prefix: prefix) { page in
+            ids += page.map { String($0.name.dropFirst(prefix.count)) }
+            return true
+        }
+        return ids
+    }
+
+    /// Whether there is a disk or a snapshot with this id.
+    package func contains(_ id: String, isSnapshot: Bool) throws -> Bool {
+        try catalog.pointer(isSnapshot ? .snapshots : .disks, id) != nil
+    }
+
     // MARK: Opening
 
     /// The size of a disk in bytes. Its owner is not disturbed.

@@ -37,6 +37,9 @@ struct ModelLink: ControlPlane {
     func register(_ resources: HostResources) throws { try open.register(resources) }
     func heartbeat(_ load: HostLoad) throws -> Bool { try open.heartbeat(load) }
     func summaries() throws -> [GuestSummary] { try open.summaries() }
+    func confirm(_ assignment: GuestAssignment, isRunning: Bool, hasSameDevices: Bool) throws {
+        try open.confirm(assignment, isRunning: isRunning, hasSameDevices: hasSameDevices)
+    }
     func size(ofVolume id: String) throws -> Int { try open.size(ofVolume: id) }
     func migrationTarget(of server: String) throws -> MigrationTarget { try open.migrationTarget(of: server) }
     func activatePorts(of server: String, on host: String) throws { try open.activatePorts(of: server, on: host) }

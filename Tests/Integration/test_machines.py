@@ -4,6 +4,7 @@ The tests run in order, on one cloud.
 """
 
 import json
+import shutil
 import signal
 import subprocess
 import time
@@ -89,7 +90,7 @@ class MachineTests(unittest.TestCase):
         self.assertEqual(api.lost(), [])
         self.assert_guest_is_untouched()
 
-    def test_3_metadata_and_names_work_while_the_database_is_away(self):
+    def test_3_metadata_and_names_work_while_the_database_is_down(self):
         cloud, guest = self.cloud, self.guest
         port = cloud.neutron("port", network_id=cloud.networks[1], dns_name="never-asked-for")
         cloud("PUT", f"{guest.path}/metadata/role", {"meta": {"role": "new"}})
@@ -107,7 +108,7 @@ class MachineTests(unittest.TestCase):
             for machine in cloud.machines:
                 machine.run("pkill", f"-{number}", "-x", "patroni|postgres")
 
-        def is_away():
+        def is_down():
             try:
                 cloud("GET", "/compute/v2.1/flavors", timeout=3)
             except Unavailable as error:
@@ -115,7 +116,7 @@ class MachineTests(unittest.TestCase):
 
         signal_database(int(signal.SIGSTOP))
         try:
-            wait_until(is_away, "the database is away")
+            wait_until(is_down, "the database is down")
             url = "http://169.254.169.254/openstack/latest/meta_data.json"
             document = guest.shell(f"httpget -O /tmp/document {url} && cat /tmp/document")
             self.assertEqual(json.loads(document)["meta"], {"role": "new"})
@@ -125,7 +126,52 @@ class MachineTests(unittest.TestCase):
         cloud.wait_until_healthy()
         self.assert_guest_is_untouched()
 
-    def test_4_a_lost_control_node_is_replaced_by_a_machine_with_its_name_and_address(self):
+    def restore(self, machine, *words):
+        listed = json.loads(machine.ringfort("cloud", "restore", *words, "--json"))["resources"]
+        return [(one["outcome"], one["name"]) for one in listed if one["kind"] == "server"]
+
+    def test_4_a_restore_stops_no_guest_that_has_moved_or_is_newer(self):
+        cloud, guest = self.cloud, self.guest
+        first, second, third = cloud.machines
+        network = cloud.neutron("network", name="deleted-by-mistake")["id"]
+        backup = json.loads(first.ringfort("cloud", "backup", "--json"))["name"]
+        cloud("DELETE", f"/networking/v2.0/networks/{network}")
+        guest.move_to(first if guest.host() is second else second)
+        newer = cloud.launch("newer", third)
+        with Counter(guest) as counter, Counter(newer) as other, Pinger(newer) as pings:
+            self.assertEqual(self.restore(second, backup), [("kept", "newer")])
+            cloud("GET", f"/networking/v2.0/networks/{network}")
+            self.assert_networks_can_change()
+            for client in (other, pings):
+                client.wait_for_success()
+        self.assertEqual(counter.lost(), 0)
+        self.assert_guest_is_untouched()
+        cloud("DELETE", newer.path)
+        wait_until(lambda: len(cloud("GET", "/compute/v2.1/servers")["servers"]) == 1, "the newer server is deleted")
+
+    def test_5_the_database_is_lost_on_every_node_and_restored(self):
+        cloud, guest = self.cloud, self.guest
+        second = cloud.machines[1]
+        second.ringfort("cloud", "backup")
+        with self.assertRaisesRegex(AssertionError, "still has a database"):
+            self.restore(second, "latest", "--new-database")
+        with Counter(guest) as counter:
+            for machine in cloud.machines:
+                machine.stop()
+            for machine in cloud.machines:
+                shutil.rmtree(machine.data / "control")
+                machine.start()
+            for machine in cloud.machines:
+                machine.wait_until_ready()
+            self.assertEqual(self.restore(second, "latest", "--new-database"), [])
+            cloud.wait_until_healthy()
+            counter.wait_for_success()
+        wait_until(lambda: "come from a backup" not in second.ringfort("status"), "the host confirms its guest")
+        guest.move_to(next(machine for machine in cloud.machines if machine is not guest.host()))
+        self.assert_networks_can_change()
+        self.assert_guest_is_untouched()
+
+    def test_6_a_lost_control_node_is_replaced_by_a_machine_with_its_name_and_address(self):
         cloud, guest = self.cloud, self.guest
         lost = cloud.machine(cloud.primary())
         survivor = next(machine for machine in cloud.machines if machine is not lost)
@@ -145,7 +191,7 @@ class MachineTests(unittest.TestCase):
         cloud.wait_until_healthy()
         self.assert_guest_is_untouched()
 
-    def test_5_a_further_node_takes_the_place_of_a_control_node(self):
+    def test_7_a_further_node_takes_the_place_of_a_control_node(self):
         cloud = self.cloud
         further = cloud.add_machine(4)
         cloud.grow()
@@ -156,7 +202,7 @@ class MachineTests(unittest.TestCase):
         wait_until(lambda: further.name in further.status()["cloud_facts"]["database_standbys"], "it has a copy")
         self.assert_networks_can_change()
 
-    def test_6_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
+    def test_8_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
         cloud, survivor = self.cloud, self.guest.host()
         lost = [machine for machine in cloud.machines if machine is not survivor]
         for machine in lost:

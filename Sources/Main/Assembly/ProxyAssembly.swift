@@ -148,6 +148,8 @@ final class ProxyAssembly: Sendable {
     var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
     var cloudVirtualIP: String? { settings.withLock { $0.settings?.cloudVirtualIP } }
     var cloudRestartsServers: Bool { settings.withLock { $0.settings?.cloudRestartsServers ?? true } }
+    var storagePolicies: [StoragePolicy] { policies.withLock { $0 } }
+    var cloudBackupDays: Int { settings.withLock { $0.settings?.cloudBackupDays } ?? Int(Setting.cloudBackupDays.standard) ?? 0 }
     var accountTally: AccountTally { api.metrics.accounts }
     var cloudBrokerQueues: BrokerQueueType { settings.withLock { $0.settings?.cloudBrokerQueues ?? .transient } }
 

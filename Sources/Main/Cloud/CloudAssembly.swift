@@ -166,6 +166,11 @@ final class CloudAssembly: Sendable {
     /// For `ringfort workers`.
     var tasks: [PeriodicTask] { assemblies.flatMap(\.tasks) }
 
+    /// Changes whenever a server, a volume or an image does.
+    func changeMark() throws -> String {
+        try ([images.changeMark()] + assemblies.map { try $0.changeMark() }).filter { !$0.isEmpty }.joined(separator: " ")
+    }
+
     /// For `ringfort doctor`.
     var healthChecks: [HealthCheck] { images.healthChecks + [events.healthCheck] + assemblies.flatMap(\.healthChecks) }
 
@@ -209,10 +214,7 @@ final class CloudAssembly: Sendable {
 
     /// Takes over what files have, the first time that a server is used.
     static func moveTables(_ directory: ClusterDirectory, to server: String) throws {
-        func place(_ service: String, _ server: String?) -> String { database(of: service, directory, server: server) }
-        try IdentityService.move(from: place("identity", nil), to: place("identity", server))
-        try ImagesService.move(from: place("images", nil), to: place("images", server))
-        for type in serviceAssemblies { try type.moveTables { (place($0, nil), place($0, server)) } }
+        try CloudTables(directory: directory, server: server).moveFromFiles()
     }
 
     /// Where the keys of tokens are.

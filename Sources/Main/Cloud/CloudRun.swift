@@ -1,4 +1,5 @@
 import Addressing
+import CloudBackups
 import ClusterMap
 import ControlNode
 import Daemon
@@ -61,12 +62,15 @@ final class CloudRun: Sendable {
                 standIn: standIn, usesControlPlane: { control?.isInUse == true }
             ) { isLate in
                 let server = try control?.database() ?? options.database
+                let tables = CloudTables(directory: member.directory, server: server)
+                try Self.requireRows(tables, member, proxy)
                 let membership = CloudMembership(member, server: server, logger: logger)
                 let database = try membership.join()
                 standIn.close()
                 let cloud = try CloudAssembly(
                     beside: proxy, member: member, places: places, port: options.port, database: server,
                     hostStart: isLate ? host.unattended : host, health: health, group: group, logger: logger)
+                let backups: [PeriodicTask]
                 do {
                     try cloud.open(password: password)
                     if let control, let server {
@@ -77,12 +81,14 @@ final class CloudRun: Sendable {
                     health.watch(cloud.tasks)
                     try health.add(cloud.healthChecks)
                     try membership.start(cloud.identity, on: database)
+                    backups = try Self.startBackups(of: cloud, tables, proxy, logger)
+                    health.watch(backups)
                 } catch {
                     cloud.close()
                     throw error
                 }
                 member.share(cloud.tokens)
-                return CloudStart.Opened(cloud: cloud, membership: membership)
+                return CloudStart.Opened(cloud: cloud, membership: membership, tasks: backups)
             }
             start.withLock { $0 = cloud }
         } catch {
@@ -107,6 +113,29 @@ final class CloudRun: Sendable {
         start.withLock { $0 }?.close()
         standIn.close()
         control?.close()
+    }
+
+    /// On an empty database the services would take every guest off its networks, so they wait for a restore.
+    private static func requireRows(_ tables: CloudTables, _ member: Member, _ proxy: ProxyAssembly) throws {
+        guard try MemberFile.openOrCreate(member.directory).cloudDatabase != nil, proxy.cloudBackupDays != 0,
+            try tables.isEmptyServer()
+        else { return }
+        do { guard try !proxy.cloudStores.archive().names().isEmpty else { return } } catch {
+            throw CloudStart.NotYet(
+                reason: "the database is empty, and its backups cannot be listed: \(error)", waits: true)
+        }
+        throw CloudStart.NotYet(
+            reason: "the database is empty, but the store has backups of it. Run `ringfort cloud restore latest`, or "
+                + "start an empty cloud with `ringfort settings set cloud.backup-days 0`", waits: true)
+    }
+
+    private static func startBackups(
+        of cloud: CloudAssembly, _ tables: CloudTables, _ proxy: ProxyAssembly, _ logger: Logger
+    ) throws -> [PeriodicTask] {
+        let schedule = BackupSchedule(
+            world: .system(), days: { proxy.cloudBackupDays }, changeMark: { try cloud.changeMark() },
+            backups: { try tables.backups(in: proxy.cloudStores) })
+        return try [schedule.chore].start(logger: logger)
     }
 
     /// The compute agent isolates a cut-off host's guests, but it cannot start without the database.

@@ -10,14 +10,18 @@ final class CloudStart: Sendable {
     /// The services' database is being prepared.
     struct NotYet: Error {
         let reason: String
+        /// Whether the node starts without the services even if the database has just been named.
+        var waits = false
     }
 
     /// What one opening has started.
     struct Opened: Sendable {
         let cloud: CloudAssembly
         let membership: CloudMembership
+        let tasks: [PeriodicTask]
 
         func close() {
+            for task in tasks { task.stop() }
             membership.close()
             cloud.close()
         }
@@ -26,6 +30,7 @@ final class CloudStart: Sendable {
     private struct State {
         var opened: Opened?
         var isClosed = false
+        var mustWait = false
     }
 
     private let open: @Sendable (_ isLate: Bool) throws -> Opened
@@ -55,7 +60,7 @@ final class CloudStart: Sendable {
         self.usesControlPlane = usesControlPlane
         self.logger = logger
         guard let problem = try attempt(isLate: false) else { return }
-        guard waits else { throw CommandError(problem) }
+        guard waits || state.withLock({ $0.mustWait }) else { throw CommandError(problem) }
         health.setCloud(.failed(HealthCheck.databaseFailure.because(problem)))
         logger.log(
             level: usesControlPlane() ? .notice : .error,
@@ -79,6 +84,7 @@ final class CloudStart: Sendable {
         } catch let failure as SQLFailure where failure.kind == .unreachable {
             return failure.message
         } catch let delay as NotYet {
+            state.withLock { $0.mustWait = delay.waits }
             return delay.reason
         } catch  where usesControlPlane() && (isLate || !(error is CommandError)) {
             // A failover can interrupt any step of the opening.

@@ -70,7 +70,8 @@ final class ControlPlaneAssembly: Sendable {
             ControlMember(id: $0.id, name: $0.name, host: $0.host, storagePort: $0.storagePort)
         }
         return ControlPlan(
-            members: members, isFounder: !isInUse && !isEstablished, isEstablished: isEstablished,
+            members: members, isFounder: !isInUse && !isEstablished || files.isAskedToFound,
+            isEstablished: isEstablished,
             handsOver: map?.node(id)?.isInMaintenance == true || files.isNearlyFull)
     }
 
@@ -119,6 +120,31 @@ final class ControlPlaneAssembly: Sendable {
             _ = try MapChanger(member.map).change(.setControlPlane(node: own.id, joins: true))
         }
         try followMembers()
+        // Patroni creates the database a moment after its server has started.
+        if files.isAskedToFound, supervisor.hasPrimary,
+            (try? Database.hasTables(at: files.databaseURL(plan.members))) != nil
+        {
+            files.endFounding()
+        }
+    }
+
+    /// For a command: has the running node create an empty database, after all control nodes have lost theirs.
+    static func createAgain(_ options: RunningStoreOptions, _ tables: CloudTables) throws {
+        let (map, member) = (try options.ask { try $0.map() }, try MemberFile.openOrCreate(tables.directory))
+        guard member.usesControlPlane, map.controlMembers.contains(where: { $0.id == member.node }) else {
+            throw CommandError("--new-database is for a control node of the cluster's own PostgreSQL")
+        }
+        let files = try ControlDirectory(tables.directory, node: member.node, tables.directory.open())
+        let others = map.controlMembers.filter { $0.id != member.node }
+        try files.askToFound(
+            beside: others.map { ControlMember(id: $0.id, name: $0.name, host: $0.host, storagePort: $0.storagePort) })
+        let deadline = ContinuousClock.now + .seconds(180)
+        while files.isAskedToFound {
+            guard ContinuousClock.now < deadline else {
+                throw CommandError("the new database has not started. Run `ringfort doctor`, then repeat the command")
+            }
+            usleep(200_000)
+        }
     }
 
     /// Call it after the services have closed.

@@ -12,7 +12,7 @@ import ServiceAPI
 
 /// The compute service with its own threads, and on a hypervisor the agent of that host.
 final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
-    private static let database = "compute"
+    static let database = "compute"
     /// Where agents take commands if there is a broker. Each serves it under the name of its host.
     private static let topic = Topic("ringfort", "compute-agent")
 
@@ -66,7 +66,8 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             let agent = HostAgent(
                 name: context.host.name, driver: driver, control: compute.controlPlane, cluster: context.cluster,
                 world: context.world,
-                logger: context.logger)
+                logger: context.logger
+            ) { [directory = context.directory] in HostRemoveGuestCommand.takeRequest(for: $0, in: directory) }
             cleanups.append {
                 compute.use(agent: nil)
                 agent.close()
@@ -85,7 +86,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             cleanups.append { sampler?.stop() }
             context.health.watch(tasks + [sampler].compactMap { $0 })
             let checks = (driver as? LibvirtDriver)?.healthChecks(isTypeChosen: context.host.virtType != nil)
-            try context.watch(checks ?? [], until: &cleanups)
+            try context.watch((checks ?? []) + [agent.healthCheck], until: &cleanups)
         }
         // Without its database the host stays up only until its last heartbeat expires.
         let markDown: @Sendable () -> Void = { try? compute.markHostDown() }
@@ -97,9 +98,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
 
     var healthChecks: [HealthCheck] { compute.healthChecks }
 
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try ComputeService.move(from: place(database).file, to: place(database).server)
-    }
+    func changeMark() throws -> String { try compute.changeMark() }
 
     func consoleTarget(token: String) throws -> ConsoleTarget? { try compute.consoleTarget(token: token) }
 

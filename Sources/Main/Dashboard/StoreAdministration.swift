@@ -60,8 +60,6 @@ final class StoreAdministration: ServiceAssembly {
         requests.close()
     }
 
-    static func moveTables(_ place: (_ database: String) -> (file: String, server: String)) {}
-
     func ask<Result>(_ body: (ClusterClient, ClusterMap) throws -> Result) throws -> Result {
         do {
             let node = try NodeFile.read(from: context.directory)

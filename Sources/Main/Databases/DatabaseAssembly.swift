@@ -5,7 +5,7 @@ import PlatformKit
 
 /// The database service with its own request threads.
 final class DatabaseAssembly: ServiceAssembly {
-    private static let database = "databases"
+    static let database = "databases"
 
     let services: [Service]
     let catalog = [CatalogEntry(type: "database", name: "trove", path: "/database/v1.0/%(project_id)s")]
@@ -47,10 +47,6 @@ final class DatabaseAssembly: ServiceAssembly {
     }
 
     var healthChecks: [HealthCheck] { databases.healthChecks }
-
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try DatabaseService.move(from: place(database).file, to: place(database).server)
-    }
 
     func close() {
         for task in tasks { task.stop() }

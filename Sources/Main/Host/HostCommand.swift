@@ -15,7 +15,7 @@ struct HostCommand: ParsableCommand {
         discussion: "Networks and servers are managed with the `openstack` client. These commands need root.",
         subcommands: [
             HostPlugCommand.self, HostUnplugCommand.self, HostStopGuestsCommand.self, HostStartGuestsCommand.self,
-            HostCleanCommand.self,
+            HostRemoveGuestCommand.self, HostCleanCommand.self,
         ])
 
     static func hostSwitch(of directory: ClusterDirectory) throws -> HostSwitch {

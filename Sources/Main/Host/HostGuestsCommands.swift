@@ -1,6 +1,8 @@
 import ArgumentParser
 import ComputeHost
+import Daemon
 import Glibc
+import PlatformKit
 
 /// `ringfort host stop-guests`
 struct HostStopGuestsCommand: ParsableCommand {
@@ -48,5 +50,49 @@ struct HostStartGuestsCommand: ParsableCommand {
     func run() throws {
         guard getuid() == 0 else { throw CommandError("this command needs root") }
         try HypervisorAssembly.shutdown(of: ClusterDirectory(location.path)).cancel()
+    }
+}
+
+/// `ringfort host remove-guest`
+struct HostRemoveGuestCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "remove-guest",
+        abstract: "Cut the power of a guest that has no server, and remove it from this host.",
+        discussion: """
+            Such a guest has outlived the rows of its server, and `ringfort doctor` lists it. Its disks stay in the \
+            store. The node must be running.
+            """)
+
+    /// The agent looks at every guest within 30 seconds.
+    private static let timeout = Duration.seconds(40)
+
+    @OptionGroup var location: DataOptions
+    @Argument(help: "The id of the guest.") var id: String
+
+    func validate() throws {
+        guard UUIDText.isOne(id) else { throw ValidationError("the id of a guest is a UUID") }
+    }
+
+    func run() throws {
+        let directory = ClusterDirectory(location.path)
+        _ = try NodeFile.read(from: directory)
+        let request = Self.file(for: id.lowercased(), in: directory)
+        try AtomicFile.write([], to: request, mode: 0o600)
+        let deadline = ContinuousClock.now + Self.timeout
+        while access(request, F_OK) == 0, ContinuousClock.now < deadline { usleep(200_000) }
+        guard unlink(request) != 0 else {
+            throw CommandError(
+                "this host has no guest \(id) without a server. To delete a server: `openstack server delete`")
+        }
+        print("The node is removing the guest \(id).")
+    }
+
+    /// Whether the command is waiting for this guest's removal.
+    static func takeRequest(for id: String, in directory: ClusterDirectory) -> Bool {
+        unlink(file(for: id, in: directory)) == 0
+    }
+
+    private static func file(for id: String, in directory: ClusterDirectory) -> String {
+        directory.file("remove-guest-\(id)")
     }
 }

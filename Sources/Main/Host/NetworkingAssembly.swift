@@ -71,10 +71,6 @@ final class NetworkingAssembly: ServiceAssembly {
         self.cleanups = cleanups
     }
 
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try NetworkingService.move(from: place(database).file, to: place(database).server)
-    }
-
     func close() { for cleanup in cleanups.reversed() { cleanup() } }
 
     /// Checks a value of `--lan` or `--external-network` against the machine and against the addresses that the cloud in

@@ -13,6 +13,8 @@ struct EventRelay: Sendable {
         let description = "the message broker is not accepting events"
     }
 
+    /// A restore leaves the events that wait as they are.
+    static let tables = ServiceTables(migrations: migrations) { try $1.keepWork(["backlog"], in: $0) }
     static let migrations = [
         Leases.migration,
         """

@@ -10,7 +10,7 @@ import SQL
 ///
 /// It starts before the services whose events it records and closes after them, so that it misses none.
 final class MeteringAssembly: ServiceAssembly {
-    private static let (database, relayDatabase) = ("metering", "events")
+    static let (database, relayDatabase) = ("metering", "events")
     private static let intervalSeconds = 60
 
     let services: [Service]
@@ -68,12 +68,6 @@ final class MeteringAssembly: ServiceAssembly {
         context.metering = metering
         context.events.use(relay)
         storeRequests.start()
-    }
-
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try MeteringService.move(from: place(database).file, to: place(database).server)
-        let relay = place(relayDatabase)
-        try Database.move(from: relay.file, to: relay.server, migrations: EventRelay.migrations)
     }
 
     func close() {

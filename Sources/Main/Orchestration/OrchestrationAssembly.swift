@@ -8,7 +8,7 @@ import PlatformKit
 
 /// The orchestration service with its own request threads.
 final class OrchestrationAssembly: ServiceAssembly {
-    private static let database = "stacks"
+    static let database = "stacks"
 
     let services: [Service]
     let catalog = [CatalogEntry(type: "orchestration", name: "heat", path: "/orchestration/v1/%(project_id)s")]
@@ -40,10 +40,6 @@ final class OrchestrationAssembly: ServiceAssembly {
     }
 
     var healthChecks: [HealthCheck] { orchestration.healthChecks }
-
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try OrchestrationService.move(from: place(database).file, to: place(database).server)
-    }
 
     func close() {
         pages.close()

@@ -4,7 +4,7 @@ import PlatformKit
 
 /// The placement service with its own request threads.
 final class PlacementAssembly: ServiceAssembly {
-    private static let database = "placement"
+    static let database = "placement"
 
     let services: [Service]
     let catalog = [CatalogEntry(type: "placement", name: "placement", path: "/placement")]
@@ -17,10 +17,6 @@ final class PlacementAssembly: ServiceAssembly {
         try requests.start()
         service.workers = requests
         services = [service]
-    }
-
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try PlacementService.move(from: place(database).file, to: place(database).server)
     }
 
     func close() { requests.close() }

@@ -30,13 +30,13 @@ protocol ServiceAssembly: Sendable {
     /// Stops the background work. No requests arrive any more.
     func close()
 
-    /// Copies its tables from SQLite to PostgreSQL, the first time that a server is used. `place` gives both locations
-    /// of a database.
-    static func moveTables(_ place: (_ database: String) -> (file: String, server: String)) throws
+    /// Changes whenever the rows change that stand for guests or stored data.
+    func changeMark() throws -> String
 }
 
 extension ServiceAssembly {
     var healthChecks: [HealthCheck] { [] }
+    func changeMark() throws -> String { "" }
 }
 
 /// A service in the catalog.

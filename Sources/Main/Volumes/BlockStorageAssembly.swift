@@ -64,9 +64,7 @@ final class BlockStorageAssembly: ServiceAssembly {
 
     var healthChecks: [HealthCheck] { blockStorage.healthChecks }
 
-    static func moveTables(_ place: (String) -> (file: String, server: String)) throws {
-        try BlockStorageService.move(from: place(database).file, to: place(database).server)
-    }
+    func changeMark() throws -> String { try blockStorage.changeMark() }
 
     /// Running jobs stop at their next check, and go on after the next start or on another node.
     func close() {

@@ -62,6 +62,8 @@ struct Housekeeping: Sendable {
         }
         try context.write { change in
             try change.rows.run("DELETE FROM message WHERE created_at < ?", [.integer(change.now - Message.lifetime)])
+            let expired = SQLValue.integer(change.now - VolumeAttachment.detachmentLifetime)
+            try change.rows.run("DELETE FROM detachment WHERE created_at < ?", [expired])
         }
         let used = try context.read { try $0.rows("SELECT policy FROM used_policy") }
         for policy in used.compactMap({ $0.integer("policy") }) {

@@ -74,5 +74,9 @@ enum Schema {
         """,
         "ALTER TABLE attachment ADD COLUMN is_managed INTEGER NOT NULL DEFAULT 0;",
         Operations.waitsMigration,
+        """
+        -- Attachments that have been removed. An export ends for one of these, but not for a row that was lost.
+        CREATE TABLE detachment (id TEXT PRIMARY KEY, created_at INTEGER NOT NULL);
+        """,
     ]
 }

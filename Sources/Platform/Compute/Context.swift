@@ -87,6 +87,7 @@ final class Context: Sendable {
         let names = type(of: operation).names
         operation.header.predecessor = server.lastJobID
         server.lastJobID = id
+        server.isUnconfirmed = nil
         if let task = names.task {
             server.taskState = task
             server.jobID = id

@@ -101,5 +101,9 @@ enum Schema {
         ALTER TABLE server ADD COLUMN returns_to TEXT;
         CREATE INDEX server_by_return ON server (returns_to);
         """,
+        """
+        ALTER TABLE server ADD COLUMN is_unconfirmed INTEGER;
+        CREATE INDEX server_by_confirmation ON server (is_unconfirmed);
+        """,
     ]
 }

@@ -165,6 +165,7 @@ extension LibvirtDriver {
             guard try !domain.hasJob() else { return false }
             try keepAfterFailedMigration(&record, domain)
         }
+        if let domain, try domain.waitsForSpace() { return try resumeIfDue(guest, domain) }
         // Without its domain, it still counts as crashed after the node restarts.
         if let domain, try domain.state() == .shutDown, wasEndedByHost(record), !isHostStopping {
             try domain.undefine()
@@ -175,5 +176,19 @@ extension LibvirtDriver {
             try disconnect(&record)
         }
         return true
+    }
+
+    /// While the store is full the guest pauses again at once, so each attempt is followed by a rest. Returns false.
+    private func resumeIfDue(_ guest: String, _ domain: Domain) throws -> Bool {
+        let now = ContinuousClock.now
+        let last = state.withLock { state in
+            state.resumedAt = state.resumedAt.filter { now - $0.value < .seconds(60) }
+            return state.resumedAt[guest]
+        }
+        guard last.map({ now - $0 >= .seconds(2) }) ?? true else { return false }
+        if last == nil { logger.warning("A guest waits for space in the store", metadata: ["server": "\(guest)"]) }
+        state.withLock { $0.resumedAt[guest] = now }
+        try domain.perform(.resume)
+        return false
     }
 }

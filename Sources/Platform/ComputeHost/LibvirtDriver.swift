@@ -27,6 +27,8 @@ package final class LibvirtDriver: HypervisorDriver {
         var changed: Set<String> = []
         /// The guests whose last shutdown was a signal to their QEMU.
         var endedByHost: Set<String> = []
+        /// When each guest that waits for space was last resumed.
+        var resumedAt: [String: ContinuousClock.Instant] = [:]
         var receiver: (@Sendable (HypervisorEvent) -> Void)?
         var commandHandler: (@Sendable (JSONValue) -> JSONValue)?
         var hasReconnected = false

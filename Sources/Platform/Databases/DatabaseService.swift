@@ -48,11 +48,6 @@ package final class DatabaseService: Sendable {
         context = try Context(configuration, logger: logger)
     }
 
-    /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
-    package static func move(from path: String, to address: String) throws {
-        try Database.move(from: path, to: address, migrations: Schema.migrations)
-    }
-
     /// The routes and how errors look.
     package var service: Service {
         var service = Service(

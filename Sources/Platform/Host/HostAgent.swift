@@ -22,16 +22,19 @@ package final class HostAgent: Sendable {
     let world: World
     let logger: Logger
     let isolation: Isolation
+    let strays: StrayGuests
     private let pool: any TaskPool
     /// By server.
     private let commands = Mutex<[String: Running]>([:])
     /// Whether the driver has reported a change that the reconciler has not looked at.
     let hasNews = Mutex(true)
 
+    /// `isDiscarded` says whether the operator has asked for the removal of a guest that has no server.
     package init(
         name: String, driver: any HypervisorDriver, control: any ControlPlane, cluster: any ClusterView, world: World,
-        logger: Logger
+        logger: Logger, isDiscarded: @escaping @Sendable (_ guest: String) -> Bool = { _ in false }
     ) {
+        strays = StrayGuests(driver: driver, isDiscarded: isDiscarded)
         isolation = Isolation(driver: driver, cluster: cluster, world: world, logger: logger)
         self.name = name
         self.driver = driver
@@ -54,6 +57,9 @@ package final class HostAgent: Sendable {
             Chore("compute-reconciler", everySeconds: 1) { _ in try reconciler.runIfDue() },
         ]
     }
+
+    /// Guests that have no server.
+    package var healthCheck: HealthCheck { strays.healthCheck }
 
     /// Registers the host. Call `close` even if it throws.
     package func open() throws {

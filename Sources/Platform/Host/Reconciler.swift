@@ -41,7 +41,7 @@ final class Reconciler: Sendable {
 
     private static func differs(_ guest: GuestStatus?, from server: GuestSummary) -> Bool {
         guard !server.hasOperation else { return false }
-        guard server.isHere else { return guest != nil }
+        guard server.isHere, !server.isUnconfirmed else { return guest != nil }
         let power = power(guest?.state)
         guard power == server.power, power != .crashed else { return true }
         guard let guest, guest.state == .running else { return server.state == .active }
@@ -62,9 +62,11 @@ final class Reconciler: Sendable {
     /// Brings one guest in line with its server, or the other way round. No other command runs on it meanwhile.
     static func reconcile(_ id: String, _ agent: HostAgent) throws {
         let driver = agent.driver
-        let found = try agent.control.assignment(of: id, for: nil)
-        guard found?.place != .busy else { return }
-        guard let server = found, server.place == .here else {
+        guard let server = try agent.control.assignment(of: id, for: nil) else { return try agent.strays.settle(id) }
+        agent.strays.forget(id)
+        guard server.place != .busy else { return }
+        guard server.place != .unconfirmed else { return try confirm(server, agent) }
+        guard server.place == .here else {
             guard try driver.status(of: id) != nil else { return }
             agent.logger.notice("Removing a guest that no longer belongs on this host", metadata: ["server": "\(id)"])
             return try driver.remove(id)
@@ -94,6 +96,18 @@ final class Reconciler: Sendable {
         // A start that has failed can leave the guest shut off, which must not pass for the guest's own decision.
         try agent.control.report(failure != nil ? .crashed : power(driver.status(of: id)?.state), of: server)
         if let error = failure ?? deviceFailure { throw error }
+    }
+
+    private static func confirm(_ server: GuestAssignment, _ agent: HostAgent) throws {
+        guard let guest = try agent.driver.status(of: server.id), guest.state != .migrated else { return }
+        let isRunning = guest.state == .running || guest.state == .paused
+        let attachments = server.disks.filter { server.plugged.contains($0.volumeID) }.map(\.attachmentID)
+        let ports = server.interfaces.map(\.portID).filter(server.plugged.contains)
+        let isSame =
+            Set(attachments) == Set(guest.disks.map(\.attachmentID))
+            && Set(ports) == Set(guest.interfaces.map(\.portID))
+        // A guest that is off gets its devices from the row when it starts.
+        try agent.control.confirm(server, isRunning: isRunning, hasSameDevices: isSame || !isRunning)
     }
 
     /// Gives a running guest exactly its server's ports, and all of its disks. Attaching what it has does nothing.

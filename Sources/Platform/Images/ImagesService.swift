@@ -7,7 +7,7 @@ import SQL
 
 /// The images API of OpenStack (Glance v2): disks to boot from, with their bytes in the store.
 package struct ImagesService: Sendable {
-    private let images: ImageStore
+    let images: ImageStore
     private let data: ImageData
     private let imports: ImageImport
     private let caching: ImageCaching?

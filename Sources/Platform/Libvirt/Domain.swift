@@ -4,7 +4,7 @@ import Glibc
 package final class Domain {
     /// `virDomainState` with the reasons that matter.
     package enum State: Equatable, Sendable {
-        /// Includes the short pauses while it is saved, migrated or shut down.
+        /// Includes the short pauses while it is saved, migrated or shut down, and a wait for space on a disk.
         case running
         case paused
         /// Its process is being set up.
@@ -52,14 +52,21 @@ package final class Domain {
 
     // MARK: Power
 
-    package func state() throws -> State {
+    private func stateAndReason() throws -> (Int32, Int32) {
         let call:
             @convention(c) (OpaquePointer, UnsafeMutablePointer<Int32>, UnsafeMutablePointer<Int32>, UInt32) -> Int32 =
                 try Library.function("virDomainGetState")
         var (state, reason): (Int32, Int32) = (0, 0)
         try connection.check(call(pointer, &state, &reason, 0))
-        switch (state, reason) {
-        case (3, 2), (3, 3), (3, 8): return .running
+        return (state, reason)
+    }
+
+    /// Whether QEMU has paused it because a disk had no room for a write. Resuming it repeats the write.
+    package func waitsForSpace() throws -> Bool { try stateAndReason() == (3, 5) }
+
+    package func state() throws -> State {
+        switch try stateAndReason() {
+        case (3, 2), (3, 3), (3, 5), (3, 8): return .running
         case (3, 11): return .starting
         case (3, _), (6, _), (7, _): return .paused
         case (5, 1): return .shutDown

@@ -55,11 +55,6 @@ package struct MeteringService: Sendable {
         leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
     }
 
-    /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
-    package static func move(from path: String, to address: String) throws {
-        try Database.move(from: path, to: address, migrations: Schema.migrations)
-    }
-
     /// `/metric` and `/alarming`.
     package var services: [Service] { [metric, alarming] }
 

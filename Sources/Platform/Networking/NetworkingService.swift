@@ -13,7 +13,7 @@ package final class NetworkingService: Sendable {
     private let progress: ReconcilerProgress
     private let directory = HostDirectory()
 
-    private static let leaseName = "ovn"
+    static let leaseName = "ovn"
 
     /// `database` is a path or a URL; see `Database`.
     package init(database: String, nodeID: String, hostName: String, world: World = .system(), logger: Logger) throws {
@@ -21,11 +21,6 @@ package final class NetworkingService: Sendable {
         leases = try Leases(database: context.database, node: nodeID, world: world)
         progress = ReconcilerProgress(clock: world.monotonic)
         self.logger = logger
-    }
-
-    /// Copies the tables from a file to a new schema on a PostgreSQL server.
-    package static func move(from path: String, to address: String) throws {
-        try Database.move(from: path, to: address, migrations: Schema.migrations)
     }
 
     /// The routes of both APIs and how their errors look.

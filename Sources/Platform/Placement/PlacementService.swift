@@ -24,11 +24,6 @@ package struct PlacementService: Sendable {
         self.service = service
     }
 
-    /// Copies the tables from a file to a new schema on a PostgreSQL server; see `Database`.
-    package static func move(from path: String, to address: String) throws {
-        try Database.move(from: path, to: address, migrations: Schema.migrations)
-    }
-
     /// Checks the media types before a handler, and adds what every response has in the client's microversion.
     static func respond(to call: Call, method: String, _ world: World, _ handler: Route.Handler) throws -> Reply {
         do {

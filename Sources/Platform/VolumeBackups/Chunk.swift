@@ -3,32 +3,32 @@ import CLZ4
 import Encoding
 
 /// The SHA-256 of a chunk's uncompressed bytes, which is also its name.
-struct ChunkHash: Hashable, Sendable {
+package struct ChunkHash: Hashable, Sendable {
     static let length = 32
     let bytes: [UInt8]
 
     init(bytes: some Collection<UInt8>) { self.bytes = Array(bytes) }
 
-    init(of contents: [UInt8]) {
+    package init(of contents: [UInt8]) {
         var digest = [UInt8](repeating: 0, count: Self.length)
         SHA256(contents, contents.count, &digest)
         bytes = digest
     }
 
-    init?(hex: String) {
+    package init?(hex: String) {
         guard let bytes = ByteText.bytes(hex: hex.utf8), bytes.count == Self.length else { return nil }
         self.bytes = bytes
     }
 
-    var hex: String { String(decoding: ByteText.hex(bytes), as: UTF8.self) }
+    package var hex: String { String(decoding: ByteText.hex(bytes), as: UTF8.self) }
 
     /// Enough for marking live chunks: a collision only keeps garbage.
     var prefix: UInt64 { bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
 }
 
 /// The stored form of up to 1 MiB: a version, a codec, and the bytes. See Documentation/formats/volume-backup.md.
-enum Chunk {
-    static let size = 1 << 20
+package enum Chunk {
+    package static let size = 1 << 20
     private static let version: UInt8 = 1
     private static let headerLength = 2
 
@@ -36,7 +36,7 @@ enum Chunk {
         case none, lz4
     }
 
-    static func encode(_ contents: [UInt8]) -> [UInt8] {
+    package static func encode(_ contents: [UInt8]) -> [UInt8] {
         var result = [version, Codec.lz4.rawValue] + [UInt8](repeating: 0, count: contents.count)
         // With no more room than the input, LZ4 gives up on what it cannot shrink.
         let length = result.withUnsafeMutableBytes { output in
@@ -53,7 +53,7 @@ enum Chunk {
     }
 
     /// Throws unless the contents have the expected hash.
-    static func decode(_ stored: [UInt8], expecting hash: ChunkHash) throws -> [UInt8] {
+    package static func decode(_ stored: [UInt8], expecting hash: ChunkHash) throws -> [UInt8] {
         guard let contents = contents(of: stored), ChunkHash(of: contents) == hash else {
             throw BackupError.damaged("Chunk \(hash.hex) of the backup is damaged.")
         }

@@ -46,7 +46,7 @@ extension DiskStore {
     }
 
     /// Visits the objects with this prefix page by page, for as long as `visit` returns true.
-    func forEachPage(prefix: String, _ visit: ([ListedObject]) throws -> Bool) throws {
+    package func forEachPage(prefix: String, _ visit: ([ListedObject]) throws -> Bool) throws {
         let pageSize = 1000
         var marker = ""
         while true {

@@ -29,6 +29,24 @@ struct ReplicatedWriteTests {
         try await cluster.stop()
     }
 
+    /// A guest was paused for lack of space while two of its three replicas had room.
+    @Test(arguments: [(true, StorageFailure.Reason.busy), (false, .full)])
+    func oneFullReplicaBesideASlowOneIsNoFullStore(isSlow: Bool, reason: StorageFailure.Reason) async throws {
+        let cluster = try await TestCluster()
+        let found = await cluster.run { (loop, done: @escaping (StorageFailure.Reason?) -> Void) in
+            var shape = ReplicatedWrite.Shape(replicas: 3)
+            shape.reserved = [0, 2]
+            shape.omitsLiveReplica = isSlow
+            let write = ReplicatedWrite(loop, shape: shape, send: { _, _ in }, sendToHandoff: { _, _, _ in false }) {
+                if case .unavailable(let failure) = $0 { done(failure.reason) } else { done(nil) }
+            }
+            write.start()
+            write.receive(.failed(StorageFailure(.full)), from: 0)
+        }
+        #expect(found == reason)
+        try await cluster.stop()
+    }
+
     /// What only a handoff had of a failed write came to the primaries later, and no listing ever told of it.
     @Test(arguments: [true, false]) func handoffsGetOnlyWhatCounts(isStored: Bool) async throws {
         let cluster = try await TestCluster()

@@ -16,6 +16,8 @@ package protocol ControlPlane: Sendable {
     func specification(of assignment: GuestAssignment) throws -> GuestSpecification
     /// Records what a guest is doing, unless the assignment is out of date.
     func report(_ power: ServerPower, of assignment: GuestAssignment) throws
+    /// Records that the guest of an unconfirmed server is on this host, and whether it has that server's devices.
+    func confirm(_ assignment: GuestAssignment, isRunning: Bool, hasSameDevices: Bool) throws
 
     /// In bytes.
     func size(ofVolume id: String) throws -> Int
@@ -35,6 +37,7 @@ package struct GuestSummary: StoredValue {
     /// A server with an operation is left to it.
     package var hasOperation = false
     package var isBeingEvacuated = false
+    package var isUnconfirmed = false
     /// False if its owner has opted out of restarts on other hosts.
     package var restartsElsewhere = true
     package var state = ServerState.building
@@ -53,6 +56,8 @@ package struct GuestAssignment: Sendable, Codable {
         case here, elsewhere
         /// An operation is working on it here, or moving it to or from here.
         case busy
+        /// Its row is from a backup, and may be wrong about the guest.
+        case unconfirmed
     }
 
     package let id: String

@@ -132,7 +132,7 @@ struct Attaching: Sendable {
         }
         return try context.write(volume: id ?? call["id"]) { change in
             var volume = try call.find(Volume.self, id, in: change.rows)
-            for attachment in chosen { try attachment.delete(in: change.rows) }
+            for attachment in chosen { try attachment.remove(change) }
             try volume.attachmentsChanged(event: chosen.isEmpty ? nil : "detach.end", change)
             return try volume.attachments(in: change.rows)
         }

@@ -32,6 +32,15 @@ struct VolumeAttachment: Owned {
     var attachedAt: Int64?
     let createdAt: Int64
 
+    /// For how long an export can learn that its attachment has been removed.
+    static let detachmentLifetime = Duration.seconds(7 * 86_400).microseconds
+
+    /// Deletes it, and has its export end.
+    func remove(_ change: Change) throws {
+        try delete(in: change.rows)
+        try change.rows.run("INSERT OR IGNORE INTO detachment VALUES (?, ?)", [.text(id), .integer(change.now)])
+    }
+
     var summary: JSONValue {
         ["id": .string(id), "status": status.stored, "instance": JSONValue(instanceID), "volume_id": .string(volumeID)]
     }

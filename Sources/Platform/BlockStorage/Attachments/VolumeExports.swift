@@ -62,12 +62,12 @@ package struct VolumeExports: Sendable {
             guard !isReadOnly || earlier.allSatisfy({ $0.mode == .ro }) else {
                 throw Fault.conflict("The volume is exported for writing. Stop that export or delete its attachment.")
             }
-            for attachment in earlier { try attachment.delete(in: rows) }
+            let change = Change(rows, host: hostName, world: world)
+            for attachment in earlier { try attachment.remove(change) }
             let status = volume.status
             // An export that has crashed must be able to come back while its volume is backed up, uploaded or extended.
             let hasOnlineJob = !earlier.isEmpty && [.backingUp, .uploading, .extending].contains(status)
             if hasOnlineJob { volume.status = .inUse }
-            let change = Change(rows, host: hostName, world: world)
             let attachment = try volume.attach(
                 instance: nil, host: hostName, device: nil, mode: isReadOnly ? .ro : .rw, as: .attached, isExport: true,
                 change)
@@ -92,9 +92,12 @@ package struct VolumeExports: Sendable {
             attachmentID: id)
     }
 
-    /// False once the attachment has been deleted or taken over.
+    /// False once the attachment has been deleted or taken over. A database that has lost it stops no guest's disk.
     package func exists(attachment id: String) throws -> Bool {
-        try database.read { try VolumeAttachment.find(id, in: $0) != nil }
+        try database.read { rows in
+            try VolumeAttachment.find(id, in: rows) != nil
+                || rows.row("SELECT 1 FROM detachment WHERE id = ?", [.text(id)]) == nil
+        }
     }
 
     /// Removes an attachment that `attach` created, if it still exists.
@@ -103,8 +106,9 @@ package struct VolumeExports: Sendable {
             guard let attachment = try VolumeAttachment.find(id, in: rows), attachment.isExport,
                 var volume = try Volume.find(volumeID, in: rows)
             else { return }
-            try attachment.delete(in: rows)
-            try volume.attachmentsChanged(event: "detach.end", Change(rows, host: hostName, world: world))
+            let change = Change(rows, host: hostName, world: world)
+            try attachment.remove(change)
+            try volume.attachmentsChanged(event: "detach.end", change)
         }
     }
 }

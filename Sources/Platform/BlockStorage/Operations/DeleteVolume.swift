@@ -25,7 +25,7 @@ struct DeleteVolume: VolumeOperation {
                 try snapshot.delete(in: change.rows)
                 try change.notify("delete.end", of: snapshot)
             }
-            try change.rows.run("DELETE FROM attachment WHERE volume_id = ?", [.text(volume.id)])
+            for attachment in try volume.attachments(in: change.rows) { try attachment.remove(change) }
             try volume.delete(in: change.rows)
             try change.notify("delete.end", of: volume)
         }

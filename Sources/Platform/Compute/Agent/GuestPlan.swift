@@ -16,6 +16,8 @@ struct GuestPlan {
         var guest = GuestAssignment(id: server.id, generation: server.updatedAt, operation: operation)
         if server.lastJobID != nil, [server.host, server.otherHost].contains(host) {
             guest.place = .busy
+        } else if server.isUnconfirmed == true {
+            guest.place = .unconfirmed
         } else if server.deletedAt == nil, server.host == host {
             guest.place = .here
         }

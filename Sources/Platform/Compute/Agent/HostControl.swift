@@ -69,11 +69,13 @@ struct HostControl: ControlPlane {
 
     func summaries() throws -> [GuestSummary] {
         let columns =
-            "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata"
+            "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata, "
+            + "is_unconfirmed"
         return try servers(columns).map { row in
             var guest = GuestSummary(id: try row.value("id"))
             guest.isHere = row.text("host") == name
             guest.hasOperation = row.text("last_job_id") != nil
+            guest.isUnconfirmed = row.bool("is_unconfirmed")
             guest.isBeingEvacuated =
                 row.text("task_state") == EvacuateServer.names.task?.rawValue && row.text("migration_id") != nil
             guest.restartsElsewhere = HostRecovery.restarts(try row.value("metadata"))
@@ -128,6 +130,24 @@ struct HostControl: ControlPlane {
             server.vmState = state
             server.powerState = power
             try change.save(&server, event: state == .stopped && seen.state != .stopped ? "power_off.end" : "update")
+        }
+    }
+
+    func confirm(_ seen: GuestAssignment, isRunning: Bool, hasSameDevices: Bool) throws {
+        guard let known = try server(seen.id), known.updatedAt == seen.generation else { return }
+        let hasMoved = known.host != name
+        guard hasMoved ? isRunning : hasSameDevices else { return }
+        // Before the row, which is what makes this happen again.
+        if hasMoved { _ = try ServerResources(context: context, server: known).bind(known.portIDs, to: name) }
+        try context.write(locking: [.server(seen.id)]) { change in
+            guard var server = try Server.find(seen.id, in: change.rows), server.updatedAt == seen.generation else {
+                return
+            }
+            server.host = name
+            if isRunning, server.vmState == .stopped { server.settle(as: .active) }
+            if hasSameDevices { server.isUnconfirmed = nil }
+            if server.migrationID == nil { server.otherHost = nil }
+            try change.save(&server, event: "update")
         }
     }
 

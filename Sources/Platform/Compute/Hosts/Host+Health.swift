@@ -14,6 +14,12 @@ extension Host {
             let silent = down.filter { $0.lostAt == nil }.map(\.name).sorted()
             if !lost.isEmpty { outcome.findings.append(lostFinding(lost)) }
             if !silent.isEmpty { outcome.findings.append(downFinding(silent)) }
+            let unconfirmed = try context.read {
+                try $0.rows("SELECT id FROM server WHERE is_unconfirmed = 1 ORDER BY id")
+            }
+            if !unconfirmed.isEmpty {
+                outcome.findings.append(unconfirmedFinding(unconfirmed.compactMap { $0.text("id") }))
+            }
             let waiting = stranded.filter { $0.lastJobID == nil }
             if let first = waiting.first { outcome.findings.append(try strandedFinding(first, waiting.count, context)) }
         }
@@ -24,6 +30,14 @@ extension Host {
             "host-lost", "These compute hosts are lost, and their servers restart elsewhere: \(Finding.list(names)).",
             fix: "Start the machine or repair its network; it then rejoins by itself. If it is gone for good, run "
                 + "`ringfort node remove NODE --force` and `openstack compute service delete ID`.")
+    }
+
+    private static func unconfirmedFinding(_ ids: [String]) -> Finding {
+        .note(
+            "servers-unconfirmed",
+            "These servers come from a backup, and no host has a guest with their disks and ports: \(Finding.list(ids)).",
+            fix: "Their guests are left alone. Start one as it is recorded with `openstack server reboot --hard`, "
+                + "or delete it.")
     }
 
     private static func downFinding(_ names: [String]) -> Finding {

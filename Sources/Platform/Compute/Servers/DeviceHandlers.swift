@@ -143,8 +143,9 @@ struct DeviceHandlers: Sendable {
             guard disk.device != DiskPlan.rootDevice, disk.role != .root else {
                 throw Fault.invalid("Cannot detach a root device volume")
             }
+            // Nova refuses it in ERROR too, which keeps the volume from its owner, and a stack from being deleted.
             try server.require(
-                [.active, .stopped, .resized] + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
+                [.active, .stopped, .resized, .error] + (call.minor >= 20 ? [.shelved] : []), to: "detach_volume", call)
             guard disk.state == .attached else {
                 throw Fault.invalid("Invalid volume: It is being attached or detached.").with(ServerFault.busy)
             }

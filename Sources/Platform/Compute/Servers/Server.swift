@@ -54,6 +54,8 @@ struct Server: Record {
     var otherHost, migrationID: String?
     /// The host that it has left for that host's maintenance.
     var returnsTo: String?
+    /// The row is from a backup, and no host has found its guest to match. Until then agents leave the guest alone.
+    var isUnconfirmed: Bool?
     var vmState = State.building
     var taskState: Task?
     /// `impliedStatus`, for lists to filter by.

@@ -11,6 +11,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         var replicas: Set<Int>
         /// Those that could not be asked.
         var failed: Set<Int>
+        /// Whether one has neither failed for good nor been reserved.
+        var omitsLiveReplica: Bool
         /// The time of the write to come, above everything that those replicas have.
         var timestamp: Timestamp
         /// The newest version that a majority may have; nil when there is no object. What fewer have was neither acknowledged nor shown to anybody, and is
@@ -33,6 +35,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     private var replicas: Set<Int> = []
     private var failed: Set<Int> = []
     private var answered = 0
+    /// How many have failed for another reason than being busy.
+    private var lasting = 0
     private var found: [(version: ReadQuorum.Version, object: ObjectReply?)] = []
     /// What the next attempt has to be above.
     private var floor = Timestamp.never
@@ -70,6 +74,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         replicas = []
         failed = []
         answered = 0
+        lasting = 0
         found = []
         isContested = false
         isLate = false
@@ -117,6 +122,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
             isContested = true
         case .failed(let failure):
             lastFailure = failure
+            if failure.reason != .busy { lasting += 1 }
             failed.insert(index)
         default: failed.insert(index)
         }
@@ -142,7 +148,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         if quorum.isMajority(replicas.count) {
             // Each further one may take the place of one that fails at the write itself.
             guard answered == count || isLate else { return }
-            let held = Held(replicas: replicas, failed: failed, timestamp: timestamp, object: newest)
+            let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest)
             return finish(.held(held))
         }
         guard !quorum.isMajority(replicas.count + count - answered) else { return }

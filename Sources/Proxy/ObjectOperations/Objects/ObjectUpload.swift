@@ -266,6 +266,7 @@ package final class ObjectUpload {
         shape.isEventual = target.isEventual
         shape.handedOff = delivery.handedOff
         shape.reserved = held?.replicas
+        shape.omitsLiveReplica = held?.omitsLiveReplica ?? false
         shape.timestamp = held?.timestamp ?? timestamp
         let write = ReplicatedWrite(
             loop, shape: shape, send: delivery.send, sendToHandoff: delivery.sendToHandoff,

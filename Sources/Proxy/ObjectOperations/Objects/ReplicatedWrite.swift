@@ -25,6 +25,8 @@ package final class ReplicatedWrite {
         package var handedOff: Set<Int> = []
         /// The only primaries that are asked, if not all; the others are told when the write counts.
         package var reserved: Set<Int>?
+        /// One of the others was only slow or busy, and may take part in the next attempt.
+        package var omitsLiveReplica = false
         /// The write is of this time and of no later one: what is newer refuses it.
         package var timestamp: Timestamp?
         /// What is known to be there, so that the write has to be newer. A clock may be behind.
@@ -51,6 +53,8 @@ package final class ReplicatedWrite {
     private var handoffs = 0
     private var handedOff: Set<Int>
     private var lastFailure = StorageFailure(.unreachable)
+    private var fullReplicas = 0
+    private var wasOneBusy = false
 
     /// - Parameters:
     ///   - send: sends the write with this timestamp to the replica of this index; the reply to the newest such message, and to no
@@ -107,7 +111,10 @@ package final class ReplicatedWrite {
         case .stored(let row): return .stored(row: row)
         case .tableStored: return .stored(row: true)
         case .superseded(let newest): return .superseded(newest)
-        case .failed(let failure): lastFailure = failure
+        case .failed(let failure):
+            lastFailure = failure
+            if failure.reason == .full { fullReplicas += 1 }
+            if failure.reason == .busy { wasOneBusy = true }
         // It has given up a later conditional write, which may be somewhere: nothing newer has to be there, as "superseded" says.
         case .conditionFailed(let floor) where shape.timestamp == nil: return .superseded(floor)
         case .conditionFailed:
@@ -150,9 +157,16 @@ package final class ReplicatedWrite {
         case .succeed:
             handOffWaiting()
             finish(.stored(timestamp))
-        case .fail: finish(.unavailable(lastFailure))
+        case .fail: finish(.unavailable(failure))
         case .retry(let newest): retry(above: newest)
         }
+    }
+
+    /// A minority of full devices is no reason to tell a client that the store is full, if trying again may succeed.
+    private var failure: StorageFailure {
+        let hasRoom = (shape.replicas - fullReplicas) * 2 > shape.replicas
+        guard lastFailure.reason == .full, hasRoom, wasOneBusy || shape.omitsLiveReplica else { return lastFailure }
+        return StorageFailure(.busy, "one replica is full, and another was slow")
     }
 
     /// Has another device keep what is a primary's: the primary's own handoff or, where handoffs count, the next one that was not asked yet.

@@ -35,6 +35,7 @@ package final class ProxySettings: Sendable {
     package let cloudBrokerQueues: BrokerQueueType
     package let cloudVirtualIP: String?
     package let cloudRestartsServers: Bool
+    package let cloudBackupDays: Int
     /// Where images may come from that is not public.
     package let imageNetworks: [AddressRange]
     /// Images that a node keeps in front of the store; 0: none.
@@ -88,6 +89,7 @@ package final class ProxySettings: Sendable {
         let virtualIP = values.text(.cloudVirtualIP)
         cloudVirtualIP = virtualIP.isEmpty ? nil : virtualIP
         cloudRestartsServers = try values.flag(.cloudRestartServers)
+        cloudBackupDays = Int(try values.number(.cloudBackupDays, in: 0...3650).rounded(.up))
         imageNetworks = try values.networks(.imageNetworks)
         imageCacheBytes = Int64(try values.number(.imageCache, in: 0...1_000_000) * Double(1 << 30))
         let mirror = values.text(.imageCatalog)

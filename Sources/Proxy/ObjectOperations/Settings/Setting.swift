@@ -37,6 +37,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case cloudBrokerQueues = "cloud.broker-queues"
     case cloudVirtualIP = "cloud.virtual-ip"
     case cloudRestartServers = "cloud.restart-servers"
+    case cloudBackupDays = "cloud.backup-days"
 
     /// What a value looks like.
     package enum Form: String, Sendable {
@@ -45,6 +46,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case rate = "a number per second, 0 for any"
         case sizedRates = "pairs SIZE:RATE, separated by commas"
         case seconds = "seconds"
+        case days = "a number of days from 0 to 3650"
         case domains = "domains, separated by commas"
         case emails = "pairs ADDRESS=ACCOUNT, separated by commas"
         case depth = "a number from 0 to 10"
@@ -134,6 +136,8 @@ package enum Setting: String, CaseIterable, Sendable {
             (.ipv4, "", "An unused address that one of the nodes with OpenStack services always serves.")
         case .cloudRestartServers:
             (.flag, "yes", "The servers of a lost host are restarted on other hosts.")
+        case .cloudBackupDays:
+            (.days, "30", "How long backups of the OpenStack services' database are kept; 0 takes none.")
         case .imageNetworks:
             (.addresses, "", "Non-public addresses that images can also be imported from.")
         case .imageCatalog:

@@ -1,0 +1,176 @@
+import ArgumentParser
+import CloudBackups
+import ControlNode
+import Glibc
+import JSON
+import Logging
+import NIOCore
+import PlatformKit
+import Proxy
+import SQL
+import VolumeExport
+
+/// `ringfort cloud`
+struct CloudCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "cloud", abstract: "List, take and restore the backups of the OpenStack services' database.",
+        discussion: """
+            The nodes back the database up into the store every hour, and soon after servers, volumes or images \
+            change. Run these commands on any running node with the OpenStack services.
+            """,
+        subcommands: [List.self, Create.self, Restore.self])
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "backups", abstract: "List the backups, oldest first.")
+
+        @OptionGroup var options: RunningStoreOptions
+
+        func run() throws {
+            let found = try withStores(options) { stores in
+                let archive = try stores.archive()
+                return try archive.names().map { (name: $0, bytes: (try? archive.manifest(of: $0))?.bytes) }
+            }
+            guard !options.json else {
+                let backups: [JSONValue] = found.map {
+                    ["name": "\($0.name)".stored, "time": Moment.text($0.name.time).stored, "bytes": $0.bytes.stored]
+                }
+                return print((["backups": .array(backups)] as JSONValue).text)
+            }
+            guard !found.isEmpty else { return print("There is no backup yet. `ringfort cloud backup` takes one.") }
+            print("NAME".padded(33) + "TIME".padded(22) + "SIZE")
+            for (name, bytes) in found {
+                print(
+                    "\(name)".padded(33) + Moment.text(name.time).padded(22)
+                        + (bytes.map(Terminal.size) ?? "unreadable"))
+            }
+        }
+    }
+
+    struct Create: ParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "backup", abstract: "Take a backup now.")
+
+        @OptionGroup var options: RunningStoreOptions
+
+        func run() throws {
+            let tables = try tables(options)
+            guard try !tables.isEmptyServer() else { throw CommandError("the database is empty") }
+            let name = try withStores(options) { try tables.backups(in: $0).create(.manual) }
+            print(options.json ? (["name": "\(name)".stored] as JSONValue).text : "Took the backup \(name).")
+        }
+    }
+
+    struct Restore: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Restore a backup on all nodes, while they and their guests keep running.",
+            discussion: """
+                Users, projects, networks, flavors and quotas go back to the backup. Servers, volumes, images, stacks \
+                and databases stay as they are now, with the networks and projects that they need, unless their rows \
+                are lost. The command lists those that are newer than the backup. The present rows are backed up first.
+
+                Examples:
+                  ringfort cloud restore 20261228T080004Z --dry-run
+                  ringfort cloud restore latest
+                """)
+
+        @OptionGroup var options: RunningStoreOptions
+        @Argument(help: "A name from `ringfort cloud backups`, or latest.") var backup: String
+        @Flag(help: "Only list what would be kept.") var dryRun = false
+        @Option(
+            help: ArgumentHelp("Your own new, empty PostgreSQL database, which replaces a lost one.", valueName: "url"))
+        var cloudDatabase: String?
+        @Flag(help: "Every control node has lost the cluster's own PostgreSQL: create it again on this one.")
+        var newDatabase = false
+
+        func validate() throws {
+            guard backup == "latest" || BackupName(backup) != nil else {
+                throw ValidationError(
+                    "a backup is named as in `ringfort cloud backups`, such as 20261228T080004Z, or latest")
+            }
+            if let cloudDatabase, !CloudOptions.isPostgreSQL(cloudDatabase) {
+                throw ValidationError(
+                    "--cloud-database is postgresql://user:password@host/name, with %23 for a # in it")
+            }
+            guard !newDatabase || !dryRun && cloudDatabase == nil else {
+                throw ValidationError("--new-database goes with neither --dry-run nor --cloud-database")
+            }
+        }
+
+        func run() throws {
+            let tables = try tables(options, server: cloudDatabase)
+            let (name, report) = try withStores(options) { stores in
+                let backups = try tables.backups(in: stores)
+                let names = try backups.archive.names()
+                guard let name = backup == "latest" ? names.last : BackupName(backup),
+                    try backups.archive.manifest(of: name) != nil
+                else { throw CommandError("there is no such backup: `ringfort cloud backups` lists them") }
+                if newDatabase { try ControlPlaneAssembly.createAgain(options, tables) }
+                return (name, try backups.restore(name, isEmpty: tables.isEmptyServer(), isDryRun: dryRun))
+            }
+            guard options.json else { return describe(report, of: name) }
+            let value: JSONValue = [
+                "backup": "\(name)".stored, "restored": .bool(!dryRun),
+                "previous": report.previous.map { "\($0)" }.stored,
+                "resources": report.entries.stored,
+            ]
+            print(value.text)
+        }
+
+        private func describe(_ report: CloudBackups.Report, of name: BackupName) {
+            print(dryRun ? "Nothing has been changed. This is what restoring \(name) would do." : "Restored \(name).")
+            if let previous = report.previous { print("The rows as they were before are in the backup \(previous).") }
+            if let newest = report.standIn { print("The database was empty. Servers and volumes are as in \(newest).") }
+            for outcome in Restoration.Entry.Outcome.allCases {
+                let entries = report.entries.filter { $0.outcome == outcome }
+                guard !entries.isEmpty else { continue }
+                print("\n\(Self.heading(outcome))")
+                for entry in entries {
+                    let name = String(
+                        String.UnicodeScalarView(
+                            entry.name.unicodeScalars.filter { $0.properties.generalCategory != .control }))
+                    print("  " + entry.kind.padded(19) + entry.id.padded(38) + name)
+                }
+            }
+        }
+
+        private static func heading(_ outcome: Restoration.Entry.Outcome) -> String {
+            switch outcome {
+            case .kept: "Newer than the backup, and kept. Delete those that you do not want:"
+            case .returned: "Missing from the database, and taken from the backup:"
+            case .deleted: "Deleted since the backup. Their data is gone, so they stay deleted:"
+            case .displaced: "Deleted since the backup, and not restored, because of a conflict with what is kept:"
+            case .interrupted: "In the middle of an operation, which now counts as failed:"
+            case .found: "Disks that no row named, now volumes of the project admin. Transfer or delete them:"
+            }
+        }
+    }
+
+    private static func tables(_ options: RunningStoreOptions, server: String? = nil) throws -> CloudTables {
+        let directory = ClusterDirectory(options.data)
+        guard let member = try MemberFile.open(directory), member.cloudPort != nil else {
+            throw CommandError("run this command on a node with the OpenStack services")
+        }
+        let tables = CloudTables(directory: directory, server: server ?? member.cloudDatabase)
+        if server != nil, try member.usesControlPlane || member.cloudDatabase == nil || !tables.isEmptyServer() {
+            throw CommandError("--cloud-database must be an empty database, and only replaces a PostgreSQL of your own")
+        }
+        return tables
+    }
+
+    private static func withStores<Result>(
+        _ options: RunningStoreOptions, _ body: (CloudTables.Stores) throws -> Result
+    )
+        throws -> Result
+    {
+        let directory = ClusterDirectory(options.data)
+        let proxy = try DetachedProxy(
+            directory: directory, logger: Logger(label: "cloud") { _ in SwiftLogNoOpLogHandler() })
+        defer { proxy.close() }
+        _ = try NodeFile.read(from: directory)
+        let policies = try proxy.eventLoop.submit { proxy.loop.value.cluster.policies }.wait()
+        return try body(
+            CloudTables.Stores(policies: { policies }) {
+                ClusterDiskStore(proxy.loop, on: proxy.eventLoop, container: $0, policy: $1, retryingFor: .seconds(10))
+            })
+    }
+}

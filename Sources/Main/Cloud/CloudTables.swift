@@ -1,0 +1,86 @@
+import BlockStorage
+import CloudBackups
+import Compute
+import Databases
+import Identity
+import Images
+import Metering
+import Networking
+import Orchestration
+import Placement
+import PlatformKit
+import Proxy
+import SQL
+import StorageWire
+import VirtualDisk
+
+/// The databases of all services of a node, in files or on a server.
+struct CloudTables: Sendable {
+    /// The storage policies that can hold disks and backups, with a hidden container in one of them.
+    struct Stores: Sendable {
+        let policies: @Sendable () -> [StoragePolicy]
+        let open: @Sendable (_ container: String, _ policy: UInt8) -> any DiskStore
+
+        var consistent: [UInt8] { policies().filter { !$0.isEventual }.map(\.index).sorted() }
+
+        /// In the policy with the lowest number, so that a new default policy hides no backups.
+        func archive() throws -> BackupArchive {
+            guard let policy = consistent.first else {
+                throw CommandError("the store has no strongly consistent storage policy for the backups")
+            }
+            return BackupArchive(store: open(BackupArchive.container, policy))
+        }
+    }
+
+    let directory: ClusterDirectory
+    let server: String?
+
+    /// By the name of the file or schema, each before those that it uses.
+    private static func all(disks: @escaping @Sendable () -> [Int: any DiskStore]) -> [(
+        name: String, tables: ServiceTables
+    )] {
+        [
+            (OrchestrationAssembly.database, OrchestrationService.tables),
+            (DatabaseAssembly.database, DatabaseService.tables),
+            (ComputeAssembly.database, ComputeService.tables),
+            (PlacementAssembly.database, PlacementService.tables),
+            (BlockStorageAssembly.database, BlockStorageService.tables(stores: disks)),
+            (NetworkingAssembly.database, NetworkingService.tables),
+            (MeteringAssembly.database, MeteringService.tables),
+            (MeteringAssembly.relayDatabase, EventRelay.tables),
+            ("images", ImagesService.tables),
+            ("identity", IdentityService.tables),
+        ]
+    }
+
+    private func path(_ name: String) -> String { CloudAssembly.database(of: name, directory, server: server) }
+
+    /// Whether the server has no cloud.
+    func isEmptyServer() throws -> Bool {
+        try server != nil && !Database.hasRows(in: IdentityService.userTable, at: path("identity"))
+    }
+
+    /// Copies each file to the server, unless that has the service's tables.
+    func moveFromFiles() throws {
+        for (name, tables) in Self.all(disks: { [:] }).reversed() {
+            let file = CloudAssembly.database(of: name, directory, server: nil)
+            try Database.move(from: file, to: path(name), migrations: tables.migrations)
+        }
+    }
+
+    func backups(in stores: Stores) throws -> CloudBackups {
+        let all = Self.all {
+            Dictionary(stores.consistent.map { (Int($0), stores.open("volumes", $0)) }) { first, _ in first }
+        }
+        return CloudBackups(
+            services: all.map { CloudBackups.Service($0.name, path: path($0.name), $0.tables) },
+            archive: try stores.archive(), scratch: "\(CloudAssembly.directory(directory))/copies", world: .system())
+    }
+}
+
+extension ProxyAssembly {
+    var cloudStores: CloudTables.Stores {
+        CloudTables.Stores(
+            policies: { [self] in storagePolicies }, open: { [self] in diskStore(container: $0, policy: $1) })
+    }
+}

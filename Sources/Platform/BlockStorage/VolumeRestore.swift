@@ -1,0 +1,127 @@
+package import PlatformKit
+import SQL
+import ServiceAPI
+package import VirtualDisk
+
+extension BlockStorageService {
+    /// Volumes, snapshots and backups stay as they are now. `stores` has the disks of each storage policy, by its number.
+    package static func tables(stores: @escaping @Sendable () -> [Int: any DiskStore]) -> ServiceTables {
+        @Sendable func restore(_ merge: TableMerge, _ restoration: Restoration) -> VolumeRestore {
+            VolumeRestore(
+                merge: merge, restoration: restoration, libraries: stores().mapValues { DiskLibrary(store: $0) })
+        }
+        var tables = ServiceTables(migrations: Schema.migrations) { try restore($0, $1).run() }
+        tables.prepare = { try restore($0, $1).noteLoss() }
+        return tables
+    }
+
+    /// Changes whenever a volume, a snapshot or a backup does.
+    package func changeMark() throws -> String {
+        try context.database.changeMark(of: Volume.table, Snapshot.table, Backup.table)
+    }
+}
+
+/// Merges the block storage tables of a backup with the present ones, and with the disks that the store has.
+private struct VolumeRestore {
+    let merge: TableMerge
+    let restoration: Restoration
+    let libraries: [Int: DiskLibrary]
+
+    private static let isVisible =
+        "project_id <> '\(VolumeClient.serverDiskProject)' AND project_id NOT LIKE '\(DatabaseProject.prefix)%'"
+
+    func noteLoss() throws {
+        for row in try merge.rows.rows("SELECT disk FROM volume WHERE id NOT IN (SELECT id FROM present.volume)") {
+            guard !restoration.hasLostRows else { return }
+            restoration.hasLostRows = try hasData(row, isSnapshot: false) == true
+        }
+    }
+
+    func run() throws {
+        for table in ["qos_spec", "volume_type", "backup_target", "host_service"] { try merge.unite(table) }
+        for table in ["used_policy", "detachment"] { try merge.take(table) }
+        try merge.usePresent(["message", "image_base"])
+        try restoration.keepWork(["garbage", "archive_lock"], in: merge)
+        let parts = ["attachment", "transfer"].map { (table: $0, column: "volume_id") }
+        try unite(Volume.table, as: "volume", with: parts)
+        try unite(Snapshot.table, as: "volume snapshot")
+        try unite(Backup.table, as: "volume backup")
+        for base in try ImageBase.all(in: merge.rows) where try exists(base.disk, isSnapshot: true) == false {
+            try base.delete(in: merge.rows)
+        }
+        try merge.repairReferences()
+        try adoptUnknownDisks()
+    }
+
+    private func unite(_ table: String, as kind: String, with parts: [(table: String, column: String)] = []) throws {
+        func list(_ ids: [String], _ outcome: Restoration.Entry.Outcome) throws {
+            try restoration.list(ids, of: table, as: kind, outcome, where: Self.isVisible, in: merge)
+        }
+        let found = try merge.unite(table, with: parts)
+        try restoration.defineStale(of: table, missing: found.missing, in: merge)
+        var gone: [String] = []
+        let missing = Set(found.missing)
+        for row in try merge.rows.rows("SELECT * FROM \(table) WHERE id IN stale") {
+            let id = row.text("id") ?? ""
+            let isThere = try hasData(row, isSnapshot: table == Snapshot.table)
+            if !(isThere ?? (restoration.hasLostRows || !missing.contains(id))) { gone.append(id) }
+        }
+        try list(gone, .deleted)
+        for id in gone { try merge.rows.run("DELETE FROM \(table) WHERE id = ?", [.text(id)]) }
+        try list(found.new, .kept)
+        try list(found.missing, .returned)
+
+        let isRunning = "id IN stale AND job_id IS NOT NULL"
+        try list(merge.texts("SELECT id FROM \(table) WHERE \(isRunning)"), .interrupted)
+        if table == Volume.table {
+            for var volume in try Volume.all(where: isRunning, in: merge.rows) {
+                // These leave its contents as they are.
+                let isWhole = [.backingUp, .uploading, .extending, .retyping].contains(volume.status)
+                try volume.settle(as: isWhole ? nil : .error, in: merge.rows)
+                try volume.update(in: merge.rows)
+            }
+        }
+        try merge.rows.run("UPDATE \(table) SET job_id = NULL, status = 'error' WHERE \(isRunning)")
+        restoration.needed.formUnion(try merge.texts("SELECT DISTINCT project_id FROM \(table)"))
+    }
+
+    /// `nil` if the store cannot tell: for a backup, a file, or a volume that has no disk yet.
+    private func hasData(_ row: SQLRow, isSnapshot: Bool) throws -> Bool? {
+        guard row.text("disk") != nil else { return nil }
+        let disk: Disk = try row.value("disk")
+        let isGarbage = try merge.rows.row("SELECT 1 FROM present.garbage WHERE id = ?", [.text(disk.id)]) != nil
+        return isGarbage ? false : try exists(disk, isSnapshot: isSnapshot)
+    }
+
+    private func exists(_ disk: Disk, isSnapshot: Bool) throws -> Bool? {
+        guard disk.backend.driver == .store else { return nil }
+        return try libraries[disk.backend.policy ?? 0]?.contains(disk.id, isSnapshot: isSnapshot)
+    }
+
+    /// Disks of volumes that are newer than every row, or that have replaced a volume's disk since.
+    private func adoptUnknownDisks() throws {
+        let named = try merge.rows.rows("SELECT disk FROM volume WHERE disk IS NOT NULL UNION SELECT disk FROM garbage")
+        let known = Set(try named.map { try $0.value("disk", as: Disk.self).id })
+        let operations = try merge.texts("SELECT input FROM workflow")
+        let type = try VolumeType.find(VolumeType.defaultID, in: merge.rows) ?? VolumeType.all(in: merge.rows).first
+        var adopted: [String] = []
+        for (policy, library) in libraries.sorted(by: { $0.key < $1.key }) {
+            for id in try library.diskIDs()
+            where !known.contains(id) && !operations.contains(where: { $0.contains(id) }) {
+                let size: Int64
+                do { size = try library.size(of: id) } catch DiskError.notFound { continue }
+                var volume = Volume(
+                    id: try Volume.find(id, in: merge.rows) == nil ? id : UUIDText.make(),
+                    projectID: restoration.adminProject, userID: "ringfort", name: "found-\(id.prefix(8))",
+                    size: Int((size + 1.gibibytes - 1) / 1.gibibytes), status: .available,
+                    typeID: type?.id ?? VolumeType.defaultID, createdAt: restoration.now)
+                volume.description = "A restore of the cloud's database has found this disk in the store."
+                volume.disk = Disk(id: id, backend: Backend(driver: .store, policy: policy))
+                try volume.insert(in: merge.rows)
+                try merge.rows.run("INSERT OR IGNORE INTO used_policy VALUES (?)", [.integer(Int64(policy))])
+                adopted.append(volume.id)
+            }
+        }
+        try restoration.list(adopted, of: Volume.table, as: "volume", .found, in: merge)
+    }
+}

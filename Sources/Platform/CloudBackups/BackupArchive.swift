@@ -1,0 +1,128 @@
+import Daemon
+import Glibc
+import JSON
+import NIOCore
+import PlatformKit
+package import VirtualDisk
+import VolumeBackups
+
+/// The backups of the cloud's database in the store. See Documentation/formats/cloud-backup.md.
+package struct BackupArchive: Sendable {
+    /// A backup exists once this is stored.
+    package struct Manifest: StoredValue {
+        struct File: StoredValue {
+            let name: String
+            /// The SHA-256 of each chunk.
+            var chunks: [String] = []
+        }
+
+        static let currentVersion = 1
+
+        var version = currentVersion
+        /// Tells its chunks from those of another node's attempt in the same second.
+        let attempt: String
+        /// What the services' rows looked like, and how long copying them took.
+        let changeMark: String
+        var milliseconds: Int64
+        package internal(set) var bytes: Int64 = 0
+        var files: [File] = []
+    }
+
+    /// A backup is missing, damaged or of a later release.
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
+    }
+
+    /// The hidden container.
+    package static let container = "cloud-backups"
+
+    let store: any DiskStore
+
+    package init(store: any DiskStore) { self.store = store }
+
+    /// Oldest first.
+    package func names() throws -> [BackupName] {
+        try objects(under: "backups/").compactMap { BackupName($0.dropFirst("backups/".count)) }.sorted()
+    }
+
+    /// `nil` if there is no such backup.
+    package func manifest(of name: BackupName) throws -> Manifest? {
+        guard let bytes = try store.get("backups/\(name)") else { return nil }
+        let json = try? JSONValue(parsing: Array(bytes.readableBytesView))
+        guard json?["version"]?.integer ?? 0 <= Manifest.currentVersion else {
+            throw Failure(description: "the backup \(name) is of a later version of Ringfort")
+        }
+        guard let json,
+            let manifest = try? ValueDecoder.decode(Manifest.self, from: json, named: "", source: .lenientRequest)
+        else { throw damaged(name) }
+        return manifest
+    }
+
+    /// Stores the files `NAME.db` of a directory. Returns false if another node has just taken the name.
+    func write(_ name: BackupName, files: [String], in directory: String, _ manifest: Manifest) throws -> Bool {
+        var manifest = manifest
+        let prefix = "chunks/\(name)/\(manifest.attempt)/"
+        for service in files {
+            var file = Manifest.File(name: service)
+            try ScratchFolder.read("\(directory)/\(service).db", inPiecesOf: Chunk.size) { piece in
+                let chunk = ByteBuffer(bytes: Chunk.encode(piece))
+                _ = try store.put("\(prefix)\(service)-\(file.chunks.count)", chunk, if: .absent)
+                file.chunks.append(ChunkHash(of: piece).hex)
+                manifest.bytes += Int64(chunk.readableBytes)
+            }
+            manifest.files.append(file)
+        }
+        let text = ByteBuffer(string: manifest.stored.text)
+        if try store.put("backups/\(name)", text, if: .absent) || store.get("backups/\(name)") == text { return true }
+        try store.delete(objects(under: prefix))
+        return false
+    }
+
+    /// Writes its files to a directory, and checks every chunk.
+    func read(_ name: BackupName, to directory: String) throws {
+        guard let manifest = try manifest(of: name) else {
+            throw Failure(description: "there is no backup \(name): `ringfort cloud backups` lists them")
+        }
+        for file in manifest.files {
+            guard !file.name.contains("/") else { throw damaged(name) }
+            try ScratchFolder.write("\(directory)/\(file.name).db", pieces: file.chunks.count) { number in
+                guard let stored = try store.get("chunks/\(name)/\(manifest.attempt)/\(file.name)-\(number)"),
+                    let hash = ChunkHash(hex: file.chunks[number]),
+                    let piece = try? Chunk.decode(Array(stored.readableBytesView), expecting: hash)
+                else { throw damaged(name) }
+                return piece
+            }
+        }
+    }
+
+    /// Deletes the backups that have expired, and what interrupted ones have left a day ago or more.
+    func prune(days: Int, now: Int64) throws {
+        let expired = BackupName.expired(among: try names(), days: days, now: now)
+        try store.delete(expired.map { "backups/\($0)" })
+        let chunks = Dictionary(grouping: try objects(under: "chunks/")) {
+            $0.split(separator: "/").dropFirst().first ?? ""
+        }
+        for (folder, objects) in chunks {
+            guard let name = BackupName(folder) else { continue }
+            // A listing can lag, so only the manifest itself says that a backup is gone.
+            if try expired.contains(name)
+                || now - name.time > 86_400 && store.get("backups/\(name)", .range(0..<1)) == nil
+            {
+                try store.delete(objects)
+            }
+        }
+    }
+
+    private func objects(under prefix: String) throws -> [String] {
+        var names: [String] = []
+        try store.forEachPage(prefix: prefix) { page in
+            names += page.map(\.name)
+            return true
+        }
+        return names
+    }
+
+    private func damaged(_ name: BackupName) -> Failure {
+        Failure(description: "the backup \(name) is damaged. Choose another from `ringfort cloud backups`")
+    }
+}

@@ -1,0 +1,85 @@
+package import PlatformKit
+import SQL
+import ServiceAPI
+
+extension ComputeService {
+    /// Servers and hosts stay as they are now. Flavors, key pairs, aggregates and quotas go back.
+    package static var tables: ServiceTables {
+        var tables = ServiceTables(migrations: Schema.migrations) {
+            try ServerRestore(merge: $0, restoration: $1).run()
+        }
+        tables.prepare = { merge, restoration in
+            // A deleted server keeps its row for over a year, so one that has none has lost it.
+            restoration.lostServers = Set(
+                try merge.texts("SELECT id FROM server WHERE deleted_at IS NULL EXCEPT SELECT id FROM present.server"))
+            restoration.hasLostRows = restoration.hasLostRows || !restoration.lostServers.isEmpty
+        }
+        return tables
+    }
+
+    /// Changes whenever a server does.
+    package func changeMark() throws -> String { try context.database.changeMark(of: Server.table) }
+}
+
+/// Merges the compute tables of a backup with the present ones.
+private struct ServerRestore {
+    let merge: TableMerge
+    let restoration: Restoration
+
+    private static let isLive = "deleted_at IS NULL"
+
+    func run() throws {
+        let before = try merge.texts("SELECT id FROM server WHERE \(Self.isLive)")
+        let parts = ["server_action", "server_migration", "console_token"].map { (table: $0, column: "server_id") }
+        let servers = try merge.unite(Server.table, with: parts)
+        try list(servers.new, .kept, where: Self.isLive)
+        try list(servers.missing, .returned, where: Self.isLive)
+        try list(before, .deleted, where: "deleted_at IS NOT NULL")
+        for table in ["compute_host", "server_group"] { try merge.unite(table) }
+        try restoration.keepWork(["host_vote"], in: merge)
+        try merge.take(
+            "counter", where: "n > ifnull((SELECT n FROM main.counter AS old WHERE old.name = counter.name), 0)")
+
+        try restoration.defineStale(of: Server.table, missing: servers.missing, in: merge)
+        try endOperations()
+        try merge.rows.run(
+            "UPDATE server SET is_unconfirmed = 1 WHERE id IN stale AND \(Self.isLive) AND host IS NOT NULL")
+
+        restoration.servers = Set(try merge.texts("SELECT id FROM server"))
+        for row in try merge.rows.rows("SELECT project_id, flavor_id, interfaces FROM server WHERE \(Self.isLive)") {
+            restoration.needed.formUnion(try row.value("interfaces", as: [ServerInterface].self).compactMap(\.portID))
+            restoration.needed.formUnion(["project_id", "flavor_id"].compactMap(row.text))
+        }
+        try merge.define("needed", as: restoration.needed)
+        try merge.define("taken", as: merge.takeNew("flavor", where: "id IN needed"))
+        try merge.take("flavor_access", where: "flavor_id IN taken")
+        try merge.takeNew("key_pair", where: "name IN needed")
+        try merge.takeNew("host_aggregate", where: "id IN needed OR CAST(number AS TEXT) IN needed")
+    }
+
+    private func list(_ ids: [String], _ outcome: Restoration.Entry.Outcome, where condition: String) throws {
+        try restoration.list(ids, of: Server.table, as: "server", outcome, where: condition, in: merge)
+    }
+
+    /// Neither going on nor undoing is safe for an operation that has come further than its rows say.
+    private func endOperations() throws {
+        let interrupted = try Server.all(where: "id IN stale AND last_job_id IS NOT NULL", in: merge.rows)
+        try list(interrupted.map(\.id), .interrupted, where: Self.isLive)
+        for var server in interrupted {
+            server.fail(with: Restoration.interruption, at: restoration.now)
+            server.jobID = nil
+            server.lastJobID = nil
+            server.taskState = nil
+            server.migrationID = nil
+            server.status = server.impliedStatus
+            try server.update(in: merge.rows)
+            try merge.rows.run(
+                "UPDATE server_action SET finished_at = ?, problem = ? WHERE server_id = ? AND finished_at IS NULL",
+                [.integer(restoration.now), .text(Restoration.interruption), .text(server.id)])
+            try merge.rows.run(
+                "UPDATE server_migration SET status = 'error' WHERE server_id = ? "
+                    + "AND status IN ('accepted', 'migrating', 'preparing', 'running', 'cancelling')",
+                [.text(server.id)])
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package import PlatformKit
+import SQL
+
+extension ImagesService {
+    /// Images stay as they are now. Metadata definitions go back.
+    package static let tables = ServiceTables(migrations: Schema.migrations) { merge, restoration in
+        let before = try merge.texts("SELECT id FROM image WHERE is_deleted = 0")
+        let parts = ["property", "tag", "member", "location", "task"].map { (table: $0, column: "image_id") }
+        let images = try merge.unite("image", with: parts)
+        try restoration.keepWork(["leftover"], in: merge)
+        func list(_ ids: [String], _ outcome: Restoration.Entry.Outcome, isDeleted: Bool = false) throws {
+            let condition = "is_deleted = \(isDeleted ? 1 : 0)"
+            try restoration.list(ids, of: "image", as: "image", outcome, where: condition, in: merge)
+        }
+        try list(images.new, .kept)
+        try list(images.missing, .returned)
+        try list(before, .deleted, isDeleted: true)
+
+        try restoration.defineStale(of: "image", missing: images.missing, in: merge)
+        let isArriving = "id IN stale AND status IN ('saving', 'uploading', 'importing')"
+        try list(merge.texts("SELECT id FROM image WHERE \(isArriving)"), .interrupted)
+        try merge.rows.run("DELETE FROM location WHERE image_id IN stale AND state <> 'there'")
+        try merge.rows.run("UPDATE image SET status = 'queued', size = NULL WHERE \(isArriving)")
+        try merge.rows.run(
+            "UPDATE task SET status = 'failure', message = ?, expires_at = ? WHERE image_id IN stale AND expires_at IS NULL",
+            [.text(Restoration.interruption), .integer(restoration.now / 1_000_000 + 86_400)])
+        restoration.needed.formUnion(try merge.texts("SELECT DISTINCT owner FROM image WHERE is_deleted = 0"))
+    }
+
+    /// Changes whenever an image does.
+    package func changeMark() throws -> String { try images.database.changeMark(of: "image") }
+}

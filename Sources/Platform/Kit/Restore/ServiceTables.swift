@@ -1,0 +1,31 @@
+package import SQL
+
+/// What a service says about its tables, for moving them, backing them up and restoring them.
+package struct ServiceTables: Sendable {
+    /// Works on the tables of a backup.
+    package typealias Step = @Sendable (TableMerge, Restoration) throws -> Void
+
+    package let migrations: [String]
+    /// Runs before any service's `merge`.
+    package var prepare: Step = { _, _ in }
+    /// Brings in what must not go back in time. All else is restored as the backup has it.
+    package let merge: Step
+
+    package init(migrations: [String], merge: @escaping Step) {
+        self.migrations = migrations
+        self.merge = merge
+    }
+}
+
+extension Database {
+    /// A text that changes when a row is added to these tables, is removed, or gets a later `updated_at`.
+    package func changeMark(of tables: String...) throws -> String {
+        try read { rows in
+            try tables.map { table in
+                let row = try rows.row(
+                    "SELECT count(*) AS n, max(ifnull(updated_at, created_at)) AS last FROM \(table)")
+                return "\(row?.integer("n") ?? 0)-\(row?.integer("last") ?? 0)"
+            }.joined(separator: " ")
+        }
+    }
+}
