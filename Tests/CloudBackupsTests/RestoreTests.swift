@@ -92,6 +92,15 @@ import VirtualDisk
         try database.write { try $0.run("DELETE FROM leaf") }
     }
 
+    @Test func aDamagedNewestBackupDoesNotKeepALostDatabaseFromBeingRestored() throws {
+        let backups = backups()
+        let names = try (0..<3).map { _ in try backups.create(.manual) }
+        try store.delete(store.list(prefix: "chunks/\(names[2])/", after: "", limit: 1).map(\.name))
+        try database.write { try $0.run("DELETE FROM node") }
+        #expect(try backups.restore(names[0], isEmpty: true, isDryRun: false).standIn == names[1])
+        #expect(try ids("node") == ["child", "root"])
+    }
+
     @Test func pruningLeavesOnlyTheChunksOfBackups() throws {
         let backups = backups()
         let names = try (0..<5).map { _ in try backups.create(.manual) }

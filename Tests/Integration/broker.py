@@ -21,8 +21,8 @@ from ringfort import free_port
 class Broker:
     """RabbitMQ as Debian has it, with a port and a directory of its own."""
 
-    def __init__(self, directory, port, configuration=""):
-        self.url, self.port = f"amqp://127.0.0.1:{port}/", port
+    def __init__(self, directory, port, configuration="", host="127.0.0.1"):
+        self.url, self.port = f"amqp://{host}:{port}/", port
         home = pathlib.Path(directory) / "broker"
         home.mkdir(exist_ok=True)
         (home / "rabbitmq.conf").write_text(configuration)
@@ -34,7 +34,7 @@ class Broker:
             "ERL_EPMD_ADDRESS": "127.0.0.1",
             "ERL_EPMD_PORT": str(self.ports),
             "RABBITMQ_NODENAME": f"ringfort{port}@localhost",
-            "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1",
+            "RABBITMQ_NODE_IP_ADDRESS": host,
             "RABBITMQ_NODE_PORT": str(port),
             # Left alone it is 20,000 above the other, where connections get their ports.
             "RABBITMQ_DIST_PORT": str(free_port()),

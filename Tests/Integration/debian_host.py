@@ -23,7 +23,9 @@ HIERARCHIES = [
 
 
 class DebianHost:
-    def __init__(self, suite):
+    def __init__(self, suite, plug_in=None):
+        """`plug_in` gets the machine early in each boot, to give it network interfaces."""
+        self.plug_in = plug_in
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-host-", dir="/var/tmp"))
         self.root = self.scratch / "root"
         self.process = self.systemd = None
@@ -47,6 +49,8 @@ class DebianHost:
                 stderr=log,
             )
         eventually(self._find_systemd, "systemd to start", seconds=60)
+        if self.plug_in:
+            self.plug_in(self)
         eventually(lambda: self.state() in ("running", "degraded"), "the machine to boot", seconds=600, pause=0.5)
         return self
 
@@ -106,10 +110,13 @@ class DebianHost:
             for directory, _, _ in os.walk(group, topdown=False):
                 os.rmdir(directory)
 
-    def remove(self):
+    def cut_power(self):
         if self.process and self.process.poll() is None:
             # All of the container's processes end with its first one.
             os.kill(self.systemd or self.process.pid, signal.SIGKILL)
             self.process.wait(timeout=60)
         self._remove_groups()
+
+    def remove(self):
+        self.cut_power()
         shutil.rmtree(self.scratch)

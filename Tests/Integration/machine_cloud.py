@@ -5,14 +5,19 @@ import os
 import pathlib
 import shlex
 import shutil
+import subprocess
 import tempfile
 
 import requests
 from guests import BOOT_SECONDS, GUEST, Shell
 from machines import EXTERNAL_NETWORK, VIRTUAL_IP, Machine, make_switches, run, wait_until
 
-ORIGIN = f"http://{VIRTUAL_IP}:5000"
 FLAVOR = "nano"
+
+
+def hypervisor_options(machine):
+    tunnels = f"10.1.0.{machine.number}"
+    return "--hypervisor", "--tunnel-address", tunnels, "--physical-network", f"tunnels:eth2:{tunnels}/24"
 
 
 class Unavailable(Exception):
@@ -26,7 +31,7 @@ class MachineCloud:
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-machines-", dir="/var/tmp"))
         self.scratch.chmod(0o755)
         self.disk_size, self.machines, self.token, self.project = disk_size, [], None, None
-        self.variables, self.networks = {}, None
+        self.variables, self.networks, self.address = {}, None, VIRTUAL_IP
         make_switches()
 
     def remove(self):
@@ -45,9 +50,7 @@ class MachineCloud:
     def add_machine(self, number=None, through=None):
         """The first one creates the cloud, and each further one joins with the options that `token create` shows."""
         machine = Machine(self.scratch, number or len(self.machines) + 1, self.disk_size)
-        tunnels = f"10.1.0.{machine.number}"
-        own = ("--listen", machine.address, "--hypervisor", "--tunnel-address", tunnels)
-        own += ("--physical-network", f"tunnels:eth2:{tunnels}/24")
+        own = ("--listen", machine.address, *hypervisor_options(machine))
         if self.machines:
             shown = json.loads((through or self.machines[0]).ringfort("token", "create", "--json"))["command"]
             program, verb, yes, join, *options = shlex.split(shown)
@@ -63,10 +66,13 @@ class MachineCloud:
         machine.start(*arguments)
         machine.wait_until_ready()
         if not self.variables:
-            lines = (machine.data / "openrc").read_text() + (machine.data / "credentials.env").read_text()
-            self.variables = dict(shlex.split(line)[1].split("=", 1) for line in lines.splitlines())
-            self.retry(self.sign_in)
+            self.read_credentials(machine)
         return machine
+
+    def read_credentials(self, machine):
+        lines = (machine.data / "openrc").read_text() + (machine.data / "credentials.env").read_text()
+        self.variables = dict(shlex.split(line)[1].split("=", 1) for line in lines.splitlines())
+        self.retry(self.sign_in)
 
     def drop(self, machine):
         """For good, with its disk."""
@@ -112,8 +118,9 @@ class MachineCloud:
 
     # The APIs
 
-    def request(self, method, path, body=None, origin=ORIGIN, timeout=60, headers=None, **more):
+    def request(self, method, path, body=None, origin=None, timeout=60, headers=None, **more):
         headers = {"X-Auth-Token": self.token, "X-OpenStack-Nova-API-Version": "2.74", **(headers or {})}
+        origin = origin or f"http://{self.address}:5000"
         try:
             with requests.Session() as session:
                 session.trust_env = False
@@ -235,3 +242,15 @@ class Guest:
             self.act("os-migrateLive", {"host": machine.name, "block_migration": "auto"})
             self.wait_until_active()
             assert self.host() is machine, self.cloud("GET", f"{self.path}/os-instance-actions")["instanceActions"][0]
+
+    def check_that_networks_can_change(self):
+        """Through OVN's databases, ovn-northd and the guest's ovn-controller."""
+        cloud = self.cloud
+
+        def answers():
+            return subprocess.run(["ping", "-c1", "-W1", self.address], capture_output=True).returncode == 0
+
+        port = cloud.retry(cloud, "GET", f"/networking/v2.0/ports?device_id={self.show()['id']}")["ports"][0]["id"]
+        for groups in ([], [cloud.group]):
+            cloud.retry(cloud, "PUT", f"/networking/v2.0/ports/{port}", {"port": {"security_groups": groups}})
+            wait_until(lambda groups=groups: answers() == bool(groups), "the security group applies")

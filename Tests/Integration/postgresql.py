@@ -23,7 +23,8 @@ ENCODED = "s%3Ae%2Fc%40r%25e%23t"
 class PostgreSQL:
     """Listens after `start`. Its databases belong to the user `ringfort`."""
 
-    def __init__(self):
+    def __init__(self, host="127.0.0.1", connections=100):
+        self.host, self.connections = host, connections
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-postgresql-"))
         self.port, self.process, self.databases = free_port(), None, 0
         self.programs = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), key=lambda path: int(path.parent.name))
@@ -35,7 +36,7 @@ class PostgreSQL:
         # Texts are sorted as people do it, unless a statement says otherwise.
         self.run("initdb", "-D", self.scratch / "data", "-U", "postgres", "--auth=trust", "--encoding=UTF8",
                  "--locale=C.UTF-8", "--locale-provider=icu", "--icu-locale=en", "--no-sync")
-        (self.scratch / "data/pg_hba.conf").write_text("host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
+        (self.scratch / "data/pg_hba.conf").write_text("host all postgres 127.0.0.1/32 trust\nhost all all samenet scram-sha-256\n")
 
     def run(self, program, *arguments, **options):
         command = [*self.prefix, self.programs / program, *map(str, arguments)]
@@ -55,13 +56,13 @@ class PostgreSQL:
         return f"cloud{self.databases}"
 
     def url(self, database, password=f":{ENCODED}"):
-        return f"postgresql://ringfort{password}@127.0.0.1:{self.port}/{database}"
+        return f"postgresql://ringfort{password}@{self.host}:{self.port}/{database}"
 
     def start(self):
         """Returns when it answers."""
         is_new = self.process is None
         # What is killed is the process: the kernel keeps what it has written.
-        options = ["-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "fsync=off"]
+        options = ["-c", f"listen_addresses={','.join({'127.0.0.1', self.host})}", "-c", "unix_socket_directories=", "-c", "fsync=off", "-N", str(self.connections)]
         command = [*self.prefix, self.programs / "postgres", "-D", self.scratch / "data", "-p", str(self.port), *options]
         with open(self.scratch / "log", "a") as log:
             self.process = subprocess.Popen(command, cwd="/", stdout=log, stderr=log, stdin=subprocess.DEVNULL)

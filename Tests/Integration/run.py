@@ -22,10 +22,10 @@ FULL_ONLY = (
     "test_cloud_cluster", "test_cloud_nodes", "test_cloud_commands", "test_federation", "test_s3_commands",
     "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
-    "test_network_packets", "test_disks", "test_reaper", "test_sync",
+    "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
 )  # fmt: skip
 # They keep every core busy or measure response times.
-ALONE = ("test_torture", "test_machine", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
+ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
     "test_guest", "test_database", "test_network", "test_compute", "test_dashboard", "test_join", "test_manual",
@@ -43,6 +43,7 @@ PARTS = {
     "torture": ("test_torture",),
     "packages": ("test_systemd",),
     "failover": ("test_machine_faults",),
+    "cloud-upgrade": ("test_machine_upgrade",),
     "machines": ("test_machines",),
     "engines": ("test_guest_databases",),
     "guests": (

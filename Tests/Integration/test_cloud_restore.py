@@ -39,7 +39,7 @@ class RestoreTests(unittest.TestCase):
             self.node.server.sql("; ".join((f"SET search_path TO {service}", *statements)), self.node.database)
             return
         with contextlib.closing(sqlite3.connect(self.node.data / f"cloud/{service}.db", 60)) as database:
-            database.executescript(";".join(statements))
+            database.executescript(";".join(("PRAGMA foreign_keys = ON", *statements)))
 
     def findings(self):
         done = ringfort("doctor", "--json", "--data", self.node.data, check=False)
@@ -144,6 +144,61 @@ class RestoreTests(unittest.TestCase):
         self.assertEqual((listed["id"], listed["router_id"]), (address["id"], router))
         self.assertEqual({port["network_id"] for port in admin.ports(f"device_id={router}")}, {public, new, other})
         self.assertEqual(len(admin.ports("fixed_ips=ip_address%3D192.0.2.50")), 1)
+
+    def test_what_is_kept_keeps_its_owners_and_its_wiring(self):
+        admin, identity = self.admin, "/identity/v3"
+        owner, leaver = admin.new_user(), admin.new_user()
+        network = owner.network()
+        subport = owner.neutron("port", network_id=network)["id"]
+        team = admin("POST", f"{identity}/groups", {"group": {"name": "team"}})["group"]["id"]
+
+        def firewall(port):
+            rule = {"protocol": "tcp", "port_range_min": port, "port_range_max": port}
+            return template({"group": resource("Neutron::SecurityGroup", rules=[rule])})
+
+        stack, ended, purged = Stack(owner), Stack(owner), Stack(owner)
+        purged.create(template())
+        stack.create(firewall(22))
+        ended.create(template({"net": resource("Neutron::Net")}))
+        former = ended.resources()["net"]
+        backup = self.cloud("backup")["name"]
+
+        stack.update(firewall(443))
+        ended.delete()
+        # As if its rows had been purged.
+        self.sql("stacks", f"DELETE FROM stack WHERE name = '{purged.name}'")
+        router = owner.neutron("router")["id"]
+        (subnet,) = owner("GET", f"{NEUTRON}/networks/{network}")["network"]["subnets"]
+        owner("PUT", f"{NEUTRON}/routers/{router}/add_router_interface", {"subnet_id": subnet})
+        parent = owner.neutron("port", network_id=network)["id"]
+        tagged = {"port_id": subport, "segmentation_type": "vlan", "segmentation_id": 5}
+        trunk = owner.neutron("trunk", port_id=parent, sub_ports=[tagged])["id"]
+        owner.boot(self.image, networks=[{"port": parent}])
+        (gone,) = admin("GET", f"{identity}/users?name={leaver.name}")["users"]
+        admin("DELETE", f"{identity}/users/{gone['id']}")
+        # A newer project takes the owner's name, and its user has rights through an older group.
+        admin("PATCH", f"{identity}/projects/{owner.project}", {"project": {"name": "archived"}})
+        heir = admin("POST", f"{identity}/projects", {"project": {"name": owner.name}})["project"]["id"]
+        user = admin("POST", f"{identity}/users", {"user": {"name": "heir", "password": "secret"}})["user"]["id"]
+        role = admin("GET", f"{identity}/roles?name=member")["roles"][0]["id"]
+        admin("PUT", f"{identity}/groups/{team}/users/{user}")
+        admin("PUT", f"{identity}/projects/{heir}/groups/{team}/roles/{role}")
+        fields = {"name": "gold", "os-volume-type-access:is_public": False}
+        gold = admin("POST", "/volume/v3/types", {"volume_type": fields})["volume_type"]["id"]
+        admin("POST", f"/volume/v3/types/{gold}/action", {"addProjectAccess": {"project": heir}})
+        ComputeAPI(self.node, self.node.cloud_port, "heir", "secret", owner.name).new_volume(volume_type=gold)
+
+        self.assertEqual(len(self.restore(backup)[("deleted", "stack")]), 1)
+        self.assertNotIn("before-restore", self.cloud("restore", "latest", "--dry-run")["backup"])
+        self.assertEqual(admin("GET", f"{identity}/projects/{owner.project}")["project"]["name"], "archived")
+        ComputeAPI(self.node, self.node.cloud_port, "heir", "secret", owner.name).new_volume(volume_type=gold)
+        admin("GET", f"{identity}/users/{gone['id']}")
+        self.assertEqual(leaver.status("GET", "servers"), 401)
+        owner("GET", f"{NEUTRON}/routers/{router}")
+        self.assertEqual([port["device_id"] for port in owner.ports(f"id={subport}")], [trunk])
+        group = owner("GET", f"{NEUTRON}/security-groups/{stack.resources()['group']}")["security_group"]
+        ports = [rule["port_range_min"] for rule in group["security_group_rules"] if rule["direction"] == "ingress"]
+        self.assertEqual((ports, owner.status("GET", f"{NEUTRON}/networks/{former}")), ([443], 404))
 
     def test_lost_rows_come_back_and_a_disk_without_a_row_becomes_a_volume(self):
         admin = self.admin

@@ -6,7 +6,6 @@ The tests run in order, on one cloud.
 import json
 import shutil
 import signal
-import subprocess
 import time
 import unittest
 
@@ -31,18 +30,6 @@ class MachineTests(unittest.TestCase):
     def assert_guest_is_untouched(self):
         self.assertEqual(self.guest.shell.boot_id(), self.boot)
 
-    def assert_networks_can_change(self):
-        """Through OVN's databases, ovn-northd and the guest's ovn-controller."""
-        cloud, guest = self.cloud, self.guest
-
-        def answers():
-            return subprocess.run(["ping", "-c1", "-W1", guest.address], capture_output=True).returncode == 0
-
-        port = cloud.retry(cloud, "GET", f"/networking/v2.0/ports?device_id={guest.show()['id']}")["ports"][0]["id"]
-        for groups in ([], [cloud.group]):
-            cloud.retry(cloud, "PUT", f"/networking/v2.0/ports/{port}", {"port": {"security_groups": groups}})
-            wait_until(lambda groups=groups: answers() == bool(groups), "the security group applies")
-
     def test_1_one_machine_grows_to_three_while_its_guest_runs(self):
         cloud, first = self.cloud, self.cloud.machines[0]
         with APIWriter(cloud) as api, Counter(self.guest) as counter:
@@ -64,7 +51,7 @@ class MachineTests(unittest.TestCase):
         self.assertEqual([node["name"] for node in status["nodes"]], ["store-1", "store-2", "store-3"])
         self.assertEqual(status["cloud_facts"]["database_standbys"], "store-2, store-3")
         self.assertEqual(list(first.data.glob("cloud/*.db")), [])
-        self.assert_networks_can_change()
+        self.guest.check_that_networks_can_change()
 
     def test_2_each_machine_is_rebooted_in_turn(self):
         cloud, guest = self.cloud, self.guest
@@ -141,7 +128,7 @@ class MachineTests(unittest.TestCase):
         with Counter(guest) as counter, Counter(newer) as other, Pinger(newer) as pings:
             self.assertEqual(self.restore(second, backup), [("kept", "newer")])
             cloud("GET", f"/networking/v2.0/networks/{network}")
-            self.assert_networks_can_change()
+            self.guest.check_that_networks_can_change()
             for client in (other, pings):
                 client.wait_for_success()
         self.assertEqual(counter.lost(), 0)
@@ -168,7 +155,7 @@ class MachineTests(unittest.TestCase):
             counter.wait_for_success()
         wait_until(lambda: "come from a backup" not in second.ringfort("status"), "the host confirms its guest")
         guest.move_to(next(machine for machine in cloud.machines if machine is not guest.host()))
-        self.assert_networks_can_change()
+        self.guest.check_that_networks_can_change()
         self.assert_guest_is_untouched()
 
     def test_6_a_lost_control_node_is_replaced_by_a_machine_with_its_name_and_address(self):
@@ -181,11 +168,11 @@ class MachineTests(unittest.TestCase):
         new = cloud.add_machine(lost.number, through=survivor)
         cloud.grow()
         guest.move_to(new)
-        self.assert_networks_can_change()
+        self.guest.check_that_networks_can_change()
         # The new one counts in all three clusters.
         survivor.power_off()
         try:
-            self.assert_networks_can_change()
+            self.guest.check_that_networks_can_change()
         finally:
             survivor.power_on()
         cloud.wait_until_healthy()
@@ -200,7 +187,7 @@ class MachineTests(unittest.TestCase):
         cloud.drop(lost)
         further.ringfort("node", "remove", lost.name, "--force")
         wait_until(lambda: further.name in further.status()["cloud_facts"]["database_standbys"], "it has a copy")
-        self.assert_networks_can_change()
+        self.guest.check_that_networks_can_change()
 
     def test_8_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
         cloud, survivor = self.cloud, self.guest.host()
@@ -210,4 +197,4 @@ class MachineTests(unittest.TestCase):
         survivor.ringfort("node", "forget", *(machine.name for machine in lost))
         with APIWriter(cloud):
             self.assertEqual(self.guest.show()["name"], "web")
-        self.assert_networks_can_change()
+        self.guest.check_that_networks_can_change()

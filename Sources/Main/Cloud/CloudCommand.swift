@@ -97,10 +97,12 @@ struct CloudCommand: ParsableCommand {
         }
 
         func run() throws {
+            // Suspended with Ctrl-Z, it would keep every write of the cloud waiting.
+            signal(SIGTSTP, SIG_IGN)
             let tables = try tables(options, server: cloudDatabase)
             let (name, report) = try withStores(options) { stores in
                 let backups = try tables.backups(in: stores)
-                let names = try backups.archive.names()
+                let names = try backups.archive.names().filter { $0.kind != .beforeRestore }
                 guard let name = backup == "latest" ? names.last : BackupName(backup),
                     try backups.archive.manifest(of: name) != nil
                 else { throw CommandError("there is no such backup: `ringfort cloud backups` lists them") }

@@ -38,7 +38,8 @@ private struct VolumeRestore {
     }
 
     func run() throws {
-        for table in ["qos_spec", "volume_type", "backup_target", "host_service"] { try merge.unite(table) }
+        try merge.unite("volume_type", with: [("type_access", "type_id")])
+        for table in ["qos_spec", "backup_target", "host_service"] { try merge.unite(table) }
         for table in ["used_policy", "detachment"] { try merge.take(table) }
         try merge.usePresent(["message", "image_base"])
         try restoration.keepWork(["garbage", "archive_lock"], in: merge)

@@ -61,10 +61,9 @@ package struct CloudBackups: Sendable {
             let (restored, present) = (try folder.part("restored"), try folder.part("present"))
             try archive.read(name, to: restored)
             var report = Report()
-            report.standIn = isEmpty ? max(name, try archive.names().last ?? name) : nil
             func prepare() throws -> (directory: String, unchanged: [String: Set<String>])? {
-                if let newest = report.standIn {
-                    try archive.read(newest, to: folder.part("present"))
+                if isEmpty {
+                    report.standIn = try readNewest(since: name) { try folder.part("present") }
                 } else if !isDryRun {
                     report.previous = try store(present, as: .beforeRestore, changeMark: "", milliseconds: 0)
                 }
@@ -82,6 +81,16 @@ package struct CloudBackups: Sendable {
             _ = try prepare()
             return report
         }
+    }
+
+    /// Passes over those that are damaged.
+    private func readNewest(since oldest: BackupName, to directory: () throws -> String) throws -> BackupName {
+        for name in try archive.names().reversed() where name > oldest {
+            do { try archive.read(name, to: directory()) } catch is BackupArchive.Failure { continue }
+            return name
+        }
+        try archive.read(oldest, to: directory())
+        return oldest
     }
 
     private func merge(_ restored: String, with present: String, _ restoration: Restoration) throws

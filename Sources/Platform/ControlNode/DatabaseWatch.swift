@@ -15,14 +15,30 @@ struct DatabaseWatch: Sendable {
         var unresponsive: [ControlMember] = []
     }
 
+    /// What commits wait for.
+    enum Replication {
+        /// Nothing. Patroni ends a wait for standbys that are gone for good only when the mode is switched off.
+        case alone
+        /// A standby if there is one.
+        case synchronous
+        /// A standby in any case, so no acknowledged change is ever on one machine only.
+        case strict
+
+        /// `nil` leaves it as it is. `voters` is the number of etcd's.
+        static func wanted(members: Int, voters: Int, hasStandby: Bool) -> Replication? {
+            guard voters != 1 else { return members < ControlPlan.fullSize ? .alone : .synchronous }
+            return hasStandby ? .strict : nil
+        }
+    }
+
     /// A running standby that the primary has not fed for so long needs log that is gone.
     private static let staleTime = Duration.seconds(120)
 
     private let client: HTTPClient
     private let password: String
     private(set) var status = Status()
-    /// What this node has last set `synchronous_mode_strict` to.
-    private var isStrict: Bool?
+    /// What this node has last told Patroni.
+    private var replication: Replication?
     private var staleSince: ContinuousClock.Instant?
 
     init(_ directory: ControlDirectory) {
@@ -55,15 +71,15 @@ struct DatabaseWatch: Sendable {
     /// For a node that runs Patroni. `voters` is the number of etcd's.
     mutating func tend(as own: ControlMember, _ plan: ControlPlan, voters: Int) throws {
         guard status.primary == own else {
-            isStrict = nil
+            replication = nil
             return try reinitializeIfStale(own)
         }
         staleSince = nil
-        // Strict: without a standby, commits wait. So no acknowledged change is ever on one machine only.
-        let wanted = voters == 1 ? false : status.standbys.isEmpty ? isStrict : true
-        if let wanted, wanted != isStrict {
-            try send("PATCH", "/config", ["synchronous_mode_strict": .bool(wanted)], to: own)
-            isStrict = wanted
+        let wanted = Replication.wanted(members: plan.members.count, voters: voters, hasStandby: !status.standbys.isEmpty)
+        if let wanted, wanted != replication {
+            let change: JSONValue = ["synchronous_mode": .bool(wanted != .alone), "synchronous_mode_strict": .bool(wanted == .strict)]
+            try send("PATCH", "/config", change, to: own)
+            replication = wanted
         }
         if plan.handsOver, let next = status.synchronous {
             try send(

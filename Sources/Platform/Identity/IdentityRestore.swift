@@ -31,6 +31,11 @@ extension IdentityService {
                     + "FROM present.\(table) AS new WHERE new.id = old.id")
         }
 
+        // The tokens of a user who has been deleted stay invalid.
+        try merge.rows.run(
+            "UPDATE user SET tokens_since = ? WHERE id NOT IN (SELECT id FROM present.user) AND EXISTS (SELECT 1 FROM present.user)",
+            [.integer(restoration.now / 1_000_000 + 1)])
+
         try merge.define("needed", as: restoration.needed)
         let projects = try merge.takeNew("project", where: "id IN needed")
         try restoration.list(projects, of: "project", as: "project", .kept, in: merge)
@@ -38,6 +43,7 @@ extension IdentityService {
         try merge.take("project_tag", where: "project_id IN taken")
         try merge.take("project_limit", where: "project_id IN taken")
         try merge.take("assignment", where: "target_id IN taken")
+        try merge.take("membership", where: "group_id IN (SELECT actor_id FROM main.assignment WHERE target_id IN taken)")
         let isActor = "id IN needed OR id IN (SELECT actor_id FROM main.assignment)"
         try merge.define("taken", as: merge.takeNew("user_group", where: isActor))
         try merge.take("membership", where: "group_id IN taken")
@@ -45,7 +51,12 @@ extension IdentityService {
         try merge.takeNew("role", where: "id IN needed")
         try merge.define("taken", as: merge.takeNew("trust", where: "id IN needed"))
         try merge.take("trust_role", where: "trust_id IN taken")
-        try merge.repairReferences()
+        // One that has lost its name to a newer one was either renamed, and keeps its present name, or deleted.
+        var renamed: [String]
+        repeat {
+            try merge.repairReferences()
+            renamed = try ["project", "user", "user_group"].flatMap { try merge.takeNew($0, where: "id IN former") }
+        } while !renamed.isEmpty
 
         // Assignments have no foreign key to those that a newer one of the same name has displaced.
         try merge.define("displaced", as: merge.texts("SELECT id FROM former EXCEPT SELECT id FROM (\(everyone))"))

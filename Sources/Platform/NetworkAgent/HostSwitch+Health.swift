@@ -47,7 +47,7 @@ extension HostSwitch {
     }
 
     /// Sends a command to the control socket of the node's own daemon, or else of the system's.
-    private func ask(_ name: String, _ command: String, systemDirectory: String? = nil) throws -> String {
+    func ask(_ name: String, _ command: String, systemDirectory: String? = nil) throws -> String {
         let isOwn = daemons.isRunning(name)
         guard let directory = isOwn ? daemons.runDirectory : systemDirectory else {
             throw HostNetworkError("it is not running")

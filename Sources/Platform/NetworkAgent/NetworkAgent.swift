@@ -34,6 +34,8 @@ package final class NetworkAgent: HostNetworking {
         var cluster: OVNCluster?
         /// What ovn-controller has been told to connect to.
         var southbound: String?
+        /// The servers of OVN's clusters when ovn-controller was last told to forget their log.
+        var ovnServers: [String] = []
         var hasRemovedPredecessors = false
         var report: HostReport?
         var switchProcesses: [pid_t] = []
@@ -363,6 +365,13 @@ package final class NetworkAgent: HostNetworking {
             state.southbound = southbound
         }
         try daemons.ensureController(certificates: certificates)
+        // A cluster that the last member has founded again has a shorter log, which ovn-controller would refuse as stale.
+        let servers = plan.ovnMembers.map(\.servers)
+        if servers != state.ovnServers,
+            (try? hostSwitch.ask("ovn-controller", "sb-cluster-state-reset", systemDirectory: "/run/ovn")) != nil
+        {
+            state.ovnServers = servers
+        }
         if site == nil, state.cluster?.hasJoined == true || isDue && !members.isEmpty, !state.hasRemovedPredecessors {
             state.hasRemovedPredecessors =
                 (try? removePredecessors(of: chassis, southbound: southbound, certificates: certificates)) != nil

@@ -42,7 +42,7 @@ private struct NetworkRestore {
     }
 
     /// Those that hang on a port, and follow it.
-    private static let portUsers: Set<String?> = ["floatingip", "port_forwarding", "trunk"]
+    private static let portUsers: Set<String?> = ["floatingip", "port_forwarding", "trunk", "loadbalancer"]
     private static let bindingColumns = "status, binding_host_id, binding_profile, binding_vif_type, inactive_host"
 
     private static let namedTables = ["network", "subnet", "router", "security_group", "loadbalancer"]
@@ -75,6 +75,7 @@ private struct NetworkRestore {
             WHERE EXISTS (SELECT 1 FROM present.port AS new WHERE \(sameWiring))
             """)
         waiting = restoration.needed.filter { present.tables[$0] != nil && backup.tables[$0] == nil }.sorted()
+        waiting += restoration.changedByStacks.sorted()
         waiting += try merge.texts(
             """
             SELECT id FROM present.port AS new WHERE id IN needed
@@ -97,34 +98,62 @@ private struct NetworkRestore {
     private mutating func update(_ id: String, _ restoration: Restoration) throws {
         guard let table = present.tables[id] ?? backup.tables[id] else { return }
         let key = [SQLValue.text(id)]
-        if present.tables[id] == nil, table != "port" {
-            let name = table == "floatingip" ? "floating_ip_address" : Self.namedTables.contains(table) ? "name" : "id"
+        if present.tables[id] == nil, Self.namedTables.contains(table) || table == "floatingip",
+            !restoration.changedByStacks.contains(id)
+        {
+            let name = table == "floatingip" ? "floating_ip_address" : "name"
             try restoration.list(
                 [id], of: "(SELECT id, \(name) AS name FROM \(table))", as: Self.kind(table), .displaced, in: merge)
         }
         for (part, column) in [(table, "id"), ("link", "source_id"), ("allocation", "port_id")] {
             try merge.rows.run("DELETE FROM main.\(part) WHERE \(column) = ?", key)
         }
-        let formerUsers = backup.mentioners[id] ?? []
         guard present.tables[id] != nil else {
-            waiting += formerUsers
+            waiting += backup.mentioners[id] ?? []
             return
         }
         waiting += try rivals(of: id, in: table)
         for (part, column) in [(table, "id"), ("link", "source_id"), ("allocation", "port_id")] {
             try merge.take(part, where: "\(column) = ?", key)
         }
-        // A floating IP needs its router as it is now, and a router its interfaces and its gateway.
-        waiting += (present.mentions[id] ?? []).filter {
-            backup.tables[$0] == nil || table == "floatingip" && backup.tables[$0] == "router"
-                || backup.tables[$0] == "port" && (table == "router" || table == "floatingip")
+        waiting += try companions(of: id, in: table)
+        if table == "security_group", restoration.changedByStacks.contains(id) {
+            for graph in [backup, present] {
+                waiting += (graph.mentioners[id] ?? []).filter { graph.tables[$0] == "security_group_rule" }
+            }
         }
-        let users = present.mentioners[id] ?? []
-        if backup.tables[id] == nil { waiting += users.filter { backup.tables[$0] == nil } }
-        if table == "router" { waiting += users.filter { present.tables[$0] == "port" } + (backup.mentions[id] ?? []) }
-        guard table == "port" else { return }
-        waiting += users.filter { Self.portUsers.contains(present.tables[$0]) }
-        waiting += formerUsers.filter { Self.portUsers.contains(backup.tables[$0]) }
+    }
+
+    /// What has to be as it is now for a present resource to work.
+    private func companions(of id: String, in table: String) throws -> [String] {
+        let (used, users) = (present.mentions[id] ?? [], present.mentioners[id] ?? [])
+        func isNew(_ other: String) -> Bool { backup.tables[other] == nil }
+        func ports(_ ids: [String]?) -> [String] { (ids ?? []).filter { (present.tables[$0] ?? backup.tables[$0]) == "port" } }
+        let new = (isNew(id) ? used + users : used).filter(isNew)
+        switch table {
+        case "floatingip": return new + ports(used) + used.filter { present.tables[$0] == "router" }
+        case "router": return new + ports(used + users) + ports(backup.mentions[id])
+        case "trunk", "loadbalancer": return new + ports(used) + ports(backup.mentions[id])
+        case "port":
+            return try new + users.filter { Self.portUsers.contains(present.tables[$0]) }
+                + (backup.mentioners[id] ?? []).filter { Self.portUsers.contains(backup.tables[$0]) }
+                + surroundings(of: id)
+        default: return new
+        }
+    }
+
+    /// The newer router interfaces on a port's network, and the newer sharing of that network with the port's project.
+    private func surroundings(of port: String) throws -> [String] {
+        try merge.texts(
+            """
+            WITH own AS (SELECT network_id, project_id FROM present.port WHERE id = ?1), sharing AS (
+                SELECT rule.id, object_id FROM present.rbac_policy AS rule JOIN own ON object_id = network_id
+                WHERE target_tenant IN ('*', own.project_id) AND rule.project_id <> own.project_id
+                    AND rule.id NOT IN (SELECT id FROM main.rbac_policy))
+            SELECT id FROM present.port JOIN own USING (network_id)
+                WHERE device_owner LIKE 'network:router_interface%' AND id NOT IN (SELECT id FROM main.port)
+            UNION SELECT id FROM sharing UNION SELECT object_id FROM sharing
+            """, [.text(port)])
     }
 
     /// A network that comes back gets another number for its tunnels if a newer one has taken its own.

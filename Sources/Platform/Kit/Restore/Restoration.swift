@@ -38,6 +38,8 @@ package final class Restoration {
     package var adminProject = ""
     /// The ids of all that the resources which stay refer to, their projects included.
     package var needed: Set<String> = []
+    /// The ids of what stacks have or had that were changed since the backup. Networks follow those stacks.
+    package var changedByStacks: Set<String> = []
     /// The ids of all servers, also deleted ones, and of those whose rows were lost.
     package var servers: Set<String> = []
     package var lostServers: Set<String> = []

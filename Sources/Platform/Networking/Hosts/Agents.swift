@@ -92,7 +92,7 @@ enum Agents: Resource {
             ?? context.write { tx in
                 func members() throws -> OVNMembers { OVNMembers(try tx.all(Self.self), tx, isInCluster: isInCluster) }
                 try store(report, values, tx)
-                for agent in try members().retired { try tx.set(Self.self, agent, ["is_central": false]) }
+                for agent in try members().retired { try tx.delete(Self.self, agent) }
                 if try members().admits(report), let agent = try tx.first(Self.self, "host = ?", report.host) {
                     try tx.set(Self.self, agent, ["is_central": true])
                 }

@@ -8,7 +8,7 @@ import PlatformKit
 struct OVNMembers {
     private static let clusterSize = 3
 
-    /// Members whose nodes have been removed from the cluster.
+    /// Hosts whose nodes have been removed from the cluster. OVN would keep them as gateways, and a last one would wait for them.
     let retired: [Entity]
     private let members: [Entity]
     private let isClustered: Bool
@@ -17,7 +17,7 @@ struct OVNMembers {
         // This node may not have heard yet of one that has just joined.
         let present = agents.filter { isInCluster($0.text("node_id")) || Agents.isAlive($0, tx) }
         members = present.filter { $0.flag("is_central") }
-        retired = agents.filter { agent in agent.flag("is_central") && !present.contains { $0.id == agent.id } }
+        retired = agents.filter { agent in !present.contains { $0.id == agent.id } }
         let canCluster = present.count >= Self.clusterSize && present.allSatisfy { $0["ovn_servers"] != .null }
         isClustered = canCluster || members.contains { !$0.text("ovn_servers").isEmpty }
     }

@@ -1,0 +1,102 @@
+"""Documentation/three-machines.md, command by command, on three fresh Debian 13 machines under real systemd.
+
+test_machines.py has the guests, on this machine's Debian.
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import isolation
+from debian_host import DebianHost
+from machines import VIRTUAL_IP, make_switches, run, wait_until
+from ringfort import BINARY, ROOT
+
+
+def setUpModule():
+    isolation.enter()
+
+
+def new_machine(number):
+    def plug_in(host):
+        inside = ("nsenter", "-t", host.systemd, "-n")
+        for link in (0, 1):
+            cable = f"store-{number}-{link}"
+            subprocess.run(["ip", "link", "delete", cable], capture_output=True)
+            far_end = ("peer", f"eth{link}", "netns", host.systemd, "address", f"02:00:00:00:0{link}:0{number}")
+            run("ip", "link", "add", cable, "master", f"switch{link}", "up", "type", "veth", *far_end)
+        run(*inside, "ip", "address", "add", f"10.0.0.{number}/24", "dev", "eth0")
+        run(*inside, "ip", "link", "set", "eth0", "up")
+
+    host = DebianHost("trixie", plug_in)
+    host.name = f"store-{number}"
+    (host.root / "etc/hostname").write_text(host.name + "\n")
+    return host
+
+
+class ThreeMachineTests(unittest.TestCase):
+    def setUp(self):
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ringfort-packages-")))
+        _, *packages = subprocess.check_output([ROOT / "packaging/build", BINARY, self.scratch], text=True).splitlines()
+        make_switches()
+        self.hosts = []
+        for number in (1, 2, 3):
+            host = new_machine(number)
+            self.addCleanup(host.remove)
+            self.hosts.append(host.boot())
+            host.run(f"apt-get install -qy --no-install-recommends {' '.join(map(host.put, packages))}")
+
+    def openstack(self, arguments):
+        """The output, once the virtual IP takes the command."""
+        data = self.hosts[0].root / "var/lib/ringfort"
+        script = f". {data}/openrc; OS_CACERT={data}/ca.pem timeout 30 {sys.executable} -m openstackclient.shell"
+
+        def attempt():
+            done = subprocess.run(["sh", "-ec", f"{script} {arguments}"], capture_output=True, text=True)
+            return done.returncode == 0 and [done.stdout.strip()]
+
+        return wait_until(attempt, f"openstack {arguments} succeeds", 180)[0]
+
+    def wait_until_healthy(self):
+        for host in self.hosts:
+            try:
+                wait_until(lambda host=host: not host.run("ringfort status --check", check=False).returncode, "health", 300, 2)
+            except AssertionError:
+                host.run("tail /var/lib/ringfort/control/*.log; ringfort doctor")
+                raise
+
+    def primary(self):
+        name = json.loads(self.hosts[0].output("ringfort status --json"))["cloud_facts"]["database_primary"]
+        return next(host for host in self.hosts if host.name == name)
+
+    def test_the_manual_from_the_packages_to_a_lost_machine(self):
+        first, *others = self.hosts
+        first.run(f"ringfort init --yes --advertise 10.0.0.1 --virtual-ip {VIRTUAL_IP} --physical-network physnet:eth1")
+        for host in others:
+            host.run(json.loads(first.output("ringfort token create --json"))["command"])
+        first.run("ringfort rebalance status --watch")
+        self.wait_until_healthy()
+        self.assertIn("Database standbys: store-2, store-3", first.output("ringfort status"))
+        self.assertEqual(len(self.openstack("hypervisor list -f value").splitlines()), 3)
+        self.openstack("network create kept")
+        backup = json.loads(first.output("ringfort cloud backup --json"))["name"]
+
+        lost = self.primary()
+        lost.cut_power()
+        self.openstack("network delete kept")
+        lost.boot()
+        self.wait_until_healthy()
+
+        maintained = self.primary()
+        other = next(host for host in self.hosts if host is not maintained)
+        other.run(f"ringfort node maintenance {maintained.name} on")
+        maintained.reboot()
+        other.run(f"ringfort node maintenance {maintained.name} off")
+        self.wait_until_healthy()
+
+        self.assertEqual(self.openstack("network list --name kept -f value -c Name"), "")
+        other.run(f"ringfort cloud restore {backup}")
+        self.assertEqual(self.openstack("network list --name kept -f value -c Name"), "kept")
