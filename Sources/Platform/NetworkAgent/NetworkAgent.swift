@@ -64,6 +64,7 @@ package final class NetworkAgent: HostNetworking {
     /// Held during a whole synchronization.
     private let state = Mutex(State())
     private let isCentral = Atomic(false)
+    private let isClusterForming = Atomic(false)
     private let firewallWarnings = Mutex<[HostWarning]>([])
     private let loggedWarnings = Mutex<[HostWarning]>([])
 
@@ -113,12 +114,19 @@ package final class NetworkAgent: HostNetworking {
     /// What blocks traffic on this host and needs the operator. The firewall is examined once a minute. Does not block.
     package var warnings: [HostWarning] { hostSwitch.daemons.warnings + trafficWarnings }
 
-    /// Reports blocked traffic. The daemons have checks of their own.
+    /// Reports blocked traffic, and OVN's cluster while it is incomplete. The daemons have checks of their own.
     package var healthCheck: HealthCheck {
-        HealthCheck("host-network", every: .seconds(10)) { [self] outcome in
+        HealthCheck("host-network", every: .seconds(2)) { [self] outcome in
             outcome.findings = trafficWarnings.map { warning in
                 Finding.note("traffic-blocked", "\(warning.problem).", fix: "Run `\(warning.fix)`.")
             }
+            guard isClusterForming.load(ordering: .relaxed) else { return }
+            outcome.findings.append(
+                .problem(
+                    "ovn-cluster-forming",
+                    "OVN's databases are not yet on three hosts, so changes to networks would not survive the loss of one.",
+                    fix: "Wait a minute. If it lasts, open TCP ports 6641 to 6644 between the hosts, and read ovnsb.log "
+                        + "in `ovn` in the data directory."))
         }
     }
 
@@ -176,6 +184,7 @@ package final class NetworkAgent: HostNetworking {
             }
             let isDue = needsRepair || plan != state.applied
             let databases = Result { try runDatabases(plan, isFresh: (try? answer.get()) != nil, &state) }
+            isClusterForming.store(isForming(plan, hasJoined: state.cluster?.hasJoined == true), ordering: .relaxed)
             try runController(plan, chassis: report.chassis, isDue: isDue, &state)
             if isDue {
                 try metadata.update(plan.networkMTUs)
@@ -327,6 +336,12 @@ package final class NetworkAgent: HostNetworking {
         for name in Set(try Command.run(command + query).split(whereSeparator: \.isWhitespace)) where name != chassis {
             try Command.run(command + ["--", "--if-exists", "chassis-del", String(name)])
         }
+    }
+
+    private func isForming(_ plan: HostPlan, hasJoined: Bool) -> Bool {
+        guard !plan.ovnMembers.isEmpty, plan.peers.count >= 2 else { return false }
+        let isMember = plan.ovnMembers.contains { $0.node == configuration.nodeID }
+        return plan.ovnMembers.count { !$0.servers.isEmpty } < 3 || isMember && !hasJoined
     }
 
     private func runDatabases(_ plan: HostPlan, isFresh: Bool, _ state: inout State) throws {
