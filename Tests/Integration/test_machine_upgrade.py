@@ -67,7 +67,9 @@ class UpgradeTests(unittest.TestCase):
                     client.wait_for_success()
                 # The nodes that have yet to be upgraded still serve.
                 for other in cloud.machines:
-                    shown = cloud.retry(lambda other=other: cloud("GET", guest.path, origin=f"http://{other.address}:5000"))
+                    shown = cloud.retry(
+                        lambda other=other: cloud("GET", guest.path, origin=f"http://{other.address}:5000")
+                    )
                     self.assertEqual(shown["server"]["status"], "ACTIVE")
             cloud.wait_until_healthy()
         self.assertEqual(counter.lost(), 0)

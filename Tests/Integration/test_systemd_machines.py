@@ -63,7 +63,9 @@ class ThreeMachineTests(unittest.TestCase):
     def wait_until_healthy(self):
         for host in self.hosts:
             try:
-                wait_until(lambda host=host: not host.run("ringfort status --check", check=False).returncode, "health", 300, 2)
+                wait_until(
+                    lambda host=host: not host.run("ringfort status --check", check=False).returncode, "health", 300, 2
+                )
             except AssertionError:
                 host.run("tail /var/lib/ringfort/control/*.log; ringfort doctor")
                 raise

@@ -75,9 +75,12 @@ struct DatabaseWatch: Sendable {
             return try reinitializeIfStale(own)
         }
         staleSince = nil
-        let wanted = Replication.wanted(members: plan.members.count, voters: voters, hasStandby: !status.standbys.isEmpty)
+        let wanted = Replication.wanted(
+            members: plan.members.count, voters: voters, hasStandby: !status.standbys.isEmpty)
         if let wanted, wanted != replication {
-            let change: JSONValue = ["synchronous_mode": .bool(wanted != .alone), "synchronous_mode_strict": .bool(wanted == .strict)]
+            let change: JSONValue = [
+                "synchronous_mode": .bool(wanted != .alone), "synchronous_mode_strict": .bool(wanted == .strict),
+            ]
             try send("PATCH", "/config", change, to: own)
             replication = wanted
         }

@@ -43,7 +43,8 @@ extension IdentityService {
         try merge.take("project_tag", where: "project_id IN taken")
         try merge.take("project_limit", where: "project_id IN taken")
         try merge.take("assignment", where: "target_id IN taken")
-        try merge.take("membership", where: "group_id IN (SELECT actor_id FROM main.assignment WHERE target_id IN taken)")
+        try merge.take(
+            "membership", where: "group_id IN (SELECT actor_id FROM main.assignment WHERE target_id IN taken)")
         let isActor = "id IN needed OR id IN (SELECT actor_id FROM main.assignment)"
         try merge.define("taken", as: merge.takeNew("user_group", where: isActor))
         try merge.take("membership", where: "group_id IN taken")

@@ -125,7 +125,8 @@ package final class NetworkAgent: HostNetworking {
                 .problem(
                     "ovn-cluster-forming",
                     "OVN's databases are not yet on three hosts, so changes to networks would not survive the loss of one.",
-                    fix: "Wait a minute. If it lasts, open TCP ports 6641 to 6644 between the hosts, and read ovnsb.log "
+                    fix:
+                        "Wait a minute. If it lasts, open TCP ports 6641 to 6644 between the hosts, and read ovnsb.log "
                         + "in `ovn` in the data directory."))
         }
     }

@@ -128,7 +128,9 @@ private struct NetworkRestore {
     private func companions(of id: String, in table: String) throws -> [String] {
         let (used, users) = (present.mentions[id] ?? [], present.mentioners[id] ?? [])
         func isNew(_ other: String) -> Bool { backup.tables[other] == nil }
-        func ports(_ ids: [String]?) -> [String] { (ids ?? []).filter { (present.tables[$0] ?? backup.tables[$0]) == "port" } }
+        func ports(_ ids: [String]?) -> [String] {
+            (ids ?? []).filter { (present.tables[$0] ?? backup.tables[$0]) == "port" }
+        }
         let new = (isNew(id) ? used + users : used).filter(isNew)
         switch table {
         case "floatingip": return new + ports(used) + used.filter { present.tables[$0] == "router" }

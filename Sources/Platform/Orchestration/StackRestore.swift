@@ -22,7 +22,9 @@ extension OrchestrationService {
         // The rows of a deleted stack are purged after some days.
         let outcome: Restoration.Entry.Outcome = restoration.hasLostRows ? .returned : .deleted
         try restoration.list(stacks.missing, of: "stack", as: "stack", outcome, where: isListed, in: merge)
-        if outcome == .deleted { try merge.rows.run("DELETE FROM stack WHERE id NOT IN (SELECT id FROM present.stack)") }
+        if outcome == .deleted {
+            try merge.rows.run("DELETE FROM stack WHERE id NOT IN (SELECT id FROM present.stack)")
+        }
 
         try restoration.defineStale(of: "stack", missing: stacks.missing, in: merge)
         let running = try merge.texts("SELECT id FROM stack WHERE id IN stale AND status = 'IN_PROGRESS'")
