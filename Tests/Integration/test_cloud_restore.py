@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import sqlite3
 import unittest
 import unittest.mock
@@ -74,6 +75,9 @@ class RestoreTests(unittest.TestCase):
         stack.create(template(net))
         resources = stack.resources()
 
+        changes = self.cloud("restore", backup, "--dry-run")["changes"]
+        expected = {("restored", one) for one in (flavor, spare, group, leaver.project)}
+        self.assertLessEqual(expected | {("removed", unused)}, {(one["effect"], one["id"]) for one in changes})
         planned = self.restore(backup, "--dry-run")
         self.assertEqual(admin.status("GET", f"flavors/{flavor}"), 404)
         listed = self.restore(backup)
@@ -230,6 +234,10 @@ class RestoreTests(unittest.TestCase):
     def test_a_guest_without_a_server_runs_until_the_operator_removes_it(self):
         server = self.admin.boot(self.image)
         self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
+        # What an interrupted command has left long ago.
+        request = self.node.data / f"remove-guest-{server}"
+        request.touch()
+        os.utime(request, (0, 0))
         eventually(lambda: "guests-unknown" in self.findings(), "doctor lists the guest", DEADLINE_SECONDS)
         self.assert_no_guest_was_touched()
         ringfort("host", "remove-guest", server, "--data", self.node.data)

@@ -64,6 +64,18 @@ class NetworkTests(ComputeTestCase):
         server = owner.boot(self.image, networks="auto")
         self.assertEqual(list(owner.server(server)["addresses"]), ["auto_allocated_network"])
 
+    def test_an_automatic_network_gets_its_router_once_there_is_a_default_external_network(self):
+        owner = self.admin.new_user()
+        path = f"/networking/v2.0/auto-allocated-topology/{owner.project}"
+        network = owner("GET", path)["auto_allocated_topology"]["id"]
+        external = self.admin.neutron("network", is_default=True, **{"router:external": True})["id"]
+        self.addCleanup(self.admin, "DELETE", f"/networking/v2.0/networks/{external}")
+        self.admin.neutron("subnet", network_id=external, cidr="192.0.2.0/24", ip_version=4)
+        for _ in range(2):
+            self.assertEqual(owner("GET", path)["auto_allocated_topology"]["id"], network)
+        self.assertEqual(len(owner("GET", "/networking/v2.0/routers")["routers"]), 1)
+        owner("DELETE", path)
+
     def test_projects_on_a_shared_network_can_have_servers_of_the_same_name(self):
         first, second = self.admin.new_user(), self.admin.new_user()
         network = first.network()

@@ -10,7 +10,7 @@ import isolation
 from broker import Broker
 from machine_clients import Counter, Pinger
 from machine_cloud import MachineCloud, hypervisor_options
-from machines import Machine
+from machines import Machine, wait_until
 from postgresql import PostgreSQL
 from ringfort import BINARY
 
@@ -52,6 +52,16 @@ class UpgradeTests(unittest.TestCase):
         cloud.address = first.address
         cloud.read_credentials(first)
 
+    def status_at(self, machine, guest):
+        try:
+            shown = self.cloud.retry(lambda: self.cloud("GET", guest.path, origin=f"http://{machine.address}:5000"))
+        except AssertionError as error:
+            # 7222888 fails each prepared statement once after its table has got a column.
+            if machine.program == BINARY or ": 500 " not in str(error):
+                raise
+            return None
+        return shown["server"]["status"]
+
     def test_no_guest_stops_and_the_upgraded_cloud_survives_the_loss_of_its_first_machine(self):
         cloud = self.cloud
         first, second, third = cloud.machines
@@ -65,12 +75,8 @@ class UpgradeTests(unittest.TestCase):
                 machine.wait_until_ready()
                 for client in (counter, pings):
                     client.wait_for_success()
-                # The nodes that have yet to be upgraded still serve.
                 for other in cloud.machines:
-                    shown = cloud.retry(
-                        lambda other=other: cloud("GET", guest.path, origin=f"http://{other.address}:5000")
-                    )
-                    self.assertEqual(shown["server"]["status"], "ACTIVE")
+                    wait_until(lambda other=other: self.status_at(other, guest) == "ACTIVE", f"{other.name} serves")
             cloud.wait_until_healthy()
         self.assertEqual(counter.lost(), 0)
         guest.move_to(first)

@@ -67,6 +67,8 @@ class MachineTests(unittest.TestCase):
                     other.ringfort("node", "maintenance", other.name, "on")
                 machine.stop()
                 machine.power_off()
+                with self.assertRaisesRegex(AssertionError, f"control node {machine.name} is down"):
+                    other.ringfort("node", "maintenance", other.name, "on")
                 for client in (api, pings):
                     client.wait_for_success()
                 guest.shell("dd if=/dev/zero of=/dev/vdb count=1 conv=fsync")

@@ -1,4 +1,4 @@
-"""Documentation/three-machines.md, command by command, on three fresh Debian 13 machines under real systemd.
+"""The set-up and maintenance of Documentation/three-machines.md, on three fresh Debian 13 machines under systemd.
 
 test_machines.py has the guests, on this machine's Debian.
 """

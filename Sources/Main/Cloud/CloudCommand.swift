@@ -75,7 +75,7 @@ struct CloudCommand: ParsableCommand {
 
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "A name from `ringfort cloud backups`, or latest.") var backup: String
-        @Flag(help: "Only list what would be kept.") var dryRun = false
+        @Flag(help: "Only list what would be restored, removed and kept.") var dryRun = false
         @Option(
             help: ArgumentHelp("Your own new, empty PostgreSQL database, which replaces a lost one.", valueName: "url"))
         var cloudDatabase: String?
@@ -113,7 +113,7 @@ struct CloudCommand: ParsableCommand {
             let value: JSONValue = [
                 "backup": "\(name)".stored, "restored": .bool(!dryRun),
                 "previous": report.previous.map { "\($0)" }.stored,
-                "resources": report.entries.stored,
+                "resources": report.entries.stored, "changes": report.changes.stored,
             ]
             print(value.text)
         }
@@ -122,16 +122,24 @@ struct CloudCommand: ParsableCommand {
             print(dryRun ? "Nothing has been changed. This is what restoring \(name) would do." : "Restored \(name).")
             if let previous = report.previous { print("The rows as they were before are in the backup \(previous).") }
             if let newest = report.standIn { print("The database was empty. Servers and volumes are as in \(newest).") }
+            for effect in RestoreChange.Effect.allCases {
+                let heading =
+                    effect == .restored
+                    ? "Deleted since the backup, and restored:" : "Newer than the backup, and removed:"
+                Self.list(heading, report.changes.filter { $0.effect == effect }.map { ($0.kind, $0.id, $0.name) })
+            }
             for outcome in Restoration.Entry.Outcome.allCases {
-                let entries = report.entries.filter { $0.outcome == outcome }
-                guard !entries.isEmpty else { continue }
-                print("\n\(Self.heading(outcome))")
-                for entry in entries {
-                    let name = String(
-                        String.UnicodeScalarView(
-                            entry.name.unicodeScalars.filter { $0.properties.generalCategory != .control }))
-                    print("  " + entry.kind.padded(19) + entry.id.padded(38) + name)
-                }
+                Self.list(
+                    Self.heading(outcome),
+                    report.entries.filter { $0.outcome == outcome }.map { ($0.kind, $0.id, $0.name) })
+            }
+        }
+
+        private static func list(_ heading: String, _ resources: [(kind: String, id: String, name: String)]) {
+            if !resources.isEmpty { print("\n\(heading)") }
+            for (kind, id, name) in resources {
+                let printable = name.unicodeScalars.filter { $0.properties.generalCategory != .control }
+                print("  " + kind.padded(19) + id.padded(38) + String(String.UnicodeScalarView(printable)))
             }
         }
 

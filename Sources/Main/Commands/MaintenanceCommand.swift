@@ -46,7 +46,7 @@ struct MaintenanceCommand: ParsableCommand {
         guard try !hasServers || MemberFile.open(directory)?.cloudPort != nil else {
             throw CommandError("run this command on a node with the OpenStack services")
         }
-        _ = try options.ask { try $0.change(.setMaintenance(name: name, mode == .on)) }
+        _ = try options.ask { try $0.setMaintenance(of: name, mode == .on, in: map) }
         if hasServers, timeout > 0 {
             try wait(for: node) { try HealthFile(directory).read(of: local) }
         }
@@ -106,5 +106,21 @@ struct MaintenanceCommand: ParsableCommand {
             )
         }
         return "another node to take over the database"
+    }
+}
+
+extension ClusterClient {
+    /// Refuses to take a control node out while another is down: its reboot would leave the cloud without a majority.
+    func setMaintenance(of name: String, _ isOn: Bool, in map: ClusterMap) throws -> ChangeResult {
+        let members = map.controlMembers
+        if isOn, members.count == ControlRole.maxMembers, members.contains(where: { $0.name == name }) {
+            let reached = try statuses(map)
+            if let down = members.first(where: { $0.name != name && reached[$0.id] == nil }) {
+                throw CommandError(
+                    "the control node \(down.name) is down, and the cloud needs two of its control nodes. "
+                        + "Start or replace it first")
+            }
+        }
+        return try change(.setMaintenance(name: name, isOn))
     }
 }

@@ -27,7 +27,7 @@ extension StoreAdministration {
             guard map.nodes.contains(where: { $0.name == call["node"] }) else {
                 throw Fault.missing("node", call["node"])
             }
-            return try Self.refusing { try client.change(.setMaintenance(name: call["node"], isOn)) }
+            return try Self.refusing { try client.setMaintenance(of: call["node"], isOn, in: map) }
         }
     }
 

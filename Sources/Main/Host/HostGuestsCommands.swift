@@ -78,6 +78,7 @@ struct HostRemoveGuestCommand: ParsableCommand {
         _ = try NodeFile.read(from: directory)
         let request = Self.file(for: id.lowercased(), in: directory)
         try AtomicFile.write([], to: request, mode: 0o600)
+        Terminal.say("Waiting up to \(Self.timeout.components.seconds) seconds for the node")
         let deadline = ContinuousClock.now + Self.timeout
         while access(request, F_OK) == 0, ContinuousClock.now < deadline { usleep(200_000) }
         guard unlink(request) != 0 else {
@@ -87,9 +88,12 @@ struct HostRemoveGuestCommand: ParsableCommand {
         print("The node is removing the guest \(id).")
     }
 
-    /// Whether the command is waiting for this guest's removal.
+    /// Whether the command is waiting for this guest's removal. The request of one that was interrupted expires.
     static func takeRequest(for id: String, in directory: ClusterDirectory) -> Bool {
-        unlink(file(for: id, in: directory)) == 0
+        let request = file(for: id, in: directory)
+        var status = stat()
+        guard stat(request, &status) == 0, unlink(request) == 0 else { return false }
+        return WallClock.system.seconds - Int64(status.st_mtim.tv_sec) <= timeout.components.seconds
     }
 
     private static func file(for id: String, in directory: ClusterDirectory) -> String {

@@ -19,6 +19,7 @@ package struct CloudBackups: Sendable {
     /// What a restore has done, or would do.
     package struct Report: Sendable {
         package var entries: [Restoration.Entry] = []
+        package var changes: [RestoreChange] = []
         /// Has the rows as they were just before; `nil` if there were none.
         package var previous: BackupName?
         /// The backup that stood in for an empty database.
@@ -69,7 +70,7 @@ package struct CloudBackups: Sendable {
                 }
                 let restoration = Restoration(now: world.now)
                 restoration.isPresentLive = !isEmpty
-                let unchanged = try merge(restored, with: present, restoration)
+                let unchanged = try merge(restored, with: present, restoration, &report.changes)
                 report.entries = restoration.entries
                 return (restored, isEmpty ? [:] : unchanged)
             }
@@ -93,7 +94,9 @@ package struct CloudBackups: Sendable {
         return oldest
     }
 
-    private func merge(_ restored: String, with present: String, _ restoration: Restoration) throws
+    private func merge(
+        _ restored: String, with present: String, _ restoration: Restoration, _ changes: inout [RestoreChange]
+    ) throws
         -> [String: Set<String>]
     {
         let merges = try services.map(\.member).map {
@@ -104,6 +107,7 @@ package struct CloudBackups: Sendable {
         for (service, merge) in zip(services, merges) {
             try service.tables.merge(merge, restoration)
             unchanged[service.member.name] = try merge.finish()
+            changes += try RestoreChange.all(in: merge)
         }
         return unchanged
     }

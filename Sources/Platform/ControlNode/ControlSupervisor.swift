@@ -184,7 +184,8 @@ package final class ControlSupervisor: Sendable {
         .problem(
             "control-plane-degraded",
             "These control nodes have no current copy of the database, so the cloud does not survive another loss: \(names).",
-            fix: "Start the node, or read control/patroni.log in its data directory. To replace it, run "
+            fix: "A node that has just joined or started needs a minute. Otherwise start it, or read "
+                + "control/patroni.log in its data directory. To replace it, run "
                 + "`ringfort node remove NODE --force` and join another.")
     }
 }

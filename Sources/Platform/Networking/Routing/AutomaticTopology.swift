@@ -9,18 +9,28 @@ enum AutomaticTopology {
     private static let fallbackRanges = ["10.100.0.0/24", "172.30.100.0/24"].compactMap { IPPrefix($0) }
 
     /// `GET /auto-allocated-topology/{project}`: a network with a subnet, routed to the default external network if
-    /// there is one.
+    /// there is one. A network from a time when there was none gets its router now.
     static func allocate(for project: String, _ tx: Transaction) throws -> Entity {
-        if let network = try tx.first(Networks.self, "project_id = ? AND is_automatic = 1", project) { return network }
         var own = tx.elevated
         own.project = project
-        let network = try own.create(Networks.self, ["name": "auto_allocated_network"], preset: ["is_automatic": true])
-        let versions = try tx.all(SubnetPools.self, "is_default = 1").map { $0.number("ip_version") }
         let usable = RBACPolicies.grants("network.id", to: project, action: .external)
         let external = try tx.all(Networks.self, where: ("is_default = 1 AND \(usable.sql)", usable.values)).first
+        let network =
+            try tx.first(Networks.self, "project_id = ? AND is_automatic = 1", project) ?? create(beside: external, own)
+        guard let external, try Routers.ports(on: network.id, tx).isEmpty else { return network }
+        let router = try own.create(
+            Routers.self, ["name": "auto_allocated_router", "external_gateway_info": ["network_id": external["id"]]])
+        for subnet in try tx.all(Subnets.self, "network_id = ?", network.id) {
+            _ = try Routers.addInterface(router, ["subnet_id": subnet["id"]], own)
+        }
+        return network
+    }
+
+    private static func create(beside external: Entity?, _ tx: Transaction) throws -> Entity {
+        let network = try tx.create(Networks.self, ["name": "auto_allocated_network"], preset: ["is_automatic": true])
+        let versions = try tx.all(SubnetPools.self, "is_default = 1").map { $0.number("ip_version") }
         let taken = try external.map { try tx.all(Subnets.self, "network_id = ?", $0.id).map(\.cidr) } ?? []
         let fallbackRange = fallbackRanges.first { !taken.contains(where: $0.overlaps) } ?? fallbackRanges[0]
-        var subnets: [Entity] = []
         for version in Set(versions + [4]).sorted() {
             let range =
                 versions.contains(version)
@@ -29,12 +39,8 @@ enum AutomaticTopology {
                 "name": .string("auto_allocated_subnet_v\(version)"), "network_id": network["id"],
                 "ip_version": .integer(version),
             ]
-            subnets.append(try own.create(Subnets.self, body.with([range])))
+            _ = try tx.create(Subnets.self, body.with([range]))
         }
-        guard let external else { return network }
-        let router = try own.create(
-            Routers.self, ["name": "auto_allocated_router", "external_gateway_info": ["network_id": external["id"]]])
-        for subnet in subnets { _ = try Routers.addInterface(router, ["subnet_id": subnet["id"]], own) }
         return network
     }
 
