@@ -33,6 +33,15 @@ final class PostgreSQLTests {
         #expect(one.revision == after)
     }
 
+    @Test func aColumnThatAnotherNodeAddsFailsNoStatement() throws {
+        let database = try open()
+        try database.write { try $0.run("INSERT INTO a VALUES ('x', 1)") }
+        func columns(_ rows: SQLConnection) throws -> Int? { try rows.row("SELECT * FROM a")?.names.count }
+        #expect(try [database.read(columns), database.write(columns)] == [2, 2])
+        _ = try Database(path: place.path, migrations: [Self.tables, "ALTER TABLE a ADD COLUMN more TEXT"])
+        #expect(try [database.read(columns), database.write(columns)] == [3, 3])
+    }
+
     @Test func aLockedWriteHoldsUpOnlyThoseWithItsLock() throws {
         let (one, other) = (try open(), try open())
         try one.write(locking: ["x"]) { rows in
@@ -112,18 +121,6 @@ final class PostgreSQLTests {
         #expect(
             try await eventually { (try? database.write { try $0.run("INSERT INTO a VALUES (?, 1)", ["y"]) }) == 1 })
         #expect(try await eventually { (try? read()) == 2 })
-    }
-
-    @Test func tablesMayChangeMeanwhile() throws {
-        let database = try open()
-        let read = { try database.lookUp { try $0.rows("SELECT * FROM a") } }
-        #expect(try read().isEmpty)
-        _ = try Database(
-            path: place.path,
-            migrations: [Self.tables, "ALTER TABLE a ADD COLUMN c TEXT; INSERT INTO a VALUES ('x', 1, 'c')"])
-        // PostgreSQL refuses a plan that gives other columns than before.
-        #expect(throws: SQLFailure.self) { try read() }
-        #expect(try read().first?["c"] == "c")
     }
 
     @Test func whatIsInAFileIsTakenOverOnce() throws {

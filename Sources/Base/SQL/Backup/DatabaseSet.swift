@@ -29,7 +29,7 @@ package struct DatabaseSet: Sendable {
     /// Copies all of them while others keep writing. On a server the copy is of one moment; of files, each one is.
     package func copy(to directory: String) throws {
         let server = try connect()
-        try server?.begin(.read)
+        try server?.runScript(PostgreSQLConnection.beginSnapshot)
         defer { server?.rollback() }
         try copy(to: directory, from: server)
     }

@@ -36,6 +36,8 @@ final class PostgreSQLConnection: SQLEngineConnection {
     private var changesBefore = 0
     /// `nil` unless the transaction is a locked write.
     private var locks: Set<String>?
+    /// How many migrations had run when the statements were prepared.
+    private var schemaVersion: Int64?
 
     /// Statements that stay prepared. There is one for each combination of NULL and other values.
     private static let mostStatements = 1000
@@ -43,6 +45,7 @@ final class PostgreSQLConnection: SQLEngineConnection {
     private static let maxConnectSeconds = 5
     /// What a write begins with: whoever has it is the only one who changes anything, whichever process he is in.
     static let lockedTable = "ringfort_migration"
+    static let beginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
 
     /// - Parameter seconds: how long the server may take for an answer.
     init(_ address: PostgreSQLAddress, seconds: Int) throws(SQLFailure) {
@@ -90,20 +93,25 @@ final class PostgreSQLConnection: SQLEngineConnection {
         changesBefore = changes
         locks = nil
         switch purpose {
-        case .read: try runScript("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
-        case .write:
-            do { try runScript("BEGIN; LOCK TABLE \(Self.lockedTable) IN EXCLUSIVE MODE") } catch {
-                rollback()
-                throw error
-            }
+        case .read: try begin([Self.beginSnapshot])
+        case .write: try begin(["BEGIN", "LOCK TABLE \(Self.lockedTable) IN EXCLUSIVE MODE"])
         case .lockedWrite(let names):
             locks = Set(names)
             // This mode excludes a plain write, also one of an earlier release, but not itself.
-            let script = ["BEGIN", "LOCK TABLE \(Self.lockedTable) IN ROW EXCLUSIVE MODE"] + names.map(lockStatement)
-            do { try runScript(script.joined(separator: "; ")) } catch {
-                rollback()
-                throw error
-            }
+            try begin(["BEGIN", "LOCK TABLE \(Self.lockedTable) IN ROW EXCLUSIVE MODE"] + names.map(lockStatement))
+        }
+    }
+
+    /// Also notices that an upgraded node has migrated the tables: a prepared `SELECT *` fails once a column is added.
+    private func begin(_ script: [String]) throws(SQLFailure) {
+        do {
+            let result = try runScript((script + ["SELECT done FROM \(Self.lockedTable)"]).joined(separator: "; "))
+            let version = result.rows.first?.integer("done")
+            if version != schemaVersion { statements.removeAll() }
+            schemaVersion = version
+        } catch {
+            rollback()
+            throw error
         }
     }
 
