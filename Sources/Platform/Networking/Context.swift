@@ -39,13 +39,17 @@ final class Context: Sendable {
         try database.lookUp { try body(transaction($0, nil)) }
     }
 
+    /// It locks the whole service, unless `body` takes its own locks.
     @discardableResult
-    func write<Result: Sendable>(_ call: Call? = nil, _ body: (Transaction) throws -> Result) throws -> Result {
-        let result = try database.write { rows in
+    func write<Result: Sendable>(
+        _ call: Call? = nil, takesLocks: Bool = false, _ body: (Transaction) throws -> Result
+    ) throws -> Result {
+        func change(_ rows: SQLConnection) throws -> Result {
             let result = try body(transaction(rows, call))
             try call?.endIfDryRun()
             return result
         }
+        let result = try takesLocks ? database.write(locking: [], change) : database.write(change)
         // A full pipe is readable too.
         _ = Glibc.write(signalWriter, "!", 1)
         return result

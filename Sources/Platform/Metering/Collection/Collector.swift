@@ -110,10 +110,11 @@ struct Collector: Sendable {
     /// Records the counters of a guest, once a notification has said whose it is.
     func record(_ guest: GuestStatistics, of id: String, node: String) throws {
         let now = world.time
-        try database.write { rows in
+        try database.write(locking: []) { rows in
             guard let server = try collected(id, type: "instance", in: rows), server.endedAt == nil else {
                 return
             }
+            try rows.lock(projects: [server.projectID ?? server.creatorProject])
             func advance(_ name: String, to reading: Int) throws -> (increase: Int, elapsed: Int?) {
                 let counter = Counter(
                     id: "\(node)/\(id)/\(name)", reading: max(0, reading),

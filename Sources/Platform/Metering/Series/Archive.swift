@@ -205,7 +205,7 @@ struct Archive: Sendable {
         let firstOpen = policy.levels.map { Time.floor(until, to: $0.seconds) }.min() ?? 0
         let rest = measures[max(0, measures.index(of: firstOpen) - 1)..<measures.times.count]
         let encoded = rest.encoded
-        try database.write { rows in
+        try database.write(lockingMetrics: [metric.id]) { rows in
             try lease.check(in: rows)
             guard var current = try Metric.find(metric.id, in: rows) else { return }
             for condition in obsolete { try Chunk.discard(where: condition, now: world.time, in: rows) }
@@ -236,7 +236,7 @@ struct Archive: Sendable {
         let chunk = Chunk(
             id: "\(metric.id)/\(world.newID())", metricID: metric.id, granularity: granularity, startsAt: start,
             place: place, size: bytes.count)
-        try database.write {
+        try database.write(locking: []) {
             try $0.run(
                 "INSERT INTO garbage VALUES (?, ?, ?)", [.text(chunk.id), .int(place), .int(world.time + Time.hour)])
         }

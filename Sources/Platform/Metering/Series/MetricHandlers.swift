@@ -187,13 +187,16 @@ struct MetricHandlers: Sendable {
 
     private func add(_ call: Call) throws -> Reply {
         let frame = try parse(call.body)
-        try database.write { try record(frame, in: find(call, in: $0), call, $0) }
+        try database.write(locking: []) { rows in
+            try rows.lock([find(call, in: rows)])
+            try record(frame, in: find(call, in: rows), call, rows)
+        }
         return Reply(202)
     }
 
     private func addToMetrics(_ call: Call) throws -> Reply {
         let batches = try call.body.entries().map { ($0.name, try parse($0.value)) }
-        try database.write { rows in
+        try database.write(lockingMetrics: batches.map(\.0)) { rows in
             for (id, frame) in batches {
                 try record(frame, in: Metric.require(id, call.rights, status: 400, in: rows), call, rows)
             }

@@ -3,7 +3,7 @@ import JSON
 import PlatformKit
 import SQL
 
-/// Which port has which address. Write transactions run one at a time, and the table's key refuses a second holder.
+/// Which port has which address. A write holds the network's lock, and the table's key refuses a second holder.
 struct Allocations {
     private let tx: Transaction
 

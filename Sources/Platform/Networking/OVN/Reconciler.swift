@@ -122,7 +122,8 @@ final class Reconciler {
     /// Empties the table `pending`. Nothing is lost if this reconciler ends, because the next one compares everything.
     private func takePending() throws -> [Owner] {
         guard try context.read(nil, { try $0.rows.row("SELECT 1 FROM pending LIMIT 1") != nil }) else { return [] }
-        return try context.database.write { [lease] rows in
+        return try context.database.write(locking: []) { [lease] rows in
+            try rows.lockCounters()
             try lease.check(in: rows)
             let marks = try rows.rows("SELECT owner FROM pending").compactMap { $0.text("owner") }
             try rows.run("DELETE FROM pending")

@@ -102,7 +102,11 @@ protocol Resource: Sendable {
     static var quota: String? { get }
     /// Whether RBAC policies can share it.
     static var isShareable: Bool { get }
+    /// Whether `prepare` and `lock` take all the locks that a request for one resource needs.
+    static var takesLocks: Bool { get }
 
+    /// Runs before a stored resource is read for a change.
+    static func lock(_ id: String, _ tx: Transaction) throws
     /// Checks and completes a new resource. What refers to it may be stored already.
     static func prepare(_ entity: inout Entity, _ tx: Transaction) throws
     /// Runs after it has been stored.
@@ -125,6 +129,8 @@ protocol Resource: Sendable {
 extension Resource {
     static var quota: String? { nil }
     static var isShareable: Bool { false }
+    static var takesLocks: Bool { false }
+    static func lock(_ id: String, _ tx: Transaction) throws {}
     static func prepare(_ entity: inout Entity, _ tx: Transaction) throws {}
     static func created(_ entity: Entity, _ tx: Transaction) throws {}
     static func update(_ entity: inout Entity, from old: Entity, _ tx: Transaction) throws {}

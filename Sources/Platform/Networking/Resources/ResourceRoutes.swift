@@ -49,7 +49,7 @@ struct ResourceRoutes: Sendable {
             guard bulk.map({ (1...Self.maxBulkCount).contains($0.count) }) ?? true else {
                 throw Fault.invalidInput("a request creates 1 to \(Self.maxBulkCount) resources")
             }
-            return try context.write(call) { tx in
+            return try context.write(call, takesLocks: type.takesLocks && bulk == nil) { tx in
                 var preset: [String: JSONValue] = [:]
                 if let parent {
                     let owner = try tx.owned(parent.type, call["parent"])
@@ -89,7 +89,8 @@ struct ResourceRoutes: Sendable {
         _ body: @escaping @Sendable (Entity, Call, Transaction) throws -> Reply
     ) -> Route {
         Route(method, path + "/{id}" + suffix, rule(verb)) { call in
-            try context.write(call) { tx in
+            try context.write(call, takesLocks: type.takesLocks) { tx in
+                try type.lock(call["id"], tx)
                 let entity = try find(call, tx)
                 guard try verb == "delete" ? type.mayDelete(entity, tx) : tx.owns(entity) else {
                     throw Fault.notAuthorized("\(verb)_\(type.kind.table)")

@@ -177,6 +177,7 @@ struct Transaction {
     /// Has the reconciler write these resources to OVN again.
     func markPending(_ unit: Unit, _ ids: [String]) throws {
         workload.add(statements: ids.count)
+        try rows.lockCounters()
         for id in ids where !id.isEmpty {
             try rows.run(
                 """

@@ -55,10 +55,12 @@ final class StackLease: Sendable {
         guard state.withLock({ $0.coversRound }) else { throw Wait(for: "the stack's lease") }
     }
 
-    /// A transaction that commits only under the lease.
+    /// A transaction that commits only under the lease. It locks the root stack, because nested stacks change each other.
     func write<Value: Sendable>(_ body: (SQLConnection) throws -> Value) throws -> Value {
         let lease = try take()
-        return try database.write { rows in
+        return try database.write(locking: []) { rows in
+            let root = try rows.row("SELECT root_id FROM stack WHERE id = ?", [.text(stackID)])?.text("root_id")
+            try rows.lock("stack \(root ?? stackID)")
             try lease.check(in: rows)
             return try body(rows)
         }

@@ -204,6 +204,7 @@ final class Store: Sendable {
             id, event.stackID, event.name, event.typeName, event.physicalID, event.action.rawValue,
             event.status.rawValue, event.reason,
         ]
+        try rows.lockCounters()
         try rows.run(
             "INSERT INTO event VALUES ((SELECT coalesce(max(serial), 0) + 1 FROM event), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
             texts.map { .text($0) } + [
