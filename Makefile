@@ -355,12 +355,13 @@ bench-images:
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/Images/bench.py $(ARGS)
 
-# fio on a volume, beside qemu-nbd and Ceph RBD; then space, memory and snapshots. `make bench-volumes ARGS=--quick`.
+# fio on a volume, beside qemu-nbd and Ceph RBD; then space, memory, snapshots, backups and rewinding. `make bench-volumes ARGS=--quick`.
 .PHONY: bench-volumes
 bench-volumes:
 	scripts/install-dependencies test
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
+	.venv/bin/python benchmarks/Volumes/protection.py $(ARGS)
 
 # The dashboard in Chromium, and the real Horizon against our APIs.
 .PHONY: test-dashboard bench-dashboard

@@ -100,7 +100,7 @@ let package = Package(
         target("HostNetwork", "Platform/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
             "VolumeBackups", "Platform/VolumeBackups",
-            ["JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
+            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
         target("ServiceAPI", "Platform/API", ["JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
             "PlatformKit", "Platform/Kit",
@@ -207,7 +207,7 @@ let package = Package(
             ]),
         target(
             "Launch", "Platform/Launch",
-            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "CCrypto"]),
+            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI", "CCrypto"]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/DashboardAssets",
             exclude: ["panels", "static", "templates"]),
@@ -393,7 +393,7 @@ let package = Package(
         tests(
             "StorageTests",
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
-        tests("VirtualDiskTests", ["VirtualDisk", nioCore]),
+        tests("VirtualDiskTests", ["VirtualDisk", "Daemon", nioCore]),
         tests("SetupTests", ["Setup"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),

@@ -123,6 +123,13 @@ groups:
         annotations:
           summary: "{{ $value }} enabled compute hosts are down."
           description: "`ringfort doctor` names them. Start them, or evacuate their servers."
+      - alert: RingfortScheduleFailed
+        expr: max(ringfort_cloud_failed_schedule_runs) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last scheduled snapshot or backup of {{ $value }} resources has failed."
+          description: "`ringfort doctor` names them and gives the reason. Older ones are kept."
       - alert: RingfortBrokerDown
         expr: ringfort_cloud_problems{component="broker"} > 0
         for: 3m

@@ -39,7 +39,7 @@ struct Ringfort: ParsableCommand {
             VerifyCommand.self, DoctorCommand.self, BenchCommand.self, BackupCommand.self, CloudCommand.self,
             UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
             ObjectCommand.self,
-            LaunchCommand.self, ImageCommand.self,
+            LaunchCommand.self, ImageCommand.self, ServerCommand.self, ScheduleCommand.self,
             RingCommand.self,
             StorageCommand.self, ProxyCommand.self,
         ])

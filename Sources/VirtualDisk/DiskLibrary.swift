@@ -1,9 +1,11 @@
+package import Daemon
+
 /// The virtual disks and snapshots in one object store. See `Documentation/formats/virtual-disk.md`.
 ///
 /// It keeps no state, so any process may call it. Every call blocks, throws `DiskError`, and is safe to repeat after a
 /// crash. Ids are chosen by the caller and may be used again after a delete.
 package struct DiskLibrary: Sendable {
-    private let catalog: Catalog
+    let catalog: Catalog
     private let limits: DiskLimits
     private let random: @Sendable () -> UInt64
 
@@ -11,10 +13,10 @@ package struct DiskLibrary: Sendable {
     private static let maximumOpenAttempts = 8
 
     package init(
-        store: any DiskStore, limits: DiskLimits = DiskLimits(),
+        store: any DiskStore, limits: DiskLimits = DiskLimits(), clock: WallClock = .system,
         random: @escaping @Sendable () -> UInt64 = { .random(in: .min ... .max) }
     ) {
-        catalog = Catalog(store: store)
+        catalog = Catalog(store: store, clock: clock)
         self.limits = limits
         self.random = random
     }
@@ -79,11 +81,17 @@ package struct DiskLibrary: Sendable {
     }
 
     /// Gives a disk the contents of one of its own snapshots and keeps its size. Fences the owner, if there is one.
-    package func revert(_ disk: String, to snapshot: String) throws {
+    ///
+    /// - Parameter confirm: throws if another process has taken this work over. Once it has passed, the next owner of
+    ///   the disk makes this call fail, so a process that was paused cannot revert the disk a second time.
+    package func revert(_ disk: String, to snapshot: String, confirm: () throws -> Void = {}) throws {
         let key = try catalog.disk(disk).key
         let (source, found) = try catalog.snapshot(snapshot)
         guard source == key else { throw DiskError.invalid("the snapshot was taken of another disk") }
-        _ = try takeOver(key) { $0.head.map = $0.snapshots[try $0.indexOfUsable(found.key)].head.map }
+        _ = try takeOver(key) { record in
+            try confirm()
+            record.head.map = record.snapshots[try record.indexOfUsable(found.key)].head.map
+        }
     }
 
     /// Ends the present owner's access: nothing that it flushes from now on succeeds.
@@ -199,11 +207,11 @@ package struct DiskLibrary: Sendable {
         }
     }
 
-    private func reclaim(_ disk: Key, _ deletion: (inout DiskRecord) -> Void) throws {
+    func reclaim(_ disk: Key, _ deletion: (inout DiskRecord) -> Void) throws {
         try Collector(catalog: catalog).reclaim(disk, goesOn: { true }, deletion)
     }
 
-    private func makeKey() -> Key { Key(high: random(), low: random()) }
+    func makeKey() -> Key { Key(high: random(), low: random()) }
 
     private func reserveDisk(_ id: String) throws -> Key {
         let key = makeKey()

@@ -148,6 +148,8 @@ package final class DiskSession {
     }
 
     private func deleteGarbage() throws {
+        // The collector finds it by listing, once it has left the rewind window.
+        if record.history != nil { garbage = [] }
         guard !garbage.isEmpty, let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key)
         else { return }
         let retention = Retention(record, batchesInUse: pinned)

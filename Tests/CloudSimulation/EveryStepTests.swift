@@ -67,6 +67,6 @@ struct EveryStepTests {
 
     @Test func everyOperationHasAScenario() {
         let kinds = ServerOperations.all.map { $0.kind } + VolumeOperations.all.map { $0.kind }
-        #expect(Set(kinds) == Set(Scenario.all.map(\.kind)))
+        #expect(Set(kinds) == Set(Scenario.all.map(\.kind) + Scenario.otherProtectionKinds))
     }
 }

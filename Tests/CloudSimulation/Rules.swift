@@ -173,6 +173,13 @@ extension SimulatedCloud {
         for volume in volumes where [.available, .inUse].contains(volume.status) {
             if try !hasData(volume.id) { problems.append("volume \(volume.id) has lost its data") }
         }
+        for point in try restorePoints() where point.isPending || point.isTemporary || point.jobID != nil {
+            problems.append("\(point.kind) \(point.id) is unfinished")
+        }
+        for disk in disks
+        where disk.isLocal && volumes.contains(where: { $0.id == disk.volumeID && $0.size != disk.size }) {
+            problems.append("volume \(disk.volumeID) has another size than its server counts")
+        }
         for attachment in attachments
         where !disks.contains(where: { [$0.attachmentID, $0.staleAttachmentID].contains(attachment.id) }) {
             problems.append("volume \(attachment.volumeID) has an attachment that no server knows")
@@ -186,6 +193,9 @@ extension SimulatedCloud {
     func leaks(keeping image: String) throws -> [String] {
         for server in try servers() { try send("compute", "DELETE", "v2.1/servers/\(server.id)") }
         try finishOperations()
+        for point in try restorePoints() where point.kind == .backup {
+            try send("compute", "DELETE", "v2.1/os-server-backups/\(point.id)")
+        }
         for backup in try readVolumes({ try Backup.all(in: $0) }) {
             try send("volume", "DELETE", "v3/backups/\(backup.id)")
         }
@@ -204,7 +214,10 @@ extension SimulatedCloud {
     func leftovers() throws -> [String] {
         var found = try servers().map { "server \($0.id) is left" }
         found += try send("networking", "GET", "v2.0/ports").items("ports").map { "port \($0.field("id")) is left" }
-        for table in ["volume", "snapshot", "attachment", "backup", "archive_lock", "garbage"] {
+        for table in [
+            "volume", "snapshot", "attachment", "backup", "archive_lock", "garbage", "restore_point", "server_window",
+            "rewind_history",
+        ] {
             found += try readVolumes { try $0.rows("SELECT 1 FROM \(table)") }.map { _ in "a row of \(table) is left" }
         }
         return found

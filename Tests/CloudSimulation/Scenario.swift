@@ -33,7 +33,7 @@ struct Scenario: Sendable, CustomTestStringConvertible {
     static let liveMigration: JSONValue = ["host": .null, "block_migration": "auto"]
     static let backup: JSONValue = ["name": "backup", "backup_type": "daily", "rotation": 1]
 
-    static let all = actions + servers + devices + volumes + backups
+    static let all = actions + servers + devices + volumes + backups + protection
 
     private static let actions: [Scenario] = [
         action("start", "os-start", after: ["os-stop": .null]), action("stop", "os-stop"),
@@ -87,6 +87,13 @@ struct Scenario: Sendable, CustomTestStringConvertible {
             let volume = try tenant.newVolume()
             let path = "v2.1/servers/\(try tenant.newServer(attaching: volume))/os-volume_attachments/\(volume)"
             return { try tenant.cloud.send("compute", "DELETE", path) }
+        },
+        Scenario("detachVolume", "from a server in ERROR") { tenant in
+            let volume = try tenant.newVolume()
+            let server = try tenant.newServer(after: ["os-resetState": ["state": "error"]], attaching: volume)
+            return {
+                try tenant.cloud.send("compute", "DELETE", "v2.1/servers/\(server)/os-volume_attachments/\(volume)")
+            }
         },
         Scenario("extendVolume") { tenant in
             let volume = try tenant.newVolume()

@@ -20,7 +20,7 @@ import VirtualDisk
 final class SimulatedCloud: @unchecked Sendable {
     let time: SimulatedTime
     let directory: String
-    let disks = MemoryDiskStore()
+    let disks: MemoryDiskStore
     let backups = MemoryDiskStore()
     let logger: Logger
     let networking: NetworkingService
@@ -42,6 +42,7 @@ final class SimulatedCloud: @unchecked Sendable {
     var databases: SimulatedDatabases?
     /// What the cluster map would say.
     var restartsServers = true
+    var freeShare = 1.0
     var nodesInMaintenance: Set<String> = []
     private var isOVNPending = false
 
@@ -54,6 +55,7 @@ final class SimulatedCloud: @unchecked Sendable {
         logger = isTraced ? Logger(label: "cloud") : Logger(label: "cloud") { _ in SwiftLogNoOpLogHandler() }
         let process = SimulatedProcess(time)
         let world = process.makeWorld()
+        disks = MemoryDiskStore(clock: world.clock)
         networking = try NetworkingService(
             database: "\(path)/network.db", nodeID: "shared", hostName: "shared", world: world, logger: logger)
         let images = try ImagesService(

@@ -46,6 +46,7 @@ final class SimulatedDatabases: @unchecked Sendable {
         service.context.operations.listen(to: DatabaseService.signals, service.context.plan)
         cloud.run(service.chores, in: process)
         services[node.name] = service
+        node.register(service.service)
     }
 
     func stop(on node: SimulatedNode) { services.removeValue(forKey: node.name)?.close() }

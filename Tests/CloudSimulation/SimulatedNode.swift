@@ -53,7 +53,7 @@ final class SimulatedNode: @unchecked Sendable {
         mkdir("\(cloud.directory)/\(name)", 0o700)
         let cluster = ModelCluster(cloud: cloud, node: name)
         let key = ClusterKey(secret: [1])
-        let storage = BlockStorageConfiguration(
+        var storage = BlockStorageConfiguration(
             database: "\(cloud.directory)/volumes.db", directory: "\(cloud.directory)/\(name)", nodeID: name,
             hostName: name, clusterKey: key,
             policies: {
@@ -62,6 +62,7 @@ final class SimulatedNode: @unchecked Sendable {
             disks: { [disks = cloud.disks] _ in disks }, backups: { [backups = cloud.backups] _ in backups },
             images: images, compute: { [unowned self] in services["compute"] }, caller: { _ in nil },
             publish: { _ in true }, work: process.work, world: world)
+        storage.freeShare = { [unowned cloud] in cloud.freeShare }
         let volumes = try BlockStorageService(storage, logger: cloud.logger)
         let configuration = ComputeConfiguration(
             database: "\(cloud.directory)/compute.db", nodeID: name, hostName: name, address: name, clusterKey: key,
@@ -89,6 +90,8 @@ final class SimulatedNode: @unchecked Sendable {
         try cloud.stacks?.start(on: self)
         try cloud.databases?.start(on: self)
     }
+
+    func register(_ service: Service) { services[service.name] = run.map { local(service, $0.process) } }
 
     func stop() {
         cloud.stacks?.stop(on: self)

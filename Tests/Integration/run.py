@@ -23,13 +23,14 @@ FULL_ONLY = (
     "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
     "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
+    "test_guest_snapshots", "test_cloud_locks",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
     "test_guest", "test_database", "test_network", "test_compute", "test_dashboard", "test_join", "test_manual",
-    "test_erasure",
+    "test_erasure", "test_server",
     "test_simulation", "test_identity", "test_cloud", "test_users", "test_disks", "test_reaper", "test_policies",
     "test_encryption", "test_images", "test_s3_notifications", "test_s3_races", "test_gone_clients", "test_volume",
     "test_stack", "test_metering", "test_tls", "test_package", "test_rebalance", "test_sync", "test_operations",

@@ -231,6 +231,21 @@ class RestoreTests(unittest.TestCase):
             self.assertIn(says, ringfort("cloud", "restore", name, "--data", self.node.data, check=False).stderr)
 
     @full_only
+    def test_a_lost_server_comes_back_with_its_snapshots_and_without_its_operation(self):
+        admin = self.admin
+        server = admin.boot(self.image)
+        ringfort("server", "snapshot", "create", server, "kept", "--data", self.node.data)
+        self.sql("compute", "UPDATE server SET job_id = 'lost', last_job_id = 'lost', task_state = 'rebuilding'")
+        backup = self.cloud("backup")["name"]
+        self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
+        self.sql("volumes", "DELETE FROM restore_point")
+        self.assertEqual(self.restore(backup)[("interrupted", "server")], {server})
+        self.assertIn("loss of the cloud's database", admin.settle(server, "ERROR")["fault"]["message"])
+        self.assert_no_guest_was_touched()
+        ringfort("server", "snapshot", "rollback", server, "kept", "--data", self.node.data)
+        admin.settle(server)
+
+    @full_only
     def test_a_guest_without_a_server_runs_until_the_operator_removes_it(self):
         server = self.admin.boot(self.image)
         self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")

@@ -22,10 +22,10 @@ class BackupTests(VolumeTestCase):
         cls.secret = cls.other.scratch / "secret.txt"
         cls.secret.write_bytes(b"\xef\xbb\xbf" + cls.other.credentials()["ST_KEY"].encode() + b"\r\n")
 
-    def add_target(self, cloud, name, api, bucket, **options):
+    def add_target(self, cloud, name, api, bucket, *more, **options):
         url = f"http://127.0.0.1:{self.other.port}" + ("/auth/v1.0" if api == "swift" else "")
         settings = (f"--{api}", url, "--bucket", bucket, "--user", "admin:admin", "--secret-file", self.secret)
-        return ringfort("volume", "backup-target", "add", name, "--data", cloud.data, *settings, **options)
+        return ringfort("volume", "backup-target", "add", name, "--data", cloud.data, *settings, *more, **options)
 
     def make_target(self, name, api):
         self.remote("PUT", f"/{name}")
@@ -85,6 +85,19 @@ class BackupTests(VolumeTestCase):
         self.assertTrue(elsewhere.read(elsewhere.make("volume", backup_id=backup), len(FIRST)) == FIRST)
         removal = ringfort("volume", "backup-target", "remove", "offsite", "--data", self.store.data, check=False)
         self.assertIn("still holds 1 backups", removal.stderr)
+
+    def test_backups_from_before_a_target_had_a_key_stay_readable(self):
+        self.make_target("later-key", "swift")
+        volume = self.filled()
+        plain = self.api.make("backup", volume_id=volume, container="later-key")
+        self.add_target(self.store, "later-key", "swift", "later-key", "--key-file", self.store.scratch / "key")
+        # New credentials alone keep the key.
+        self.add_target(self.store, "later-key", "swift", "later-key")
+        encrypted = self.api.make("backup", volume_id=volume, container="later-key", incremental=True)
+        self.assert_holds(self.api.make("volume", backup_id=plain), FIRST)
+        self.api.delete("backup", plain)
+        self.assertEqual({name.split("/")[0] for name in self.stored("later-key")}, {"encrypted"})
+        self.assert_holds(self.api.make("volume", backup_id=encrypted), FIRST)
 
     def test_a_damaged_backup_leaves_the_volume_as_it_was(self):
         self.make_target("damaged", "s3")

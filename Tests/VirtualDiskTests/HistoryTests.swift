@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import Testing
 
@@ -8,6 +9,18 @@ import Testing
     func disksAndSnapshotsMatchAByteArray(seed: UInt64) throws {
         let history = History(seed: seed)
         for _ in 0..<120 { try history.step() }
+        try history.checkEverything()
+        try history.deleteEverything()
+    }
+
+    @Test(arguments: UInt64(1)...16)
+    func aRewindHasEveryFlushedWriteAndNoLaterOne(seed: UInt64) throws {
+        let history = History(seed: seed)
+        for _ in 0..<160 {
+            try history.step()
+            try history.useRewinding()
+        }
+        #expect(history.rewinds > 0)
         try history.checkEverything()
         try history.deleteEverything()
     }
@@ -24,6 +37,8 @@ private final class History {
         var store: FaultyStore?
         /// What a crash may leave, oldest first: the flushed contents, then those after each further block written.
         var states: [ByteBuffer]
+        /// The possible states at moments of its history; `nil` without a rewind window.
+        var past: [(time: Int64, states: [ByteBuffer])]?
 
         init(id: String, size: Int, contents: ByteBuffer) {
             self.id = id
@@ -45,14 +60,55 @@ private final class History {
     private static let window = ((1 << 20) - 24_576)..<((1 << 20) + 24_576)
 
     private var random: SeededGenerator
-    private let base = MemoryDiskStore()
+    /// It advances whenever it is read.
+    private let clock: WallClock
+    private let base: MemoryDiskStore
+    private(set) var rewinds = 0
     private let keys = KeyCounter()
     private var disks: [Disk] = []
     private var snapshots: [Snapshot] = []
     private var snapshotCount = 0
     private var isInterleaving = false
 
-    init(seed: UInt64) { random = SeededGenerator(state: seed) }
+    init(seed: UInt64) {
+        random = SeededGenerator(state: seed)
+        let ticks = KeyCounter()
+        clock = WallClock { ticks.next() }
+        base = MemoryDiskStore(clock: clock)
+    }
+
+    func useRewinding() throws {
+        guard let disk = disks.randomElement(using: &random) else { return }
+        let now = Int64(clock.ticks) * 10
+        let window: Int64 = disk.id == "disk-0" ? 20_000 : 3000
+        guard let past = disk.past else {
+            try operate { try $0.keepHistory(of: disk.id, for: window) }
+            disk.past = []
+            return
+        }
+        // The margin is for the time that a rewind takes.
+        disk.past = past.filter { $0.time > now - window + 1500 } + [(now, disk.states)]
+        guard let moment = disk.past?.randomElement(using: &random) else { return }
+        switch number(below: 40) {
+        case 0:
+            try operate { try $0.dropHistory(of: disk.id) }
+            disk.past = nil
+        case 1:
+            try operate { try $0.shortenHistory(of: disk.id, to: moment.time) }
+            disk.past?.removeAll { $0.time < moment.time }
+        case 2..<10:
+            rewinds += 1
+            let id = "rewind-\(rewinds)"
+            try operate { try $0.snapshot(disk.id, at: moment.time, as: id) }
+            let found = try library(FaultyStore(base)).openSnapshot(id).read(Self.window)
+            let isPossible = moment.states.contains(found)
+            try #require(isPossible, "not what the disk held then")
+            // Snapshots that stay would keep what only the history should.
+            guard number(below: 4) == 0 else { return try operate { try $0.deleteSnapshot(id) } }
+            snapshots.append(Snapshot(id: id, disk: disk, size: disk.size, contents: found))
+        default: break
+        }
+    }
 
     func step() throws {
         guard let disk = disks.randomElement(using: &random) else { return try create() }
@@ -104,7 +160,7 @@ private final class History {
 
     private func library(_ store: FaultyStore) -> DiskLibrary {
         store.losesResponse = { [unowned self] in number(below: 8) == 0 }
-        return DiskLibrary(store: store, limits: .tiny) { [keys] in keys.next() }
+        return DiskLibrary(store: store, limits: .tiny, clock: clock) { [keys] in keys.next() }
     }
 
     /// Runs a library call the way a workflow does: it may crash, and is then repeated.

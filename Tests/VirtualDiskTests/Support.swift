@@ -76,6 +76,10 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
         run(then) { [self] in base.delete(name, then: then) }
     }
 
+    func time(of name: String, then: @escaping DiskCompletion<Int64?>) {
+        run(then) { [self] in base.time(of: name, then: then) }
+    }
+
     private func run<Value>(_ then: DiskCompletion<Value>, _ request: @escaping () -> Void) {
         guard requestsUntilCrash > 0 else { return then(.failure(.unavailable("crashed"))) }
         requestsUntilCrash -= 1

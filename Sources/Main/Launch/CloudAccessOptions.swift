@@ -34,6 +34,10 @@ struct CloudAccessOptions: ParsableArguments {
         return try Self.signIn(openrcIn: directory)
     }
 
+    func run(_ command: (CloudSession) throws -> CommandResult) throws {
+        print(try command(signIn()).text(asJSON: json))
+    }
+
     static func signIn(openrcIn directory: String) throws -> CloudSession {
         let variables = try exports(in: directory + "/openrc")
         return try CloudSession(CloudCredentials { variables[$0] })

@@ -2,13 +2,14 @@ import ArgumentParser
 import BlockStorage
 import Daemon
 import JSON
+import Launch
 import PlatformKit
 import VolumeBackups
 
 /// `ringfort volume backup-target`
 struct BackupTargetCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup-target", abstract: "Manage the S3 and Swift endpoints that volume backups can go to.",
+        commandName: "backup-target", abstract: "Manage the S3 and Swift endpoints that backups can go to.",
         discussion: """
             A backup goes to the target that its container names (`openstack volume backup create --container NAME`), \
             or else to the default target. The container "local" stands for this store.
@@ -29,7 +30,7 @@ struct BackupTargetCommand: ParsableCommand {
 
                 Example:
                   ringfort volume backup-target add offsite --s3 https://s3.example.com --bucket backups \\
-                      --user ACCESS_KEY --secret-file secret.txt --default
+                      --user ACCESS_KEY --secret-file secret.txt --key-file backup.key --default
                 """)
 
         @Argument(help: "The name of the target.")
@@ -55,6 +56,14 @@ struct BackupTargetCommand: ParsableCommand {
         @Option(help: "A file with the secret key or password.", completion: .file())
         var secretFile: String
 
+        @Option(
+            help: ArgumentHelp(
+                "Encrypt backups with the key in this file, which is created if the bucket has no key yet.",
+                discussion:
+                    "Backups of servers need it. Keep the file outside this cloud: a restore elsewhere needs it too.",
+                valueName: "file"), completion: .file())
+        var keyFile: String?
+
         @Option(help: "The region: for S3 signatures (us-east-1), or in Keystone's catalog.")
         var region: String?
 
@@ -76,15 +85,38 @@ struct BackupTargetCommand: ParsableCommand {
                 throw CommandError("\(secretFile) must hold one line of UTF-8 text.")
             }
             do {
-                let endpoint = try RemoteEndpoint(
+                var endpoint = try RemoteEndpoint(
                     api: s3 == nil ? .swift : .s3, url: s3 ?? swift ?? "", bucket: bucket, user: user,
                     secret: String(lines[0]), region: region)
                 try endpoint.verify()
+                endpoint.key = try key(for: endpoint, known: targets.all().first { $0.name == name }?.endpoint.key)
                 try VolumeCommand.reportingFaults { try targets.set(name, to: endpoint, isDefault: isDefault) }
             } catch BackupError.refused(let reason), BackupError.unavailable(let reason) {
                 throw CommandError(reason)
             }
             print("Added backup target \(name).")
+        }
+
+        /// Without a file, a target keeps the key that it has.
+        private func key(for endpoint: RemoteEndpoint, known: BackupKey?) throws -> BackupKey? {
+            let repository = endpoint.repository()
+            let file = try keyFile.map { path in
+                try FileOwner.asCaller {
+                    try BackupKeyFile.open(path) { try !EncryptedRepository.exists(in: repository) }
+                }
+            }
+            guard let key = file?.key ?? known else {
+                ProgressLog().step(
+                    "Without --key-file, volume backups are not encrypted, and server backups are refused.")
+                return nil
+            }
+            try EncryptedRepository(repository, key: key).claim()
+            if let keyFile, file?.isNew == true {
+                ProgressLog().step(
+                    "Wrote a new key to \(keyFile). Keep a copy outside this cloud: without it, nobody can read the backups once the cloud is lost."
+                )
+            }
+            return key
         }
     }
 
@@ -103,6 +135,7 @@ struct BackupTargetCommand: ParsableCommand {
                 for (name, endpoint, isDefault) in targets {
                     print(
                         "\(name)  \(endpoint.api)  \(endpoint.url)  \(endpoint.bucket)\(isDefault ? "  (default)" : "")"
+                            + (endpoint.key == nil ? "" : "  (encrypted)")
                     )
                 }
                 return
@@ -111,6 +144,7 @@ struct BackupTargetCommand: ParsableCommand {
                 [
                     "name": .string(name), "api": .string(endpoint.api.rawValue), "url": .string(endpoint.url),
                     "bucket": .string(endpoint.bucket), "user": .string(endpoint.user), "default": .bool(isDefault),
+                    "encrypted": .bool(endpoint.key != nil),
                 ]
             }
             print(JSONValue.array(views).text)

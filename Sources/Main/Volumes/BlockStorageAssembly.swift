@@ -30,7 +30,7 @@ final class BlockStorageAssembly: ServiceAssembly {
         (self.jobs, self.copies) = (jobs, copies)
         let stores = proxy.stores(in: "volumes")
         do {
-            let configuration = BlockStorageConfiguration(
+            var configuration = BlockStorageConfiguration(
                 database: context.database(Self.database), directory: context.cloudDirectory, nodeID: context.nodeID,
                 hostName: context.host.name, clusterKey: try context.directory.open().accessKey,
                 policies: { stores.places },
@@ -40,6 +40,7 @@ final class BlockStorageAssembly: ServiceAssembly {
                 caller: context.caller, publish: context.events.publish,
                 work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
                 world: context.world)
+            configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
             blockStorage = try BlockStorageService(configuration, logger: context.logger)
             try requests.start()
             tasks = try blockStorage.startTasks()

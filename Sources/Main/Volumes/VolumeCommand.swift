@@ -7,10 +7,10 @@ import VolumeExport
 /// `ringfort volume`: the parts of block storage that its API does not cover.
 struct VolumeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "volume", abstract: "Attach volumes to this machine, and manage backup targets.",
+        commandName: "volume", abstract: "Attach volumes to this machine, rewind them, and manage backup targets.",
         discussion: "Volumes, snapshots and backups are managed with `openstack volume`.",
         subcommands: [
-            VolumeExportCommand.self, VolumeUsageCommand.self, BackupTargetCommand.self,
+            VolumeExportCommand.self, VolumeUsageCommand.self, VolumeRewindCommand.self, BackupTargetCommand.self,
             VolumeExportRequestCommand.self,
         ])
 

@@ -26,6 +26,8 @@ package struct BlockStorageConfiguration: Sendable {
     /// Threads for operations that take a moment, and for those that copy data.
     let work, copying: LongWork
     let world: World
+    /// The free share of the fullest device in the store. Blocks.
+    package var freeShare: @Sendable () throws -> Double = { 1 }
 
     package init(
         database: String, directory: String, nodeID: String, hostName: String, clusterKey: ClusterKey,

@@ -35,9 +35,10 @@ struct Change {
             "display_name": JSONValue(item.name), "created_at": Timestamp.view(item.createdAt),
             "availability_zone": .string(HostService.zone),
         ]
-        let event = Event("\(Item.table).\(event)", payload.with(item.usage.members ?? []))
-        try Outbox.add(event, from: publisher, world, in: rows)
+        try notify(Event("\(Item.table).\(event)", payload.with(item.usage.members ?? [])))
     }
+
+    func notify(_ event: Event) throws { try Outbox.add(event, from: publisher, world, in: rows) }
 
     /// Has a disk or snapshot deleted in the background.
     func discard(_ disk: Disk?, isSnapshot: Bool = false) throws {

@@ -16,6 +16,8 @@ struct Housekeeping: Sendable {
             Chore("volume-events", everySeconds: 1) { _ in try deliverEvents() },
             Chore("volume-heartbeat", everySeconds: 15) { _ in try heartbeat() },
             Chore("volume-garbage", everySeconds: 1) { try deleteGarbage(goesOn: $0) },
+            Chore("volume-rewind", everySeconds: 5) { _ in try Rewinding(context: context).reconcile() },
+            Chore("volume-rewind-space", everySeconds: 30) { _ in try Rewinding(context: context).relieve() },
             Chore("volume-sweeper", everySeconds: 60) { try sweep(goesOn: $0) },
         ]
     }
@@ -69,6 +71,7 @@ struct Housekeeping: Sendable {
         for policy in used.compactMap({ $0.integer("policy") }) {
             try context.backends.library(policy: Int(policy)).collectGarbage { lease.isHeld && goesOn() }
         }
+        if goesOn() { try Rewinding(context: context).measure(under: lease) }
     }
 
     /// The compute service forgets a disk once its deletion has begun, and no user sees those of the hidden projects.

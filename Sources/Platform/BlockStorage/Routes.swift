@@ -12,12 +12,14 @@ struct Routes {
             + MessageHandlers(context: context).routes + HostHandlers(context: context).routes
             + TransferHandlers(context: context).routes("/os-volume-transfer", since: nil)
             + TransferHandlers(context: context).routes("/volume-transfers", since: Microversion(3, 55))
-            + descriptions
+            + descriptions + RewindHandlers(context: context).routes
         let discovery = [
             Route("GET", "/", .open) { Versions.list($0, status: 300) },
             Route("GET", "/v3", .open) { Versions.list($0, status: 200) },
         ]
-        return discovery + DefaultTypeHandlers(context: context).routes + below.map { $0.prefixed("/v3", $0.handler) }
+        let forCompute = RestorePointHandlers(context: context).routes + RewindHandlers(context: context).serverRoutes
+        return discovery + DefaultTypeHandlers(context: context).routes
+            + (below + forCompute).map { $0.prefixed("/v3", $0.handler) }
             + below.map { route in
                 route.prefixed("/v3/{project}") { call in
                     guard call["project"] == call.caller?.project?.id else {
@@ -79,6 +81,7 @@ struct Routes {
         return [
             Route("GET", "/backups", .reader("backup:get_all")) { try handlers.list($0, inDetail: false) },
             Route("GET", "/backups/detail", .reader("backup:get_all")) { try handlers.list($0, inDetail: true) },
+            Route("GET", "/os-backup-targets", .reader("backup:get_all"), handlers.targets),
             Route("POST", "/backups", .member("backup:create"), handlers.create),
             Route("GET", "/backups/{id}", .reader("backup:get"), handlers.show),
             Route("PUT", "/backups/{id}", .member("backup:update"), since: Microversion(3, 9), handlers.update),

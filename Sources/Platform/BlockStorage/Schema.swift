@@ -78,5 +78,22 @@ enum Schema {
         -- Attachments that have been removed. An export ends for one of these, but not for a row that was lost.
         CREATE TABLE detachment (id TEXT PRIMARY KEY, created_at INTEGER NOT NULL);
         """,
+        """
+        CREATE TABLE restore_point (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT, description TEXT,
+            kind TEXT NOT NULL, server_id TEXT NOT NULL, server_name TEXT NOT NULL, server TEXT NOT NULL,
+            parts TEXT NOT NULL, size INTEGER NOT NULL, archive TEXT, status TEXT NOT NULL, fail_reason TEXT,
+            is_temporary INTEGER NOT NULL, is_taken INTEGER NOT NULL, percent INTEGER NOT NULL, metadata TEXT NOT NULL,
+            restore_id TEXT, job_id TEXT, created_at INTEGER NOT NULL, updated_at INTEGER, verified_at INTEGER);
+        CREATE INDEX restore_point_by_project ON restore_point (project_id, created_at);
+        CREATE INDEX restore_point_by_server ON restore_point (server_id);
+        -- The id is that of a server.
+        CREATE TABLE server_window (id TEXT PRIMARY KEY, project_id TEXT NOT NULL, seconds INTEGER NOT NULL);
+        -- The id is that of a disk.
+        CREATE TABLE rewind_history (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, volume_id TEXT NOT NULL, disk TEXT NOT NULL,
+            seconds INTEGER NOT NULL, bytes INTEGER NOT NULL);
+        CREATE INDEX attachment_by_instance ON attachment (instance_id);
+        """,
     ]
 }

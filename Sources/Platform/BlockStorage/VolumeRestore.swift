@@ -17,7 +17,7 @@ extension BlockStorageService {
 
     /// Changes whenever a volume, a snapshot or a backup does.
     package func changeMark() throws -> String {
-        try context.database.changeMark(of: Volume.table, Snapshot.table, Backup.table)
+        try context.database.changeMark(of: Volume.table, Snapshot.table, Backup.table, RestorePoint.table)
     }
 }
 
@@ -39,14 +39,15 @@ private struct VolumeRestore {
 
     func run() throws {
         try merge.unite("volume_type", with: [("type_access", "type_id")])
-        for table in ["qos_spec", "backup_target", "host_service"] { try merge.unite(table) }
+        for table in ["qos_spec", "backup_target", "host_service", RewindHistory.table] { try merge.unite(table) }
         for table in ["used_policy", "detachment"] { try merge.take(table) }
-        try merge.usePresent(["message", "image_base"])
+        try merge.usePresent(["message", "image_base", ServerWindow.table])
         try restoration.keepWork(["garbage", "archive_lock"], in: merge)
         let parts = ["attachment", "transfer"].map { (table: $0, column: "volume_id") }
         try unite(Volume.table, as: "volume", with: parts)
         try unite(Snapshot.table, as: "volume snapshot")
         try unite(Backup.table, as: "volume backup")
+        try unite(RestorePoint.table, as: "server snapshot or backup")
         for base in try ImageBase.all(in: merge.rows) where try exists(base.disk, isSnapshot: true) == false {
             try base.delete(in: merge.rows)
         }

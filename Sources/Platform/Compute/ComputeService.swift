@@ -64,11 +64,11 @@ package final class ComputeService: Sendable {
         }
     }
 
-    /// Hosts that are down, and operations that are stuck.
+    /// Hosts that are down, operations that are stuck, and schedules that have failed.
     package var healthChecks: [HealthCheck] {
         [
             Host.healthCheck(context), Headroom.healthCheck(context), context.operations.healthCheck(of: "compute"),
-            .writes(of: "compute", to: context.database),
+            .writes(of: "compute", to: context.database), ScheduleRun.healthCheck(context),
         ]
     }
 

@@ -125,6 +125,15 @@ final class Context: Sendable {
 extension Caller {
     /// This service, in the project that owns the local disks of all servers.
     static let nova = Caller.service("nova", in: VolumeClient.serverDiskProject)
+
+    /// A user whose rights in a project have been checked.
+    static func member(_ user: String, of project: String, isAdmin: Bool = false) -> Caller {
+        let domain = Caller.Named(id: "default", name: "Default")
+        return Caller(
+            user: Caller.Named(id: user, name: user), domain: domain,
+            scope: .project(Caller.Named(id: project, name: project), domain: domain),
+            roles: isAdmin ? ["admin", "member", "reader"] : ["member", "reader"])
+    }
 }
 
 /// One write transaction, with its time and the publisher of the events that it records.

@@ -23,6 +23,7 @@ struct Housekeeping: Sendable {
             Chore("compute-maintenance", everySeconds: 2) { _ in try maintenance.run() },
             Chore("compute-jobs", everySeconds: 1) { _ in try context.operations.resume(plan) },
             Chore("compute-events", everySeconds: 1) { _ in try deliverEvents() },
+            Chore("compute-schedules", everySeconds: 5) { try ScheduleRunner(context: context).run(goesOn: $0) },
             Chore("compute-sweeper", everySeconds: 60) { try sweep(goesOn: $0) },
         ]
     }
@@ -64,6 +65,7 @@ struct Housekeeping: Sendable {
                 try change.save(&server)
             }
         }
+        try context.sweepRestorePoints()
         if let failure { throw failure }
     }
 

@@ -1,4 +1,5 @@
 import PlatformKit
+import ServiceAPI
 
 /// The whole API. Paths are below `/v2.1` and also below `/v2.1/{project}`.
 struct Routes {
@@ -19,6 +20,9 @@ struct Routes {
             StorageProxies(context: context).routes, ChannelHandlers(context: context).routes,
             NetworkProxies(context: context).routes, ExternalEvents(context: context).routes,
             CDROMHandlers(context: context).routes, NodeHandlers(context: context).routes,
+            RestorePointKind.allCases.flatMap { RestorePointHandlers(context: context, kind: $0).routes },
+            RollbackHandlers(context: context).routes, RootDiskHandlers(context: context).routes,
+            ScheduleHandlers(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]
         let below = groups.flatMap { $0 }.map { route in

@@ -105,5 +105,20 @@ enum Schema {
         ALTER TABLE server ADD COLUMN is_unconfirmed INTEGER;
         CREATE INDEX server_by_confirmation ON server (is_unconfirmed);
         """,
+        """
+        CREATE TABLE schedule (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, name TEXT NOT NULL, kind TEXT NOT NULL,
+            resource TEXT NOT NULL, names TEXT NOT NULL, tag TEXT, target TEXT, timetable TEXT NOT NULL,
+            keep TEXT NOT NULL, next_at INTEGER NOT NULL, created_at INTEGER NOT NULL);
+        CREATE INDEX schedule_by_project ON schedule (project_id);
+        CREATE INDEX schedule_by_time ON schedule (next_at);
+        CREATE TABLE schedule_run (
+            id TEXT PRIMARY KEY, schedule_id TEXT NOT NULL REFERENCES schedule (id) ON DELETE CASCADE,
+            subject_id TEXT NOT NULL, subject_name TEXT NOT NULL, status TEXT NOT NULL, product_id TEXT, problem TEXT,
+            created_at INTEGER NOT NULL, started_at INTEGER, check_at INTEGER);
+        CREATE INDEX schedule_run_by_subject ON schedule_run (schedule_id, subject_id);
+        CREATE INDEX schedule_run_by_check ON schedule_run (check_at);
+        CREATE INDEX schedule_run_by_status ON schedule_run (status);
+        """,
     ]
 }

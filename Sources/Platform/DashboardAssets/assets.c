@@ -95,6 +95,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/compute.json", (const unsigned char[]){
 #embed "panels/compute.json" suffix(,)
     0}},
+    {"panels/protection.json", (const unsigned char[]){
+#embed "panels/protection.json" suffix(,)
+    0}},
     {"panels/hosts.json", (const unsigned char[]){
 #embed "panels/hosts.json" suffix(,)
     0}},

@@ -33,6 +33,16 @@ extension Moment {
         return (1...9999).contains(CivilDate(epochSeconds: seconds).year) ? (seconds, microseconds) : nil
     }
 
+    /// Microseconds since 1970 of a time that names its zone. Without one, a user's local time would be taken for UTC.
+    package static func instant(_ text: String) throws -> Int64 {
+        // Only a text without a zone can be given one.
+        guard let time = parse(text), parse(text + "Z") == nil else {
+            throw Fault.invalid(
+                "The time must be in ISO 8601 with a zone, as in 2030-01-31T14:05:00Z or 2030-01-31T15:05:00+01:00.")
+        }
+        return time.seconds * 1_000_000 + Int64(time.microseconds)
+    }
+
     /// Formats a UTC time without a zone, as Keystone does for expiry times: `2026-12-24T10:00:00.000000`.
     package static func textWithoutZone(_ seconds: Int64, microseconds: Int) -> String {
         "\(text(seconds).dropLast()).\(String(1_000_000 + microseconds).dropFirst())"

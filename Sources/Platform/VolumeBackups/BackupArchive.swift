@@ -7,7 +7,10 @@ import Synchronization
 ///
 /// The caller must not let `delete` run at the same time as `create` or `copy`.
 package struct BackupArchive: Sendable {
-    private let repository: any BackupRepository
+    package let repository: any BackupRepository
+    /// Makes `create` read back the chunks that exist already, and replace the damaged ones.
+    package var repairs = false
+    private let key: BackupKey?
     private let chunks: String
     private let manifests: String
 
@@ -16,8 +19,9 @@ package struct BackupArchive: Sendable {
     private static let batchSize = 32
     private static let noFingerprint = ChunkHash(bytes: repeatElement(0, count: ChunkHash.length))
 
-    package init(_ repository: any BackupRepository, project: String) {
-        self.repository = repository
+    package init(_ repository: any BackupRepository, project: String, key: BackupKey? = nil) {
+        self.repository = key.map { EncryptedRepository(repository, key: $0) } ?? repository
+        self.key = key
         (chunks, manifests) = ("\(project)/chunks/", "\(project)/backups/")
     }
 
@@ -30,7 +34,7 @@ package struct BackupArchive: Sendable {
     package func create(
         _ backup: String, of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress
     ) throws -> BackupManifest {
-        let earlier = try parent.flatMap { try self.manifest(of: $0) }?.pages ?? []
+        let earlier = try (repairs ? nil : parent).flatMap { try self.manifest(of: $0) }?.pages ?? []
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
         var pages = [ChunkHash?](repeating: nil, count: BackupManifest.pageCount(size: source.size))
         var (done, chunkCount, addedBytes) = (0, 0, 0)
@@ -89,15 +93,20 @@ package struct BackupArchive: Sendable {
     ///
     /// `others` are the backups that the caller knows of. They count even if the repository's listing lags behind.
     package func delete(_ backup: String, keeping others: [String], progress: Progress) throws {
-        try repository.delete(manifests + backup)
+        try delete([backup], keeping: others, progress: progress)
+    }
+
+    /// The same for several backups, in one pass.
+    package func delete(_ backups: [String], keeping others: [String], progress: Progress) throws {
+        for backup in backups { try repository.delete(manifests + backup) }
         var ids = Set(others)
         try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
         var (live, seenPages) = (Set<UInt64>(), Set<ChunkHash>())
-        for id in ids where id != backup {
+        for id in ids.subtracting(backups) {
             for case let hash? in try manifest(of: id)?.pages ?? [] where seenPages.insert(hash).inserted {
                 try progress(0)
-                live.insert(hash.prefix)
-                live.formUnion(try page(hash).entries.map(\.hash.prefix))
+                live.insert(name(hash).prefix)
+                live.formUnion(try page(hash).entries.map { name($0.hash).prefix })
             }
         }
         try repository.forEachPage(prefix: chunks) { names in
@@ -128,15 +137,26 @@ package struct BackupArchive: Sendable {
 
     private func store(_ contents: [UInt8]) throws -> (hash: ChunkHash, addedBytes: Int) {
         let hash = ChunkHash(of: contents)
-        guard try !repository.contains(chunks + hash.hex) else { return (hash, 0) }
+        guard try !(repairs ? keepIfIntact(hash) : repository.contains(chunks + name(hash).hex)) else {
+            return (hash, 0)
+        }
         let stored = Chunk.encode(contents)
-        try repository.put(chunks + hash.hex, stored)
+        try repository.put(chunks + name(hash).hex, stored)
         return (hash, stored.count)
     }
 
+    private func name(_ hash: ChunkHash) -> ChunkHash { key?.name(of: hash) ?? hash }
+
+    private func keepIfIntact(_ hash: ChunkHash) throws -> Bool {
+        do { return try !load(hash).isEmpty } catch BackupError.damaged {
+            try repository.delete(chunks + name(hash).hex)
+            return false
+        }
+    }
+
     private func load(_ hash: ChunkHash) throws -> [UInt8] {
-        guard let stored = try repository.get(chunks + hash.hex) else {
-            throw BackupError.damaged("Chunk \(hash.hex) of the backup is missing.")
+        guard let stored = try repository.get(chunks + name(hash).hex) else {
+            throw BackupError.damaged("Chunk \(name(hash).hex) of the backup is missing.")
         }
         return try Chunk.decode(stored, expecting: hash)
     }

@@ -15,6 +15,8 @@ package struct RemoteEndpoint: Equatable, Sendable {
     package let user: String
     package let secret: String
     package let region: String?
+    /// What new backups are encrypted with.
+    package var key: BackupKey?
 
     /// Throws `BackupError.refused` for a URL or bucket name that cannot be used.
     package init(api: API, url: String, bucket: String, user: String, secret: String, region: String?) throws {
@@ -35,13 +37,14 @@ package struct RemoteEndpoint: Equatable, Sendable {
         try self.init(
             api: api, url: json["url"]?.string ?? "", bucket: json["bucket"]?.string ?? "",
             user: json["user"]?.string ?? "", secret: json["secret"]?.string ?? "", region: json["region"]?.string)
+        key = json["key"]?.string.flatMap { BackupKey(text: $0) }
     }
 
     /// With the secret.
     package var json: JSONValue {
         let fields = [
             ("api", api.rawValue), ("url", url), ("bucket", bucket), ("user", user), ("secret", secret),
-            ("region", region),
+            ("region", region), ("key", key?.text),
         ]
         return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) })
     }

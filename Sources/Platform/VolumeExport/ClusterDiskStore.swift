@@ -82,6 +82,23 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
         onLoop { [self] in retry(attempt, then: then) }
     }
 
+    package func time(of name: String, then: @escaping DiskCompletion<Int64?>) {
+        let attempt: Attempt<Int64?> = { objects, done in
+            var running: ObjectRead?
+            objects.read(name) {
+                running = $0
+            } then: { found in
+                running.take()?.end()
+                switch found {
+                case .object(let reply): done(.success(Int64(reply.dataTimestamp.ticks) * 10))
+                case .missing: done(.success(nil))
+                case .unavailable(let failure): done(.failure(failure))
+                }
+            }
+        }
+        onLoop { [self] in retry(attempt, then: then) }
+    }
+
     private func onLoop(_ body: @escaping @Sendable () -> Void) {
         if eventLoop.inEventLoop { body() } else { eventLoop.execute(body) }
     }

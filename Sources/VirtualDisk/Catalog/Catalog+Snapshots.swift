@@ -4,11 +4,7 @@ extension Catalog {
     func beginSnapshot(_ pointer: Pointer, id: String) throws -> DiskRecord.Snapshot {
         let record = try update(pointer.disk) { record in
             guard !record.snapshots.contains(where: { $0.key == pointer.key }) else { return }
-            guard !record.isDeleted else { throw DiskError.notFound }
-            guard record.snapshots.count < DiskLimits.maximumSnapshots else {
-                throw DiskError.invalid("a disk has at most \(DiskLimits.maximumSnapshots) snapshots")
-            }
-            record.snapshots.append(DiskRecord.Snapshot(key: pointer.key, id: id, size: record.size, head: record.head))
+            try record.add(DiskRecord.Snapshot(key: pointer.key, id: id, size: record.size, head: record.head))
         }
         guard let snapshot = record.snapshots.first(where: { $0.key == pointer.key }) else { throw DiskError.notFound }
         return snapshot

@@ -1,16 +1,22 @@
+import Daemon
 import NIOCore
 
 /// Reads and changes the small objects that describe disks: pointers and records. All calls block.
 struct Catalog: Sendable {
     enum Namespace: String {
-        case disks, snapshots
+        case disks, snapshots, histories
     }
 
     let store: any DiskStore
+    /// Only histories depend on it.
+    var clock = WallClock.system
 
     /// A change fails as `unavailable` after losing this many races in a row.
     private static let maximumAttempts = 1000
     private static let maximumIDLength = 128
+
+    /// In microseconds since 1970.
+    func now() -> Int64 { Int64(clock.ticks) * 10 }
 
     // MARK: Pointers
 
@@ -88,6 +94,7 @@ struct Catalog: Sendable {
                 guard !record.isDeleted, record.claim == head.position.epoch else { throw DiskError.fenced }
                 record.head = head
                 try change(&record)
+                record.advanceHistory(at: now())
             }
         } catch DiskError.notFound { throw DiskError.fenced }
     }

@@ -10,6 +10,7 @@ struct Collector {
     func reclaim(_ disk: Key, goesOn: () -> Bool, _ deletion: (inout DiskRecord) -> Void) throws {
         var record = try apply(to: disk, goesOn: goesOn, deletion)
         while let unused = record, unused.isUnused, goesOn() {
+            try catalog.deletePointer(.histories, unused.key.hex)
             try store.delete([unused.key.recordName])
             guard let base = unused.base else { return }
             record = try apply(to: base.disk, goesOn: goesOn) { $0.remove(clones: [unused.key]) }
@@ -43,7 +44,13 @@ struct Collector {
         let released = try record.snapshots.flatMap(\.clones).filter {
             try goesOn() && catalog.pointer(.disks, $0.id)?.key != $0.key && catalog.record($0.key) == nil
         }
+        let hasHistory = try catalog.history(of: record) != nil
+        if hasHistory {
+            do { _ = try catalog.update(key) { $0.advanceHistory(at: catalog.now()) } } catch DiskError.noSpace {}
+        }
+        let dropped = hasHistory ? nil : record.history?.key
         try reclaim(key, goesOn: goesOn) { record in
+            record.remove(history: dropped)
             if isDeleted { record.isDeleted = true }
             record.remove(snapshots: Set(deleted.map(\.key)), clones: Set(released.map(\.key)))
         }
@@ -101,9 +108,7 @@ struct Collector {
         let retention = Retention(record, batchesInUse: inUse)
         var isComplete = true
         try store.forEachPage(prefix: record.key.directory) { page in
-            let unused = page.filter { object in
-                ObjectID.parse(object.name).map { !retention.keeps($0.id, $0.kind, isFence: object.size == 0) } ?? false
-            }
+            let unused = page.filter { !retention.keeps($0) }
             try store.delete(unused.map(\.name))
             isComplete = goesOn()
             return isComplete

@@ -20,6 +20,12 @@ struct LogReplay {
         _ = try replay(before: limit)
     }
 
+    /// Reads a part of a log that has been written in the past.
+    init(reading head: DiskRecord.Head, before limit: LogPosition, of disk: Key, catalog: Catalog) throws {
+        (self.catalog, self.disk, self.head, end) = (catalog, disk, head, head.position)
+        _ = try replay(before: limit)
+    }
+
     /// Ends a log for good with a fence: an empty object in the place of the owner's next batch.
     init(fencing head: DiskRecord.Head, of disk: Key, catalog: Catalog) throws {
         (self.catalog, self.disk, self.head, end) = (catalog, disk, head, head.position)

@@ -13,7 +13,7 @@ struct Reachability {
     /// `nil` if a map is gone, as it is when a record is outdated.
     static func of(_ record: DiskRecord, catalog: Catalog, depth: Int = 0) throws -> Reachability? {
         var result = Reachability()
-        var maps: Set<ObjectID?> = record.isDeleted ? [] : [record.head.map]
+        var maps = Set(record.ownHeads.map(\.map))
         for snapshot in record.snapshots {
             guard snapshot.isDeleted, depth < maximumDepth else {
                 maps.insert(snapshot.head.map)

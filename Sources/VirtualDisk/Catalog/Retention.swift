@@ -18,13 +18,17 @@ struct Retention {
         // Without its fence, a paused former owner could write again and take that for success.
         keepsFences = !record.isDeleted
         let logs = record.snapshots.filter(\.isPending).map(\.head.position)
-        horizon = (logs + [record.isDeleted ? .end : record.head.position]).min() ?? .end
+        horizon = (logs + record.ownHeads.map(\.position)).min() ?? .end
         maps = Set(Self.heads(of: record).compactMap(\.map))
         self.batchesInUse = batchesInUse
     }
 
     static func heads(of record: DiskRecord) -> [DiskRecord.Head] {
-        record.snapshots.map(\.head) + (record.isDeleted ? [] : [record.head])
+        record.snapshots.map(\.head) + record.ownHeads
+    }
+
+    func keeps(_ object: ListedObject) -> Bool {
+        ObjectID.parse(object.name).map { keeps($0.id, $0.kind, isFence: object.size == 0) } ?? true
     }
 
     func keeps(_ id: ObjectID, _ kind: ObjectID.Kind, isFence: Bool) -> Bool {

@@ -38,9 +38,25 @@ struct DiskRecord: Equatable, Sendable {
     /// The snapshot that this disk is a clone of, for as long as the disk or a descendant may use it.
     var base: Pointer?
     var snapshots: [Snapshot] = []
+    var history: DiskHistory?
 
     /// Whether nothing needs the disk's objects any more.
     var isUnused: Bool { isDeleted && snapshots.isEmpty }
+
+    /// The heads that the disk itself needs: the present one, and those of its past.
+    var ownHeads: [Head] { isDeleted ? [] : [head] + (history?.roots ?? []) }
+
+    mutating func advanceHistory(at now: Int64) { history?.advance(to: head, at: now) }
+
+    mutating func remove(history key: Key?) { if history?.key == key { history = nil } }
+
+    mutating func add(_ snapshot: Snapshot) throws {
+        guard !isDeleted else { throw DiskError.notFound }
+        guard snapshots.count < DiskLimits.maximumSnapshots else {
+            throw DiskError.invalid("a disk has at most \(DiskLimits.maximumSnapshots) snapshots")
+        }
+        snapshots.append(snapshot)
+    }
 
     /// The index of a snapshot that is complete and not deleted.
     func indexOfUsable(_ snapshot: Key) throws -> Int {
@@ -89,7 +105,7 @@ extension Pointer {
 extension DiskRecord {
     func encoded() -> ByteBuffer {
         var bytes = ByteBuffer()
-        bytes.write(magic: .record)
+        bytes.write(magic: history == nil ? .record : .recordWithHistory)
         bytes.write(string: id)
         bytes.writeMultipleIntegers(size, revision, claim)
         head.encode(into: &bytes)
@@ -101,11 +117,13 @@ extension DiskRecord {
         }
         bytes.write(count: snapshots.count)
         for snapshot in snapshots { snapshot.encode(into: &bytes) }
+        history?.encode(into: &bytes)
         return bytes
     }
 
     init(_ key: Key, decoding bytes: ByteBuffer) throws {
-        var reader = try FieldReader(bytes, .record, name: key.recordName)
+        let hasHistory = bytes.getInteger(at: bytes.readerIndex) == Magic.recordWithHistory.rawValue
+        var reader = try FieldReader(bytes, hasHistory ? .recordWithHistory : .record, name: key.recordName)
         self.init(key: key, id: try reader.string(), size: try reader.size())
         revision = try reader.integer(UInt64.self)
         claim = try reader.integer(UInt64.self)
@@ -114,18 +132,19 @@ extension DiskRecord {
         isDeleted = try reader.flag()
         if try reader.flag() { base = Pointer(disk: try reader.key(), key: try reader.key()) }
         for _ in 0..<(try reader.count()) { snapshots.append(try Snapshot(&reader)) }
+        if hasHistory { history = try DiskHistory(&reader) }
         try reader.finish()
     }
 }
 
 extension DiskRecord.Head {
-    fileprivate func encode(into bytes: inout ByteBuffer) {
+    func encode(into bytes: inout ByteBuffer) {
         bytes.write(position: position)
         bytes.write(flag: map != nil)
         if let map { bytes.write(id: map) }
     }
 
-    fileprivate init(_ reader: inout FieldReader) throws {
+    init(_ reader: inout FieldReader) throws {
         self.init(position: try reader.position())
         if try reader.flag() { map = try reader.objectID() }
     }

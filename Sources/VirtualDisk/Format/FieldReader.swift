@@ -6,6 +6,7 @@ enum Magic: UInt32 {
     case map = 0x5246_444D  // RFDM
     case pointer = 0x5246_4450  // RFDP
     case record = 0x5246_4452  // RFDR
+    case recordWithHistory = 0x5246_4448  // RFDH
 
     static let version: UInt32 = 1
 }

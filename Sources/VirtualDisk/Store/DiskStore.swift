@@ -17,6 +17,16 @@ package protocol DiskStore: Sendable {
 
     /// Deleting an object that does not exist succeeds.
     func delete(_ name: String, then: @escaping DiskCompletion<Void>)
+
+    /// Yields a time during the `put` of an object, in microseconds since 1970, or `nil` if there is no such object.
+    func time(of name: String, then: @escaping DiskCompletion<Int64?>)
+}
+
+extension DiskStore {
+    /// A store without times can do everything but rewind.
+    package func time(of name: String, then: @escaping DiskCompletion<Int64?>) {
+        then(.failure(.invalid("the store does not record when objects were written")))
+    }
 }
 
 /// What a write requires of the object it replaces.

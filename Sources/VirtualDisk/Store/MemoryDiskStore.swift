@@ -1,3 +1,4 @@
+package import Daemon
 package import NIOCore
 import Synchronization
 
@@ -5,12 +6,14 @@ import Synchronization
 package final class MemoryDiskStore: DiskStore {
     private struct State {
         var objects: [String: ByteBuffer] = [:]
+        var times: [String: Int64] = [:]
         var isFull = false
     }
 
     private let state = Mutex(State())
+    private let clock: WallClock
 
-    package init() {}
+    package init(clock: WallClock = .system) { self.clock = clock }
 
     /// The names of all objects, sorted.
     package var names: [String] { state.withLock { $0.objects.keys.sorted() } }
@@ -34,6 +37,7 @@ package final class MemoryDiskStore: DiskStore {
             let expected: ByteBuffer? = if case .unchanged(let bytes) = condition { bytes } else { nil }
             guard state.objects[name] == expected else { return .success(false) }
             state.objects[name] = body
+            state.times[name] = Int64(clock.ticks) * 10
             return .success(true)
         }
         then(result)
@@ -52,8 +56,15 @@ package final class MemoryDiskStore: DiskStore {
         then(.success(page.map { ListedObject(name: $0.key, size: $0.value.readableBytes) }))
     }
 
+    package func time(of name: String, then: @escaping DiskCompletion<Int64?>) {
+        then(.success(state.withLock { $0.times[name] }))
+    }
+
     package func delete(_ name: String, then: @escaping DiskCompletion<Void>) {
-        state.withLock { $0.objects[name] = nil }
+        state.withLock { state in
+            state.objects[name] = nil
+            state.times[name] = nil
+        }
         then(.success(()))
     }
 }

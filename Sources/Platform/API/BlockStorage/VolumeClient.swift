@@ -7,6 +7,8 @@ package import PlatformKit
 package struct VolumeClient: Sendable {
     /// The project that owns the local disks of all servers. Nobody can sign in to it, and it has no quota.
     package static let serverDiskProject = "server-disks"
+    /// An incremental backup was refused, because it would be the first.
+    package static let noParentBackup = FaultCode("backup.noParent")
 
     private let service: LocalService
     private let caller: Caller
@@ -36,6 +38,37 @@ package struct VolumeClient: Sendable {
     package func list<View: VolumeResource>(_ type: View.Type, named name: String? = nil) throws -> [View] {
         let query = name.map { [(name: "name", value: $0)] } ?? []
         return try send("GET", [View.name + "s", "detail"], query: query).read([View].self, View.name + "s")
+    }
+
+    /// All volumes of the caller's project.
+    package func allVolumes() throws -> [VolumeView] {
+        try allPages(marker: \.id) {
+            try send("GET", ["volumes", "detail"], query: $0).read([VolumeView].self, "volumes")
+        }
+    }
+
+    /// Starts to back a volume up, incrementally if it has an earlier backup at the target. Returns the backup's id.
+    package func backUp(volume: String, named name: String, to target: String?) throws -> String {
+        struct Created: Decodable { let id: String }
+        func body(isIncremental: Bool) -> JSONValue {
+            let fields: JSONValue = [
+                "volume_id": .string(volume), "name": .string(name), "container": JSONValue(target), "force": true,
+                "incremental": .bool(isIncremental),
+            ]
+            return ["backup": fields]
+        }
+        let reply: Reply
+        do {
+            reply = try send("POST", ["backups"], body: body(isIncremental: true))
+        } catch let fault as Fault where fault.code == Self.noParentBackup {
+            reply = try send("POST", ["backups"], body: body(isIncremental: false))
+        }
+        return try reply.read(Created.self, "backup").id
+    }
+
+    /// `local` first.
+    package func backupTargets() throws -> [BackupTargetView] {
+        try send("GET", ["os-backup-targets"]).read([BackupTargetView].self, "backup_targets")
     }
 
     /// Returns the resource with the request's id, after creating it if there is none.

@@ -17,3 +17,17 @@ package struct BackupEvent: EventPart {
     /// In GiB.
     @Lenient package var size: Int?
 }
+
+/// The subject of `restore_point.*`.
+package struct RestorePointEvent: EventPart {
+    /// `snapshot` or `backup`.
+    @Lenient package var kind: String?
+    /// In GiB.
+    @Lenient package var size: Int?
+}
+
+/// The subject of `rewind_history.*`.
+package struct RewindHistoryEvent: EventPart {
+    /// In GiB, rounded up.
+    @Lenient package var size: Int?
+}

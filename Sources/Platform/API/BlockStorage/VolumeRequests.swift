@@ -18,6 +18,7 @@ package struct NewVolume: NewVolumeResource {
         case snapshotID = "snapshot_id"
         case sourceVolumeID = "source_volid"
         case backupID = "backup_id"
+        case restorePoint = "restore_point"
     }
 
     package let id, name: String
@@ -25,6 +26,7 @@ package struct NewVolume: NewVolumeResource {
     package let size: Int
     package var volumeType, imageID, snapshotID, sourceVolumeID, backupID: String?
     package var metadata: [String: String]?
+    package var restorePoint: RestorePointDisk?
 
     package init(id: String, name: String, size: Int, volumeType: String? = nil) {
         self.id = id

@@ -1,4 +1,4 @@
-import PlatformKit
+package import PlatformKit
 
 /// What a volume is doing.
 package enum VolumeStatus: String, StoredValue {
@@ -135,4 +135,26 @@ package struct AttachmentView: VolumeResource {
     package static let name = "attachment"
 
     package let id: String
+}
+
+/// What users learn about a backup target.
+package struct BackupTargetView: StoredValue {
+    /// Stands for this store.
+    package static let local = "local"
+
+    package let name: String
+    package let isDefault, isEncrypted: Bool
+
+    package init(name: String, isDefault: Bool, isEncrypted: Bool) {
+        self.name = name
+        self.isDefault = isDefault
+        self.isEncrypted = isEncrypted
+    }
+
+    /// Server backups leave this store only encrypted.
+    package static func missingKey(_ name: String) -> Fault {
+        .conflict(
+            "Backup target \(name) has no encryption key. An operator adds one with `ringfort volume backup-target "
+                + "add --key-file`. Until then, use the target local.")
+    }
 }

@@ -78,16 +78,6 @@ struct Backup: Resource {
     }
 }
 
-/// Where the objects of a backup are.
-struct ArchiveLocation: StoredValue, Hashable {
-    /// The name of a backup target; `nil` for this store.
-    let target: String?
-    /// The storage policy, in this store.
-    let policy: Int?
-    /// The project that made the backup. An imported backup may now belong to another.
-    let project: String
-}
-
 /// What a manifest says about a backup and its volume, so that a cloud with an empty database can restore it.
 struct BackupDetails: StoredValue {
     let name: String?

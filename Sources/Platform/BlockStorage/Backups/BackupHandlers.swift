@@ -2,6 +2,7 @@ import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
+import VolumeBackups
 
 struct BackupHandlers: Sendable {
     let context: Context
@@ -36,6 +37,15 @@ struct BackupHandlers: Sendable {
 
     func show(_ call: Call) throws -> Reply {
         try context.read { Reply(200, ["backup": try call.find(Backup.self, in: $0).detail(call)]) }
+    }
+
+    func targets(_ call: Call) throws -> Reply {
+        let others = try context.backupTargets.all().map {
+            BackupTargetView(name: $0.name, isDefault: $0.isDefault, isEncrypted: $0.endpoint.key != nil)
+        }
+        let own = BackupTargetView(
+            name: BackupTargetView.local, isDefault: !others.contains(where: \.isDefault), isEncrypted: false)
+        return Reply(200, ["backup_targets": ([own] + others).stored])
     }
 
     private struct CreateRequest: Decodable {
@@ -83,33 +93,31 @@ struct BackupHandlers: Sendable {
     private func makeBackup(
         _ request: CreateRequest, of volume: Volume, _ snapshot: Snapshot?, _ call: Call, _ change: Change
     ) throws -> Backup {
-        guard try HostService.find("backup", in: change.rows)?.isDisabled != true else {
-            throw Fault(503, "The backup service is disabled.")
-        }
         let size = snapshot?.size ?? volume.size
         try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change.rows)
         let container = try Validation.text(request.container, "container").nonEmpty
-        let target = try BackupTargets.target(for: container, in: change.rows)
-        let policy = target == nil ? context.configuration.policies().first(where: \.isDefault)?.number : nil
+        let archive = try context.newArchive(at: container, of: volume.projectID, in: change.rows)
         var backup = Backup(
             id: change.newID(), projectID: volume.projectID, userID: call.userID,
             name: try Validation.text(request.name, "name"),
             description: try Validation.text(request.description, "description"), volumeID: volume.id,
             snapshotID: snapshot?.id,
-            size: size, container: container ?? target ?? "local",
-            archive: ArchiveLocation(target: target, policy: policy, project: volume.projectID),
+            size: size, container: container ?? archive.target ?? "local",
+            archive: archive,
             metadata: try Validation.metadata(request.metadata), dataTimestamp: snapshot?.createdAt ?? change.now,
             createdAt: change.now)
         guard request.incremental == true else { return backup }
         let earlier = try Backup.all(
             where:
                 """
-                project_id = ? AND volume_id = ? AND archive = ? AND status IN ('available', 'restoring')
+                project_id = ? AND volume_id = ? AND archive IN (?, ?) AND status IN ('available', 'restoring')
                 ORDER BY data_timestamp DESC LIMIT 1
                 """,
-            [.text(volume.projectID), .text(volume.id), .text(backup.archive.stored.text)], in: change.rows)
+            [.text(volume.projectID), .text(volume.id), .text(archive.stored.text), .text(archive.plain.stored.text)],
+            in: change.rows)
         guard let parent = earlier.first else {
-            throw Fault.invalid("Invalid backup: No backups available to do an incremental backup.")
+            throw Fault.invalid("Invalid backup: No backups available to do an incremental backup.").with(
+                VolumeClient.noParentBackup)
         }
         backup.parentID = parent.id
         return backup

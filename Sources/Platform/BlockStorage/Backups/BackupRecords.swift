@@ -84,12 +84,13 @@ struct BackupRecords: Sendable {
     /// Looks for the backup in this store, or at each target that has the record's bucket.
     private func locate(_ contents: Contents) throws -> (ArchiveLocation, BackupManifest) {
         let project = contents.archive.project
+        let isEncrypted = contents.archive.isEncrypted == true ? true : nil
         let candidates =
             contents.bucket == nil
             ? context.configuration.policies().filter { $0.number == contents.archive.policy }
                 .map { ArchiveLocation(target: nil, policy: $0.number, project: project) }
             : try context.backupTargets.all().filter { $0.endpoint.bucket == contents.bucket }
-                .map { ArchiveLocation(target: $0.name, policy: nil, project: project) }
+                .map { ArchiveLocation(target: $0.name, policy: nil, project: project, isEncrypted: isEncrypted) }
         for location in candidates {
             if let manifest = try manifest(of: contents.manifest, at: location) { return (location, manifest) }
         }

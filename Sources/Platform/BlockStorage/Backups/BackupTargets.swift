@@ -27,7 +27,7 @@ package struct BackupTargets: Sendable {
         box = SealedBox(key: clusterKey.derive("backup targets"))
     }
 
-    /// Adds a target, or replaces its credentials.
+    /// Adds a target, or replaces its credentials. Its backups stay with their bucket and key.
     package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault: Bool) throws {
         guard (1...64).contains(name.utf8.count),
             name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
@@ -35,7 +35,7 @@ package struct BackupTargets: Sendable {
         let sealed = ByteText.base64(try box.seal(endpoint.json.encoded, context: Array(name.utf8)))
         try database.write { rows in
             if let old = try? Row.find(name, in: rows).map(open),
-                (old.url, old.bucket) != (endpoint.url, endpoint.bucket)
+                (old.url, old.bucket) != (endpoint.url, endpoint.bucket) || old.key != nil && old.key != endpoint.key
             {
                 try requireUnused(name, in: rows)
             }
@@ -62,6 +62,10 @@ package struct BackupTargets: Sendable {
         }
     }
 
+    func endpoint(of name: String, in rows: SQLConnection) throws -> RemoteEndpoint? {
+        try Row.find(name, in: rows).map(open)
+    }
+
     /// The target that a backup's `container` names, or the default one. `nil` stands for this store.
     static func target(for container: String?, in rows: SQLConnection) throws -> String? {
         let targets = try Row.all(in: rows)
@@ -76,27 +80,15 @@ package struct BackupTargets: Sendable {
 
     private func requireUnused(_ name: String, in rows: SQLConnection) throws {
         let member = "\"target\": \(JSONValue.string(name).text)"
-        let count = try Backup.count(where: "replace(archive, ?, '') <> archive", [.text(member)], in: rows)
+        let condition = "replace(archive, ?, '') <> archive"
+        let count =
+            try Backup.count(where: condition, [.text(member)], in: rows)
+            + RestorePoint.count(where: condition, [.text(member)], in: rows)
         guard count == 0 else { throw Fault.conflict("Backup target \(name) still holds \(count) backups.") }
     }
 
     private func open(_ row: Row) throws -> RemoteEndpoint {
         let plain = try box.open(ByteText.bytes(base64: row.sealedEndpoint.utf8) ?? [], context: Array(row.id.utf8))
         return try RemoteEndpoint(JSONValue(parsing: plain))
-    }
-}
-
-extension Context {
-    var backupTargets: BackupTargets { BackupTargets(database, clusterKey: configuration.clusterKey) }
-
-    func archive(at location: ArchiveLocation) throws -> BackupArchive {
-        guard let name = location.target else {
-            return BackupArchive(
-                StoreRepository(store: configuration.backups(location.policy ?? 0)), project: location.project)
-        }
-        guard let target = try backupTargets.all().first(where: { $0.name == name }) else {
-            throw Fault.invalid("There is no backup target \(name.prefix(64)).")
-        }
-        return BackupArchive(target.endpoint.repository(), project: location.project)
     }
 }

@@ -27,7 +27,12 @@ struct Backends: Sendable {
         }
     }
 
-    func library(policy: Int) -> DiskLibrary { DiskLibrary(store: configuration.disks(policy)) }
+    func library(policy: Int) -> DiskLibrary {
+        DiskLibrary(store: configuration.disks(policy), clock: configuration.world.clock)
+    }
+
+    /// For a disk of the `store` driver.
+    func library(of disk: Disk) -> DiskLibrary { library(policy: disk.backend.policy ?? 0) }
 
     /// Chooses the backend for a volume of this type. `current` is kept if the type allows it.
     func schedule(_ type: VolumeType, preferring current: Backend?, in rows: SQLConnection) throws -> Result<

@@ -16,6 +16,8 @@ struct CreateVolume: VolumeOperation {
     let size: Int
     /// Whether the volume takes the name of the one that was backed up.
     var restoresName = false
+    /// For a source that is a volume: a moment in its rewind window, in microseconds since 1970.
+    var time: Int64?
 
     var disks: [Disk] {
         switch source {
@@ -57,7 +59,7 @@ struct CreateVolume: VolumeOperation {
         case .blank: try work.driver(target).create(target.id, size: size.gibibytes)
         case .snapshot(let snapshot): try work.copy(snapshot, to: target, gibibytes: size)
         case .volume(let disk, let snapshot):
-            try work.take(snapshot, of: disk)
+            if let time { try work.take(snapshot, of: disk, at: time) } else { try work.take(snapshot, of: disk) }
             try work.copy(snapshot, to: target, gibibytes: size)
         case .backup(let id, let archive): return try work.restore(id, from: archive, to: target, gibibytes: size)
         case .image(let image): try ImageConversion(work: work, image: image, target: target, size: size).run()

@@ -21,9 +21,9 @@ struct DeleteBackup: VolumeOperation {
         let archive = try work.lockArchive(at: archive, exclusively: true)
         let (backup, all) = try work.context.read { rows in
             let backup = try header.subject(Backup.self, in: rows)
-            return (backup, try Backup.all(where: "archive = ?", [.text(backup.archive.stored.text)], in: rows))
+            return (backup, try backup.archive.manifests(in: rows))
         }
-        try archive.delete(backup.id, keeping: all.map(\.id), progress: work.progress)
+        try archive.delete(backup.id, keeping: all, progress: work.progress)
         return { try forget(backup, $0) }
     }
 

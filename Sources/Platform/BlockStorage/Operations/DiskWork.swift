@@ -13,6 +13,8 @@ final class DiskWork {
     let header: OperationHeader
     /// The backup that shows how far the work has come.
     var backupID: String?
+    /// For a restore point: the part of the whole work that `progress` is called for.
+    var share: ClosedRange<Double>?
     private let subject: OperationSubject
     private let attempt: Attempt
     private var reportedAt: Int64?
@@ -39,6 +41,12 @@ final class DiskWork {
         let select = "SELECT 1 FROM \(subject.table) WHERE id = ? AND job_id = ?"
         guard try context.read({ try $0.row(select, [.text(header.resourceID), .text(header.id)]) != nil }) else {
             throw Fault.cancelled
+        }
+        if let share {
+            let percent = 100 * (share.lowerBound + fraction * (share.upperBound - share.lowerBound))
+            let values: [SQLValue] = [.integer(Int64(percent)), .text(header.resourceID), .text(header.id)]
+            try write { try $0.rows.run("UPDATE restore_point SET percent = ? WHERE id = ? AND job_id = ?", values) }
+            return
         }
         guard fraction > 0, let backupID else { return }
         try write { change in
@@ -69,6 +77,15 @@ final class DiskWork {
 
     func take(_ snapshot: Disk, of disk: Disk) throws {
         try driver(disk).snapshot(disk.id, as: snapshot.id, progress: progress)
+    }
+
+    /// The same for a moment in the disk's rewind window.
+    func take(_ snapshot: Disk, of disk: Disk, at time: Int64) throws {
+        do {
+            try context.backends.library(of: disk).snapshot(disk.id, at: time, as: snapshot.id)
+        } catch DiskError.invalid(let reason) {
+            throw Fault.invalid("The disk cannot be rewound: \(reason).")
+        }
     }
 
     /// Within one backend this is a clone. Between two, the data is copied.

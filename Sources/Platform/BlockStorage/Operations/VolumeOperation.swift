@@ -84,7 +84,8 @@ enum VolumeOperations {
     static let all: [any VolumeOperation.Type] = [
         CreateVolume.self, DeleteVolume.self, ExtendVolume.self, RetypeVolume.self, RevertVolume.self,
         RestoreVolume.self, UploadVolume.self, CreateSnapshot.self, DeleteSnapshot.self, CreateBackup.self,
-        ImportBackup.self, DeleteBackup.self,
+        ImportBackup.self, DeleteBackup.self, UploadServerBackup.self, VerifyServerBackup.self, FetchServerBackup.self,
+        RewindDisks.self, RestoreDisks.self, DeleteRestorePoint.self,
     ]
 
     static func read(_ input: JSONValue) throws -> any VolumeOperation {

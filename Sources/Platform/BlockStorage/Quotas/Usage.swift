@@ -42,7 +42,18 @@ enum Usage {
         let backups = try rows.row("SELECT \(sums) FROM backup WHERE project_id = ?", [.text(project)])
         used["backups"] = Int(backups?.integer("n") ?? 0)
         used["backup_gigabytes"] = Int(backups?.integer("total") ?? 0)
+        let points = "SELECT kind, \(sums) FROM restore_point WHERE project_id = ? AND is_temporary = 0 GROUP BY kind"
+        for row in try rows.rows(points, [.text(project)]) {
+            let (count, size) = resources(of: try row.value("kind"))
+            used[count, default: 0] += Int(row.integer("n") ?? 0)
+            used[size, default: 0] += Int(row.integer("total") ?? 0)
+        }
         return used
+    }
+
+    /// A snapshot or a backup of a server counts like one of a volume with the size of all its disks.
+    static func resources(of kind: RestorePointKind) -> (count: String, size: String) {
+        kind == .snapshot ? ("snapshots", "gigabytes") : ("backups", "backup_gigabytes")
     }
 
     /// Throws 413 unless the amounts fit. With `onlyType` they move between types, and the totals stay the same.

@@ -148,14 +148,16 @@ struct TypeHandlers: Sendable {
             guard key.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ":_-. ".contains($0)) }) else {
                 throw Fault.invalid("Keys of extra specs can only hold letters, digits, spaces and the signs : _ - .")
             }
-            guard !key.hasPrefix("ringfort:") || key == Backends.policySpec else {
-                throw Fault.invalid("The only extra spec in the scope ringfort is \(Backends.policySpec).")
+            guard !key.hasPrefix("ringfort:") || [Backends.policySpec, VolumeType.rewindSpec].contains(key) else {
+                throw Fault.invalid(
+                    "The extra specs in the scope ringfort are \(Backends.policySpec) and \(VolumeType.rewindSpec).")
             }
         }
         for key in [VolumeType.minSizeSpec, VolumeType.maxSizeSpec] {
             guard let value = specs[key], Int(value).map({ $0 > 0 }) != true else { continue }
             throw Fault.invalid("The extra spec \(key) must be a whole number of GiB, and greater than 0.")
         }
+        _ = try specs[VolumeType.rewindSpec].map(VolumeType.rewindSeconds)
         return try Validation.metadata(specs)
     }
 

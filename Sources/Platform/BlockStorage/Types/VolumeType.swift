@@ -1,3 +1,4 @@
+import Daemon
 import JSON
 import PlatformKit
 import SQL
@@ -8,6 +9,7 @@ struct VolumeType: Record {
     static let defaultID = "5d1f0c3e-7a42-4b6e-9c58-0e2a6f4d8b17"
     static let minSizeSpec = "provisioning:min_vol_size"
     static let maxSizeSpec = "provisioning:max_vol_size"
+    static let rewindSpec = "ringfort:rewind_window"
     static let zonesSpec = "RESKEY:availability_zones"
 
     let id: String
@@ -60,9 +62,16 @@ struct VolumeType: Record {
             || Snapshot.count(where: "type_id = ?", [.text(id)], in: rows) > 0
     }
 
-    /// The specs that describe existing volumes. The others only limit new ones.
+    /// The specs that describe existing volumes. The others can change at any time.
     var backendSpecs: [String: String] {
-        specs.filter { ![Self.minSizeSpec, Self.maxSizeSpec, Self.zonesSpec].contains($0.key) }
+        specs.filter { ![Self.minSizeSpec, Self.maxSizeSpec, Self.zonesSpec, Self.rewindSpec].contains($0.key) }
+    }
+
+    static func rewindSeconds(_ spec: String) throws -> Int {
+        guard let seconds = Int(spec) ?? Quantities.wholeSeconds(spec).map({ Int($0) }),
+            RewindHistory.windows.contains(seconds)
+        else { throw Fault.invalid("The extra spec \(rewindSpec) must be a duration from 1m to 30d, such as 24h.") }
+        return seconds
     }
 
     /// Throws unless the type's extra specs allow a volume of this many GiB.
@@ -77,7 +86,7 @@ struct VolumeType: Record {
 
     /// As in Cinder, only administrators see the specs that describe the backend.
     func visibleSpecs(for call: Call) -> [String: String] {
-        let forUsers = [Self.zonesSpec, "multiattach", "replication_enabled"]
+        let forUsers = [Self.zonesSpec, Self.rewindSpec, "multiattach", "replication_enabled"]
         return specs.filter { call.isAdmin || forUsers.contains($0.key) }
     }
 

@@ -12,6 +12,8 @@ struct CreateVolumeRequest: Decodable {
     var snapshotID, sourceVolid, imageRef, imageID, backupID, consistencygroupID, groupID: String?
     var metadata: [String: String]?
     var multiattach: Bool?
+    /// Only from the compute service.
+    var restorePoint: RestorePointDisk?
 
     var image: String? { imageRef.nonEmpty ?? imageID.nonEmpty }
 
@@ -24,6 +26,9 @@ struct CreateVolumeRequest: Decodable {
             throw Fault.invalid("backup_id needs microversion 3.47 or later.")
         }
         if let group = groupID.nonEmpty ?? consistencygroupID.nonEmpty { throw Fault.notFound("Group", group) }
+        guard restorePoint == nil || call.isByService else {
+            throw Fault.invalid("Restore a disk of a server with the compute API.")
+        }
         guard multiattach != true else { throw Fault.invalid("Multiattach is not supported.") }
         try Validation.zone(availabilityZone)
     }
@@ -95,6 +100,7 @@ struct VolumeCreation {
 
     private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume) throws -> Source {
         if let id = request.image { return try useDeletedImage(id, &volume) }
+        if let disk = request.restorePoint { return try use(disk, &volume) }
         if let id = request.snapshotID.nonEmpty {
             return try use(call.find(Snapshot.self, id, in: change.rows), &volume)
         }
@@ -121,6 +127,17 @@ struct VolumeCreation {
         return Source(
             contents: .snapshot(snapshot.disk), minSize: snapshot.size, defaultSize: snapshot.size,
             typeID: snapshot.typeID, backend: snapshot.disk.backend)
+    }
+
+    private func use(_ disk: RestorePointDisk, _ volume: inout Volume) throws -> Source {
+        let point = try call.find(RestorePoint.self, disk.pointID, in: change.rows)
+        try point.requireReadable()
+        let part = try point.part(of: disk.volumeID)
+        volume.bootable = part.bootable
+        volume.imageMetadata = part.imageMetadata
+        return Source(
+            contents: try point.archive.map { .backup(part.id, $0) } ?? .snapshot(part.existingSnapshot()),
+            minSize: part.size, defaultSize: part.size, typeID: part.typeID, backend: part.snapshot?.backend)
     }
 
     /// The compute service rescues a server with its image even after that has been deleted.

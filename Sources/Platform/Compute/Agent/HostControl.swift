@@ -177,7 +177,12 @@ struct HostControl: ControlPlane {
 
     /// The work clones the root disk or takes snapshots of the volumes.
     func prepareCopy(of id: String, input: String) throws -> @Sendable () throws -> Void {
-        guard let operation = try ServerOperations.read(JSONValue(parsing: Array(input.utf8))) as? any ImageOperation
+        let stored = try ServerOperations.read(JSONValue(parsing: Array(input.utf8)))
+        if let operation = stored as? any RestorePointOperation {
+            let volumes = try context.volumes(as: .nova, operation.header.requestID)
+            return { try volumes.perform(.take, on: operation.pointID) }
+        }
+        guard let operation = stored as? any ImageOperation
         else { throw Fault(501, "The compute host does not know this command.") }
         let header = operation.header
         let copy = operation.copy

@@ -80,6 +80,8 @@ struct MigrationActions: Sendable {
         ]
         for (role, before, after) in sizes where after != before {
             guard let disk = local.first(where: { $0.role == role }) else { continue }
+            // A root disk that its user has grown keeps its size.
+            if role == .root, before > 0, after > before, after <= disk.size { continue }
             guard after > before, after >= disk.size else { throw Fault.invalid("Unable to resize disk down.") }
             var larger = disk
             (larger.source, larger.sourceID) = (.clone, disk.volumeID)

@@ -32,6 +32,8 @@ struct DeleteServer: ServerOperation {
 
     private func release(_ common: ServerSteps) -> ServerStep {
         ServerStep("release") { server in
+            // First, because it waits for a rollback that is changing the volumes.
+            try common.volumes().forget(server: server.id)
             // A user's volume that the server was giving up, or had not got yet, is only detached.
             var disks = server.disks
             disks.update(where: { $0.state == .detaching || $0.state == .staged && $0.source == .existing }) {

@@ -60,7 +60,8 @@ enum ServerOperations {
         RebuildServer.self, RescueServer.self, UnrescueServer.self, ShelveServer.self, UnshelveServer.self,
         SnapshotServer.self, BackUpServer.self, ResizeServer.self, MigrateServer.self, ConfirmResize.self,
         RevertResize.self, LiveMigrateServer.self, EvacuateServer.self, AttachVolume.self, DetachVolume.self,
-        ExtendVolume.self, AttachPort.self, DetachPort.self,
+        ExtendVolume.self, AttachPort.self, DetachPort.self, TakeServerSnapshot.self, TakeServerBackup.self,
+        RollBackServer.self, GrowRootDisk.self,
     ]
 
     static func read(_ input: JSONValue) throws -> any ServerOperation {
@@ -109,13 +110,7 @@ struct OperationHeader: StoredValue {
     }
 
     /// The user in the server's project, so that other services apply their own rules and quotas.
-    var caller: Caller {
-        let domain = Caller.Named(id: "default", name: "Default")
-        return Caller(
-            user: Caller.Named(id: userID, name: userID), domain: domain,
-            scope: .project(Caller.Named(id: projectID, name: projectID), domain: domain),
-            roles: isByAdmin ? ["admin", "member", "reader"] : ["member", "reader"])
-    }
+    var caller: Caller { .member(userID, of: projectID, isAdmin: isByAdmin) }
 
     /// Whose turn it takes. A project has two queues, and so half of the threads at most.
     var queue: String { "\(projectID) \((serverID.utf8.first ?? 0) % 2)" }

@@ -36,6 +36,7 @@ private struct ServerRestore {
         try list(servers.missing, .returned, where: Self.isLive)
         try list(before, .deleted, where: "deleted_at IS NOT NULL")
         for table in ["compute_host", "server_group"] { try merge.unite(table) }
+        try merge.unite(Schedule.table, with: [(ScheduleRun.table, "schedule_id")])
         try restoration.keepWork(["host_vote"], in: merge)
         try merge.take(
             "counter", where: "n > ifnull((SELECT n FROM main.counter AS old WHERE old.name = counter.name), 0)")

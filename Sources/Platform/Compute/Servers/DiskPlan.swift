@@ -7,7 +7,7 @@ struct DiskPlan {
     static let rootDevice = "/dev/vda"
     static let maxDisks = devices.count + 1
     /// In GiB: the most that an image can ask for where no flavor gives the size, since no quota counts local disks.
-    private static let unsizedDiskLimit = 20
+    static let unsizedDiskLimit = 20
     private static let cdromDevice = "/dev/sdz"
     private static let devices = "bcdefghijklmnopqrstuvwxy".map { "/dev/vd\($0)" }
 

@@ -91,9 +91,12 @@ struct ImageActions: Sendable {
     private func rescueDisk(named reference: String?, for server: Server, _ call: Call) throws -> (
         disk: ServerDisk, image: BootImage
     ) {
-        guard let own = server.imageID else { throw Fault.invalid("Cannot rescue a volume-backed instance") }
+        let rootImage = server.rootDisk.flatMap { $0.source == .image ? $0.sourceID : nil }
+        guard let own = server.imageID ?? server.image.properties["image_id"] ?? rootImage ?? reference else {
+            throw Fault.invalid("The server's root volume was not made of an image. Name a rescue image.")
+        }
         var disk = ServerDisk(role: .rescue, source: .image, sourceID: own)
-        if reference == nil, try context.images(as: call.user, call.id).find(own) == nil {
+        if reference == nil, server.imageID != nil, try context.images(as: call.user, call.id).find(own) == nil {
             // Block storage keeps a deleted image for as long as a server has a disk that was made of it.
             disk.size = server.disks.filter { $0.isLocal && [.root, .cdrom].contains($0.role) }.map(\.size).max() ?? 1
             return (disk, server.image)

@@ -185,7 +185,7 @@ struct ServerDisk: StoredValue {
         case firmware
     }
 
-    enum Source: String, StoredValue { case existing, image, snapshot, clone, blank }
+    enum Source: String, StoredValue { case existing, image, snapshot, clone, blank, restorePoint }
 
     enum State: String, StoredValue {
         /// Being created or attached. The guest does not have it yet.

@@ -19,6 +19,8 @@ struct ServerCreation {
 
     let context: Context
     let call: Call
+    /// Takes the place of an image and of block device mappings.
+    var origin: ServerOrigin?
 
     func run() throws -> Reply {
         let members: Call.Members = ["tags": 52...latest, "host": 74...latest, "hypervisor_hostname": 74...latest]
@@ -41,9 +43,13 @@ struct ServerCreation {
             let host = try place(&server, request, rows)
             return (server, password, host)
         }
-        try DiskPlan(context: context, call: call).plan(
-            &server, image: request.imageRef.nonEmpty, mappings: request.blockDeviceMappingV2,
-            legacy: request.blockDeviceMapping)
+        if let origin {
+            try origin.apply(to: &server)
+        } else {
+            try DiskPlan(context: context, call: call).plan(
+                &server, image: request.imageRef.nonEmpty, mappings: request.blockDeviceMappingV2,
+                legacy: request.blockDeviceMapping)
+        }
         try NetworkPlan(context: context, call: call, project: server.projectID).plan(
             &server, networks: request.networks, groups: request.securityGroups)
         guard most == 1 || !server.disks.contains(where: { $0.source == .existing }),
@@ -103,9 +109,11 @@ struct ServerCreation {
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
     private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> String {
         var ids: [String] = []
+        let free = try origin == nil ? nil : context.volumes(as: .nova, call.id).freeGibibytes(of: template.projectID)
         try context.operations.beginAll(locking: [Lock.project(template.projectID).name]) { rows in
             let change = context.change(in: rows)
             let count = try admit(template, counts: counts, rows)
+            try Usage.require(diskBeyondFlavors: template.diskBeyondFlavor, free: free, in: template.projectID, rows)
             return try (0..<count).map { index in
                 var server = template
                 (server.id, server.number) = (change.newID(), try change.nextNumber(of: Server.table))

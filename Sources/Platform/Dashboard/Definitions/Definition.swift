@@ -32,7 +32,9 @@ final class Definition {
     static func expanded(_ json: JSONValue, fragments: JSONValue) throws -> JSONValue {
         func fragment(_ name: JSONValue) throws -> JSONValue {
             guard let found = fragments[name.plain] else { throw DefinitionError("unknown fragment \(name.plain)") }
-            return found
+            // It may use the fragments before it, which rules out cycles.
+            let earlier = (fragments.members ?? []).prefix { $0.name != name.plain }
+            return try expanded(found, fragments: .object(Array(earlier)))
         }
         if let elements = json.array {
             return .array(

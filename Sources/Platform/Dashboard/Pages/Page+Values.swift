@@ -6,13 +6,16 @@ import PlatformKit
 extension Page {
     private static let goodStates: Set = [
         "active", "available", "in-use", "online", "up", "ok", "enabled", "running", "healthy", "completed",
+        "succeeded",
     ]
     private static let badStates: Set = [
         "offline", "unreachable", "problem", "full", "killed", "read-only", "missing", "degraded", "alarm", "blocked",
+        "damaged",
     ]
     private static let busyStates: Set = [
         "build", "reboot", "hard_reboot", "resize", "revert_resize", "rebuild", "backing-up", "restoring-backup",
-        "reserved", "behind", "new", "backup", "promote", "eject", "detach", "upgrade",
+        "reserved", "behind", "new", "backup", "promote", "eject", "detach", "upgrade", "image_snapshot",
+        "image_backup",
     ]
 
     /// The pieces of a table cell or a fact: one for each element of an array.

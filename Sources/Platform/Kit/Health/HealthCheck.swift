@@ -13,11 +13,13 @@ package struct HealthCheck: Sendable {
         case operations = "ringfort_cloud_operations"
         case hostsUp = "ringfort_compute_hosts_up"
         case hostsDown = "ringfort_compute_hosts_down"
+        case failedSchedules = "ringfort_cloud_failed_schedule_runs"
 
         var help: String {
             switch self {
             case .ovnLag: "Seconds since OVN last had every change"
             case .operations: "Operations in progress"
+            case .failedSchedules: "Servers, volumes and databases whose last scheduled snapshot or backup has failed"
             case .hostsUp: "Compute hosts that are up"
             case .hostsDown: "Enabled compute hosts that are down"
             }

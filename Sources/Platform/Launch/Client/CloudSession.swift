@@ -7,6 +7,7 @@ package final class CloudSession {
     /// By their types in the service catalog.
     enum Service: String {
         case image, network, compute, database
+        case volume = "block-storage"
     }
 
     /// A response that is no success.
@@ -90,6 +91,7 @@ package final class CloudSession {
         }
         var headers = [(name: "X-Auth-Token", value: token.text), (name: "Accept", value: "application/json")]
         if service == .compute { headers.append(("OpenStack-API-Version", Self.computeVersion)) }
+        if service == .volume { headers.append(("OpenStack-API-Version", "volume 3.67")) }
         var request = try HTTPClientRequest(method, url: base.withoutFinalSlash + path, headers: headers)
         request.idleTimeout = idleTimeout
         return request

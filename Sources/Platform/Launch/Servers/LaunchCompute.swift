@@ -90,11 +90,15 @@ struct LaunchCompute {
 
     // MARK: Servers
 
+    /// The filter by name is a regular expression.
+    static func pattern(for name: String) -> String {
+        "^" + name.map { #"\^$.|?*+()[]{}"#.contains($0) ? "\\\($0)" : String($0) }.joined() + "$"
+    }
+
     /// The project's server with exactly this name.
     func server(named name: String) throws -> Server? {
-        // The filter is a regular expression.
-        let pattern = name.map { #"\^$.|?*+()[]{}"#.contains($0) ? "\\\($0)" : String($0) }.joined()
-        let listed: [Server] = try session.list(.compute, "/servers/detail", "servers", where: ["name": "^\(pattern)$"])
+        let listed: [Server] = try session.list(
+            .compute, "/servers/detail", "servers", where: ["name": Self.pattern(for: name)])
         let found = listed.filter { $0.name == name }
         guard found.count <= 1 else { throw LaunchError("several servers are named \(name); choose another --name") }
         return found.first

@@ -48,7 +48,7 @@ struct Collector: Sendable {
         case .image(let image):
             type = "image"
             measures = [("image.size", "B", image.$size.sent.double)]
-        case .snapshot, .backup, .floatingIP, .database, .databaseBackup, nil: return
+        case .snapshot, .backup, .restorePoint, .rewindHistory, .floatingIP, .database, .databaseBackup, nil: return
         }
         guard let id = event.resourceKey else { return }
         let names = try ResourceType.require(type, in: rows).names

@@ -10,6 +10,8 @@ struct Notification: Sendable {
         case volume(VolumeEvent)
         case snapshot(SnapshotEvent)
         case backup(BackupEvent)
+        case restorePoint(RestorePointEvent)
+        case rewindHistory(RewindHistoryEvent)
         case image(ImageEvent)
         case floatingIP
         case database(DatabaseEvent)
@@ -54,6 +56,8 @@ struct Notification: Sendable {
         case "volume": VolumeEvent(event: subject).map(Details.volume)
         case "snapshot": SnapshotEvent(event: subject).map(Details.snapshot)
         case "backup": BackupEvent(event: subject).map(Details.backup)
+        case "restore_point": RestorePointEvent(event: subject).map(Details.restorePoint)
+        case "rewind_history": RewindHistoryEvent(event: subject).map(Details.rewindHistory)
         case "image": ImageEvent(event: subject).map(Details.image)
         case "floatingip": Details.floatingIP
         case "trove" where envelope.eventType.hasPrefix("trove.backup."):

@@ -33,6 +33,9 @@ struct UsageItem: Equatable {
         case .volume(let volume): return [sized("volume", volume.size, variant: volume.volumeType ?? "")]
         case .snapshot(let snapshot): return [sized("snapshot", snapshot.volumeSize)]
         case .backup(let backup): return [sized("backup", backup.size)]
+        case .restorePoint(let point):
+            return [sized(point.kind == "backup" ? "server_backup" : "server_snapshot", point.size)]
+        case .rewindHistory(let history): return [sized("rewind_history", history.size)]
         case .floatingIP: return [UsageItem(resourceID: id, name: floatingIP)]
         case .databaseBackup(let backup): return [sized("database_backup", backup.size)]
         case .database(let database):

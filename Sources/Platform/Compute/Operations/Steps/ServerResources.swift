@@ -37,15 +37,20 @@ struct ServerResources: Sendable {
             case .image: volume.imageID = disk.sourceID
             case .snapshot: volume.snapshotID = disk.sourceID
             case .clone: volume.sourceVolumeID = disk.sourceID
+            case .restorePoint: volume.restorePoint = disk.restorePointSource
             case .blank, .existing: break
             }
             try client(disk).ensure(volume)
         }
     }
 
-    /// Whether an operation of the block storage service is filling or reading a volume.
+    /// Whether an operation of the block storage service is filling or reading a volume or a restore point.
     func isBusy(volume id: String) throws -> Bool {
-        [.creating, .uploading].contains(try context.volumes(as: .nova, requestID).find(VolumeView.self, id)?.status)
+        let client = try context.volumes(as: .nova, requestID)
+        guard let volume = try client.find(VolumeView.self, id) else {
+            return try client.find(RestorePointView.self, id)?.condition == .busy
+        }
+        return [.creating, .uploading, .extending].contains(volume.status)
     }
 
     /// A volume that is still being created. Throws if that has failed.

@@ -3,6 +3,8 @@ import ServiceAPI
 
 /// The steps that work on volumes. `staged` names those that an operation gives the server.
 extension ServerSteps {
+    func volumes() throws -> VolumeClient { try context.volumes(as: .nova, header.requestID) }
+
     /// Creates and attaches them. The guest does not have them yet.
     func createDisks(_ staged: [String]) -> ServerStep {
         ServerStep("create disks") { server in

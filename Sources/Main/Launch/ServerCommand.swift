@@ -1,0 +1,57 @@
+import ArgumentParser
+import Launch
+
+/// `ringfort server`: what OpenStack's client has no command for.
+struct ServerCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "server", abstract: "Snapshot, back up and rewind servers, and grow their root disks.",
+        discussion: "Everything else is done with `openstack server`.",
+        subcommands: [ServerSnapshotCommand.self, ServerBackupCommand.self, Rewind.self, Grow.self])
+
+    static let timeHelp = ArgumentHelp(
+        "A time with its zone, such as 2030-01-31T14:05:00Z, or one such as '10m ago'.", valueName: "time")
+
+    struct Rewind: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Take a server back to any second in its rewind window, or set or show that window.",
+            discussion: """
+                The server restarts. A snapshot keeps its present state.
+
+                Example:
+                  ringfort server rewind web --window 24h
+                  ringfort server rewind web --to '10m ago'
+                """)
+
+        @Argument(help: "The server's name or id.") var server: String
+        @OptionGroup var cloud: CloudAccessOptions
+        @Option(help: ServerCommand.timeHelp) var to: String?
+        @Option(help: "Rewind only this disk, such as vdb. Can be repeated.") var disk: [String] = []
+        @Option(
+            help: ArgumentHelp(
+                "Keep this much history from now on: 1m to 30d, or 0 to drop it.", valueName: "duration"),
+            transform: OptionValues.wholeSeconds)
+        var window: Int?
+
+        func validate() throws {
+            guard to == nil || window == nil else { throw ValidationError("Give either --to or --window.") }
+            guard to != nil || disk.isEmpty else { throw ValidationError("--disk needs --to.") }
+        }
+
+        func run() throws {
+            guard let to else { return try cloud.run { try RewindClient($0).window(ofServer: server, setTo: window) } }
+            try cloud.run { try RewindClient($0).rewind(server: server, to: to, disks: disk) }
+        }
+    }
+
+    struct Grow: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Grow a server's root disk while it runs.",
+            discussion: "Example: ringfort server grow web --size 40")
+
+        @Argument(help: "The server's name or id.") var server: String
+        @OptionGroup var cloud: CloudAccessOptions
+        @Option(help: "The new size in GiB.") var size: Int
+
+        func run() throws { try cloud.run { try $0.growRootDisk(of: server, to: size) } }
+    }
+}

@@ -1,0 +1,74 @@
+import JSON
+import PlatformKit
+import SQL
+import VolumeBackups
+
+/// Where the objects of a backup are.
+struct ArchiveLocation: StoredValue, Hashable {
+    private enum CodingKeys: CodingKey { case target, policy, project, isEncrypted }
+
+    /// The name of a backup target; `nil` for this store.
+    let target: String?
+    /// The storage policy, in this store.
+    let policy: Int?
+    /// The project that made the backup. An imported backup may now belong to another.
+    let project: String
+    /// True or `nil`. Encrypted backups share no objects with others.
+    var isEncrypted: Bool?
+
+    /// Rows are found by this text, so that of a plain archive stays as release 0.9 wrote it.
+    func encode(to encoder: any Encoder) throws {
+        var members = encoder.container(keyedBy: CodingKeys.self)
+        try members.encodeIfPresent(target, forKey: .target)
+        try members.encodeIfPresent(policy, forKey: .policy)
+        try members.encode(project, forKey: .project)
+        if let isEncrypted { try members.encode(isEncrypted, forKey: .isEncrypted) }
+    }
+
+    /// Where the target's backups were before it had a key.
+    var plain: ArchiveLocation { ArchiveLocation(target: target, policy: policy, project: project) }
+
+    func serverBackups(in rows: SQLConnection) throws -> [RestorePoint] {
+        try RestorePoint.all(where: "archive = ?", [.text(stored.text)], in: rows)
+    }
+
+    /// Those of volumes and of servers' disks that this cloud knows.
+    func manifests(in rows: SQLConnection) throws -> [String] {
+        try Backup.all(where: "archive = ?", [.text(stored.text)], in: rows).map(\.id)
+            + serverBackups(in: rows).flatMap(\.parts).map(\.id)
+    }
+}
+
+extension Context {
+    var backupTargets: BackupTargets { BackupTargets(database, clusterKey: configuration.clusterKey) }
+
+    /// Where a new backup goes: to the named target, or the default one.
+    func newArchive(at name: String?, of project: String, in rows: SQLConnection) throws -> ArchiveLocation {
+        guard try HostService.find("backup", in: rows)?.isDisabled != true else {
+            throw Fault(503, "The backup service is disabled.")
+        }
+        guard let target = try BackupTargets.target(for: name, in: rows) else {
+            return ArchiveLocation(
+                target: nil, policy: configuration.policies().first(where: \.isDefault)?.number, project: project)
+        }
+        let hasKey = try backupTargets.endpoint(of: target, in: rows)?.key != nil
+        return ArchiveLocation(target: target, policy: nil, project: project, isEncrypted: hasKey ? true : nil)
+    }
+
+    func archive(at location: ArchiveLocation) throws -> BackupArchive {
+        guard let name = location.target else {
+            return BackupArchive(
+                StoreRepository(store: configuration.backups(location.policy ?? 0)), project: location.project)
+        }
+        guard let endpoint = try read({ try backupTargets.endpoint(of: name, in: $0) }) else {
+            throw Fault.invalid("There is no backup target \(name.prefix(64)).")
+        }
+        guard location.isEncrypted == true else {
+            return BackupArchive(endpoint.repository(), project: location.project)
+        }
+        guard let key = endpoint.key else {
+            throw Fault.invalid("Backup target \(name) has no encryption key. Add it again with --key-file.")
+        }
+        return BackupArchive(endpoint.repository(), project: location.project, key: key)
+    }
+}

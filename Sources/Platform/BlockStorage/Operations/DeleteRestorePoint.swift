@@ -1,0 +1,58 @@
+import PlatformKit
+import SQL
+import ServiceAPI
+import VolumeBackups
+
+/// Deletes a snapshot or a backup of a server, once nothing reads or writes it any more.
+struct DeleteRestorePoint: VolumeOperation {
+    static let kind = "deleteRestorePoint"
+    static let subject = OperationSubject.restorePoint("delete server snapshot or backup")
+
+    let header: OperationHeader
+    /// `nil` if nothing has been uploaded.
+    let archive: ArchiveLocation?
+    /// The operation that was working on it.
+    let superseded: String?
+    /// An administrator can get rid of a backup whose target is gone for good.
+    let isForced: Bool
+
+    var copiesData: Bool { archive != nil }
+
+    func perform(_ work: DiskWork) throws -> Commit {
+        let point = try work.point()
+        if let user = try work.context.read({ try firstUser(of: point, in: $0) }) {
+            throw Wait(for: "an operation that uses it", until: Signal(.operation, user))
+        }
+        if let location = archive {
+            let archive = try work.lockArchive(at: location, exclusively: true)
+            try archive.repository.delete(ServerBackupRecord.folder + point.id)
+            let known = try work.context.read(location.manifests)
+            try archive.delete(point.parts.map(\.id), keeping: known, progress: work.progress)
+        }
+        return forget
+    }
+
+    /// The garbage sweeper deletes snapshots, so only a backup can be left behind.
+    func fail(_ problem: String, _ change: Change) throws {
+        guard archive != nil, !isForced else { return try forget(change) }
+        try header.settlePoint(as: .errorDeleting, problem: problem, event: "delete", change)
+    }
+
+    func release(_ change: Change) throws { try header.unlockArchive(change) }
+
+    /// Any number of operations can read a restore point at once. Each names what it reads in its input.
+    private func firstUser(of point: RestorePoint, in rows: SQLConnection) throws -> String? {
+        if let superseded, try Operations.isRunning(superseded, in: rows) { return superseded }
+        return try point.parts.compactMap { part in
+            try rows.row("SELECT id FROM workflow WHERE input LIKE ?", [.text("%\(part.snapshot?.id ?? part.id)%")])?
+                .text("id")
+        }.first
+    }
+
+    private func forget(_ change: Change) throws {
+        guard var point = try header.held(RestorePoint.self, in: change.rows) else { return }
+        try point.discardSnapshots(change)
+        try point.delete(in: change.rows)
+        try change.notify("delete.end", of: point)
+    }
+}

@@ -1,0 +1,38 @@
+import PlatformKit
+import ServiceAPI
+import VolumeBackups
+
+/// Reads a server's backup back, and checks every chunk.
+struct VerifyServerBackup: VolumeOperation {
+    static let kind = "verifyServerBackup"
+    static let subject = OperationSubject.restorePoint("verify server backup")
+
+    let header: OperationHeader
+    let archive: ArchiveLocation
+    /// A target that is unreachable says nothing about the backup.
+    let statusBefore: RestorePointStatus
+
+    var copiesData: Bool { true }
+
+    func perform(_ work: DiskWork) throws -> Commit {
+        let archive = try work.context.archive(at: archive)
+        var damage: String?
+        do {
+            _ = try ServerBackupRecord.read(header.resourceID, from: archive.repository)
+            try work.forEachPart(of: work.point()) { part in
+                try archive.restore(
+                    DiskWork.manifest(of: part.id, in: archive), to: { _, _ in }, progress: work.progress)
+            }
+        } catch BackupError.damaged(let problem) { damage = problem }
+        return { change in
+            try header.settlePoint(as: damage == nil ? .available : .damaged, problem: damage, event: "verify", change)
+            {
+                $0.verifiedAt = change.now
+            }
+        }
+    }
+
+    func fail(_ problem: String, _ change: Change) throws {
+        try header.settlePoint(as: statusBefore, problem: problem, event: "verify", change)
+    }
+}

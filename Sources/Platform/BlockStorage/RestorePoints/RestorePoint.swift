@@ -1,0 +1,131 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// A snapshot or a backup of all disks of a server. It depends on none of their volumes.
+struct RestorePoint: Resource {
+    /// One of the disks.
+    struct Part: StoredValue {
+        /// In a backup, the id of its manifest.
+        let id: String
+        let volumeID: String
+        /// In GiB.
+        var size: Int
+        let typeID: String
+        var bootable: Bool
+        var imageMetadata: [String: String]
+        /// A backup has one only until it is uploaded.
+        var snapshot: Disk?
+        /// The disk that the snapshot is of.
+        var origin: Disk?
+
+        func existingSnapshot() throws -> Disk {
+            guard let snapshot else { throw Fault.conflict("The snapshot of volume \(volumeID) was never taken.") }
+            return snapshot
+        }
+    }
+
+    static let (table, kind) = ("restore_point", "Server snapshot or backup")
+
+    let id, projectID, userID: String
+    var name, description: String?
+    let kind: RestorePointKind
+    let serverID, serverName: String
+    let server: JSONValue
+    var parts: [Part]
+    /// Of all parts, in GiB.
+    let size: Int
+    /// Of a backup.
+    var archive: ArchiveLocation?
+    var status = RestorePointStatus.creating
+    /// Why its last operation has failed.
+    var failReason: String?
+    var isTemporary = false
+    /// Whether all snapshots of its parts are of one call of `take`.
+    var isTaken = false
+    var percent = 0
+    var metadata: [String: String] = [:]
+    var restoreID, jobID: String?
+    let createdAt: Int64
+    var updatedAt, verifiedAt: Int64?
+
+    var isPending: Bool { status == .creating && jobID == nil }
+
+    var usage: JSONValue {
+        [
+            "kind": kind.stored, "server_id": serverID.stored, "size": (isTemporary ? 0 : size).stored,
+            "status": status.stored,
+        ]
+    }
+
+    /// As `RestorePointView` reads it.
+    var view: JSONValue {
+        stored.with([
+            JSONMember("target", archive.map { $0.target ?? "local" }.stored),
+            JSONMember("is_pending", isPending.stored),
+        ])
+    }
+
+    func part(of volume: String) throws -> Part {
+        guard let part = parts.first(where: { $0.volumeID == volume }) else { throw Fault.notFound("Disk", volume) }
+        return part
+    }
+
+    /// Throws unless it has one of these states. `action` completes "Cannot ...".
+    func require(_ allowed: RestorePointStatus..., to action: String) throws {
+        guard !allowed.contains(status) else { return }
+        throw Fault.conflict("Cannot \(action): the status of \(kind) \(name ?? id) is \(status.rawValue).")
+    }
+
+    func requireReadable() throws { try require(.available, .verifying, .restoring, .damaged, to: "restore it") }
+
+    /// Hands it to an operation.
+    mutating func begin(_ operation: OperationHeader, as status: RestorePointStatus) {
+        jobID = operation.id
+        self.status = status
+        failReason = nil
+        percent = 0
+    }
+
+    mutating func discardSnapshots(_ change: Change) throws {
+        for index in parts.indices { try change.discard(parts[index].snapshot.take(), isSnapshot: true) }
+    }
+}
+
+extension OperationSubject {
+    static func restorePoint(_ action: String) -> Self {
+        Self(table: RestorePoint.table, resourceType: "RESTORE_POINT", action: action)
+    }
+}
+
+extension OperationHeader {
+    /// Ends the operation's hold on its restore point, unless it has been superseded.
+    func settlePoint(
+        as status: RestorePointStatus, problem: String? = nil, event: String, _ change: Change,
+        _ edit: (inout RestorePoint) throws -> Void = { _ in }
+    ) throws {
+        guard var point = try held(RestorePoint.self, in: change.rows) else { return }
+        point.jobID = nil
+        point.status = status
+        point.failReason = problem
+        try edit(&point)
+        try change.save(point, event: "\(event).\(problem == nil ? "end" : "error")")
+    }
+}
+
+extension DiskWork {
+    /// The restore point that the operation is for.
+    func point() throws -> RestorePoint { try context.read { try header.subject(RestorePoint.self, in: $0) } }
+
+    /// Works on each disk in turn. Each has a share of the progress by its size.
+    func forEachPart(of point: RestorePoint, _ body: (RestorePoint.Part) throws -> Void) throws {
+        var done = 0.0
+        for part in point.parts {
+            let end = done + Double(part.size) / Double(max(1, point.size))
+            share = done...end
+            try body(part)
+            done = end
+        }
+    }
+}

@@ -1,0 +1,90 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// Turns the compute service's request into a restore point, and a temporary one's into the operation that fills it.
+struct RestorePointCreation {
+    let context: Context
+    let call: Call
+    let request: NewRestorePoint
+    let change: Change
+
+    func prepare() throws -> (point: RestorePoint, operation: (any VolumeOperation)?) {
+        let backup = try request.backupID.map { try call.find(RestorePoint.self, $0, in: change.rows) }
+        let parts = try request.disks.map { try part(for: $0, from: backup) }
+        var point = RestorePoint(
+            id: request.id, projectID: try call.projectID, userID: call.userID,
+            name: try Validation.requiredText(request.name, "name"),
+            description: try Validation.text(request.description, "description"), kind: request.kind,
+            serverID: request.serverID, serverName: request.serverName, server: request.server, parts: parts,
+            size: parts.map(\.size).reduce(0, +), createdAt: change.now)
+        let operation = try filling(point, from: backup)
+        point.jobID = operation?.header.id
+        point.isTemporary = operation != nil
+        if operation == nil { try admit(point) }
+        if request.kind == .backup { point.archive = try archive(of: point.projectID) }
+        try point.insert(in: change.rows)
+        try change.notify("create.start", of: point)
+        return (point, operation)
+    }
+
+    private func part(for pair: DiskPair, from backup: RestorePoint?) throws -> RestorePoint.Part {
+        guard let volume = try Volume.find(pair.volumeID, in: change.rows) else {
+            throw Fault.notFound(Volume.kind, pair.volumeID)
+        }
+        let disk = try volume.diskToCopy(in: change.rows)
+        // Until then its size is not known.
+        guard volume.status != .extending else {
+            throw Fault.conflict("Volume \(volume.id) is being extended. Try again afterwards.").with(ServerFault.busy)
+        }
+        var part = RestorePoint.Part(
+            id: change.newID(), volumeID: volume.id, size: volume.size, typeID: volume.typeID,
+            bootable: volume.bootable, imageMetadata: volume.imageMetadata, origin: disk)
+        if backup != nil || request.time != nil { part.snapshot = change.newDisk(in: disk.backend) }
+        guard let source = try backup?.part(of: pair.sourceID) else { return part }
+        part.size = source.size
+        part.bootable = source.bootable
+        part.imageMetadata = source.imageMetadata
+        part.origin = change.newDisk(in: disk.backend)
+        return part
+    }
+
+    private func filling(_ point: RestorePoint, from backup: RestorePoint?) throws -> (any VolumeOperation)? {
+        let header = OperationHeader(for: point, call, change)
+        if let time = request.time { return RewindDisks(header: header, time: time) }
+        guard let backup else { return nil }
+        guard let archive = backup.archive else { throw Fault.notFound("Server backup", backup.id) }
+        try backup.requireReadable()
+        let manifests = try request.disks.map { ($0.volumeID, try backup.part(of: $0.sourceID).id) }
+        return FetchServerBackup(
+            header: header, archive: archive, manifests: Dictionary(manifests) { $1 },
+            scratch: point.parts.compactMap(\.origin))
+    }
+
+    private func admit(_ point: RestorePoint) throws {
+        let same = "server_id = ? AND kind = ? AND name = ? AND is_temporary = 0 AND status <> 'deleting'"
+        let values = [point.serverID, point.kind.rawValue, point.name].map { SQLValue($0) }
+        guard try RestorePoint.count(where: same, values, in: change.rows) == 0 else {
+            throw Fault.conflict("The server already has a \(point.kind) with that name.")
+        }
+        let (count, size) = Usage.resources(of: point.kind)
+        guard request.mayExceedQuota else {
+            return try Usage.require([count: 1, size: point.size], in: point.projectID, change.rows)
+        }
+        let quotas = try Quotas(of: point.projectID, builtIn: Usage.builtInLimits, in: change.rows)
+        let used = try Usage.of(point.projectID, in: change.rows)
+        for name in [count, size] where quotas[name] != Quotas.unlimited && used[name, default: 0] > quotas[name] {
+            throw Fault(413, "Quota exceeded for \(name). A rollback first takes a snapshot; delete another one.")
+        }
+    }
+
+    private func archive(of project: String) throws -> ArchiveLocation {
+        let location = try context.newArchive(at: request.target, of: project, in: change.rows)
+        if let named = request.target, named != location.target ?? "local" {
+            throw Fault.invalid("There is no backup target \(named.prefix(64)).")
+        }
+        guard let target = location.target, location.isEncrypted != true else { return location }
+        throw BackupTargetView.missingKey(target)
+    }
+}

@@ -1,0 +1,49 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+import VolumeBackups
+
+/// What a backup target knows about a server's backup besides its disks. It is written last, and deleted first.
+struct ServerBackupRecord: StoredValue {
+    static let folder = "servers/"
+    private static let currentVersion = 1
+
+    let version: Int
+    let id, projectID, serverID, serverName: String
+    let name, description: String?
+    let createdAt: Int64
+    let server: JSONValue
+    let parts: [RestorePoint.Part]
+
+    init(_ point: RestorePoint) {
+        version = Self.currentVersion
+        id = point.id
+        projectID = point.projectID
+        serverID = point.serverID
+        serverName = point.serverName
+        name = point.name
+        description = point.description
+        createdAt = point.createdAt
+        server = point.server
+        parts = point.parts.map { part in
+            var part = part
+            part.snapshot = nil
+            part.origin = nil
+            return part
+        }
+    }
+
+    static func read(_ id: String, from repository: any BackupRepository) throws -> ServerBackupRecord {
+        let damaged = BackupError.damaged("The record of backup \(id.prefix(100)) is missing or damaged.")
+        guard UUIDText.isOne(id), let bytes = try repository.get(folder + id), let json = try? JSONValue(parsing: bytes)
+        else { throw damaged }
+        guard json["version"]?.integer == currentVersion else {
+            throw BackupError.damaged("Backup \(id) was made by a later version of Ringfort.")
+        }
+        guard let record = try? ValueDecoder.decode(Self.self, from: json, named: "record", source: .lenientRequest),
+            record.id == id, record.parts.allSatisfy({ (1...Validation.maxVolumeSize).contains($0.size) })
+        else { throw damaged }
+        return record
+    }
+}

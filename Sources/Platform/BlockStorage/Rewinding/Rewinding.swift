@@ -1,0 +1,146 @@
+import PlatformKit
+import SQL
+import ServiceAPI
+import VirtualDisk
+
+/// Gives disks the rewind windows of their types and servers, and keeps their histories from filling the store.
+struct Rewinding: Sendable {
+    let context: Context
+
+    private static let second: Int64 = 1_000_000
+    /// With less than this share of a device free, the oldest history goes. `doctor` warns at half of it.
+    private static let minFreeShare = 0.1
+
+    func window(of volumes: [Volume]) throws -> RewindWindow {
+        let histories = try context.read { rows in
+            try volumes.map { volume in try volume.disk.flatMap { try RewindHistory.find($0.id, in: rows) } }
+        }
+        return RewindWindow(
+            seconds: histories.map { $0?.seconds ?? 0 }.min() ?? 0,
+            earliest: try earliestTime(of: volumes).map(Self.text),
+            bytes: histories.reduce(0) { $0 + ($1?.bytes ?? 0) })
+    }
+
+    func requireInWindow(_ time: Int64, of volumes: [Volume]) throws {
+        guard let earliest = try earliestTime(of: volumes) else {
+            throw Fault.conflict("A disk has no history. Set a rewind window on its server or its volume type first.")
+        }
+        let now = context.world.now
+        guard time < earliest || time > now else { return }
+        throw Fault.invalid(
+            "That time is outside the rewind window, which goes from \(Self.text(earliest)) to \(Moment.text(now / Self.second))."
+        )
+    }
+
+    /// `nil` unless all have a history.
+    private func earliestTime(of volumes: [Volume]) throws -> Int64? {
+        var times: [Int64] = []
+        for volume in volumes {
+            guard let disk = volume.disk, disk.backend.driver == .store,
+                let time = try using(disk, { try $0.earliestTime(of: disk.id) })
+            else { return nil }
+            times.append(time)
+        }
+        return times.max()
+    }
+
+    /// Rounded up, so that the time shown is inside the window.
+    private static func text(_ time: Int64) -> String { Moment.text((time + second - 1) / second) }
+
+    /// `nil` for a disk that has been deleted.
+    @discardableResult
+    private func using<Value>(_ disk: Disk, _ body: (DiskLibrary) throws -> Value?) throws -> Value? {
+        do { return try body(context.backends.library(of: disk)) } catch DiskError.notFound { return nil } catch {
+            throw DiskWork.fault(error)
+        }
+    }
+
+    // MARK: Background work
+
+    /// Starts, changes and ends histories. It writes nothing unless one is out of date.
+    func reconcile() throws {
+        func differences(in rows: SQLConnection) throws -> [(old: RewindHistory?, new: RewindHistory?)] {
+            var wanted = try RewindHistory.wanted(in: rows)
+            let known = try RewindHistory.all(in: rows).map { ($0, wanted.removeValue(forKey: $0.id)) }
+            return known.filter { $0.seconds != $1?.seconds || $0.projectID != $1?.projectID }.map {
+                (old: $0, new: $1)
+            }
+                + wanted.values.sorted { $0.id < $1.id }.map { (old: nil, new: $0) }
+        }
+        guard try !context.read(differences).isEmpty, let lease = try context.leases.acquire("rewind") else { return }
+        defer { lease.release() }
+        try each(context.read(differences)) { try change($0.old, to: $0.new, lease) }
+    }
+
+    private func change(_ old: RewindHistory?, to new: RewindHistory?, _ lease: Lease) throws {
+        guard var history = old ?? new else { return }
+        history.seconds = 0
+        try write(under: lease) { try old == nil ? history.insert(in: $0.rows) : history.update(in: $0.rows) }
+        guard let new else {
+            try using(history.disk) { try $0.dropHistory(of: history.id) }
+            return try write(under: lease) { change in
+                try history.delete(in: change.rows)
+                try history.notify("delete.end", change)
+            }
+        }
+        try using(new.disk) { try $0.keepHistory(of: new.id, for: Int64(new.seconds) * Self.second) }
+        history.seconds = new.seconds
+        history.projectID = new.projectID
+        try write(under: lease) { change in
+            try history.update(in: change.rows)
+            try history.notify("update.end", change)
+        }
+    }
+
+    /// Records how much space each history takes.
+    func measure(under lease: Lease) throws {
+        try each(context.read { try RewindHistory.all(in: $0) }) { old in
+            guard let bytes = try using(old.disk, { try $0.historyBytes(of: old.id) }), bytes != old.bytes else {
+                return
+            }
+            try write(under: lease) { change in
+                guard var history = try RewindHistory.find(old.id, in: change.rows) else { return }
+                history.bytes = bytes
+                try history.update(in: change.rows)
+                if history.gibibytes != old.gibibytes { try history.notify("update.end", change) }
+            }
+        }
+    }
+
+    /// While the store is short of space, each call drops the oldest quarter of the time that histories cover.
+    func relieve() throws {
+        let histories = try context.read { try RewindHistory.all(where: "seconds > 0", in: $0) }
+        guard !histories.isEmpty, try context.configuration.freeShare() < Self.minFreeShare,
+            let lease = try context.leases.acquire("rewind")
+        else { return }
+        defer { lease.release() }
+        let starts = histories.compactMap { history in try? using(history.disk) { try $0.earliestTime(of: history.id) }
+        }
+        guard let oldest = starts.min() else { return }
+        let limit = oldest + (context.world.now - oldest) / 4
+        try each(histories) { history in
+            do { try using(history.disk) { try $0.shortenHistory(of: history.id, to: limit) } } catch let fault as Fault
+                where fault.status == 507
+            {
+                // Only all of it can go without a write. It starts again when there is room.
+                try change(history, to: nil, lease)
+            }
+        }
+    }
+
+    private func write(under lease: Lease, _ body: (Change) throws -> Void) throws {
+        try context.write { change in
+            try lease.check(in: change.rows)
+            try body(change)
+        }
+    }
+
+    /// One damaged disk does not hold up the others.
+    private func each<Item>(_ items: [Item], _ body: (Item) throws -> Void) throws {
+        var failure: Fault?
+        for item in items {
+            do { try body(item) } catch let fault as Fault where fault.status != 503 { failure = failure ?? fault }
+        }
+        if let failure { throw failure }
+    }
+}

@@ -1,0 +1,143 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// Takes a server back to a snapshot, a backup or a moment in its rewind window.
+struct RollbackHandlers: Sendable {
+    private struct Request: Decodable {
+        let snapshotID, backupID, time: String?
+        /// Without them, all disks.
+        let devices: [String]?
+    }
+
+    let context: Context
+
+    var routes: [Route] {
+        [
+            Route("POST", "/servers/{id}/os-rollback", .writer("os-rollback"), rollBack),
+            Route("GET", "/servers/{id}/os-rewind-window", .reader("os-rewind-window:show"), showWindow),
+            Route("PUT", "/servers/{id}/os-rewind-window", .writer("os-rewind-window:update")) { call in
+                let server = try context.server(call)
+                try server.requireUnlocked(call)
+                guard server.taskState != .deleting else { throw Fault.notFound("Instance", server.id) }
+                try context.volumes(as: .member(call.userID, of: server.projectID), call.id).setRewindWindow(
+                    of: server.id, call.body)
+                return try showWindow(call)
+            },
+        ]
+    }
+
+    private func showWindow(_ call: Call) throws -> Reply {
+        let window = try context.volumes(as: .nova, call.id).rewindWindow(of: context.server(call).id)
+        return Reply(200, ["rewind_window": window.stored])
+    }
+
+    private func rollBack(_ call: Call) throws -> Reply {
+        let request: Request = try call.request("rollback")
+        let known = try context.server(call)
+        func check(_ server: Server) throws {
+            try server.require([.active, .stopped, .error], to: "roll back", call)
+            try server.requireSettled(as: known)
+        }
+        try check(known)
+        let source = try source(request, of: known, call)
+        let past = try source.map { try ServerDescription(of: $0) } ?? ServerDescription(known)
+        let chosen = try Self.disks(of: past, at: request.devices)
+        let hasRoot = chosen.contains { $0.role == .root }
+        // Its kernel may have been deleted since, or the flavor become too small.
+        if hasRoot { _ = try DiskPlan(context: context, call: call).bootImage(past.image.properties, known.flavor) }
+        let (pairs, missing) = try match(chosen, with: known, call)
+        let temporary = try temporarySnapshot(request, of: known, pairs)
+        let present = presentSnapshot(of: known, goingTo: source?.name ?? request.time)
+        guard let sourceID = temporary?.id ?? source?.id else { throw Self.noSource }
+        let points = try context.start(call, creating: [present, temporary].compactMap(\.self), in: known.projectID) {
+            server, header, change in
+            try check(server)
+            return RollBackServer(
+                header: header, sourceID: sourceID, presentID: present.id,
+                disks: temporary == nil ? pairs : pairs.map { DiskPair($0.volumeID) },
+                staged: server.stage(try missing.compactMap { try source?.copy(of: $0) }, change),
+                image: hasRoot ? past.image : nil, imageID: past.imageID)
+        }
+        let view = try RestorePointHandlers(context: context, kind: .snapshot).view(points[0])
+        return Reply(202, ["snapshot": view, "request_id": call.id.stored])
+    }
+
+    private static let noSource = Fault.invalid("rollback", "Give one of snapshot_id, backup_id and time.")
+
+    /// `nil` for a time.
+    private func source(_ request: Request, of server: Server, _ call: Call) throws -> RestorePointView? {
+        guard [request.snapshotID, request.backupID, request.time].count(where: { $0 != nil }) == 1 else {
+            throw Self.noSource
+        }
+        guard let id = request.snapshotID ?? request.backupID else { return nil }
+        let point = try RestorePointHandlers(context: context, kind: request.backupID == nil ? .snapshot : .backup)
+            .find(call, id)
+        guard point.serverID == server.id else {
+            throw Fault.invalid("The \(point.kind) is of another server. Restore it as a new server.")
+        }
+        try point.requireReadable()
+        return point
+    }
+
+    /// The firmware's state goes with the root disk, which may be sealed to its TPM.
+    private static func disks(of past: ServerDescription, at devices: [String]?) throws -> [ServerDescription.Disk] {
+        guard let devices else { return past.disks }
+        try Validation.number(devices.count, "number of devices", min: 1, max: DiskPlan.maxDisks)
+        let named = try devices.map(past.disk)
+        return past.disks.filter { disk in
+            named.contains { $0.volumeID == disk.volumeID || $0.role == .root && disk.role == .firmware }
+        }
+    }
+
+    /// Finds the present volume of each disk. `missing` are those that the server has to get again.
+    private func match(_ disks: [ServerDescription.Disk], with server: Server, _ call: Call) throws -> (
+        pairs: [DiskPair], missing: [ServerDescription.Disk]
+    ) {
+        var pairs: [DiskPair] = []
+        var missing: [ServerDescription.Disk] = []
+        for disk in disks {
+            let present = server.protectedDisks.first {
+                disk.isLocal
+                    ? $0.isLocal && $0.role == disk.role && $0.device == disk.device : $0.volumeID == disk.volumeID
+            }
+            if let present {
+                guard !present.isReadOnly else { continue }
+                let status = try context.volumes(as: .nova, call.id).show(VolumeView.self, present.volumeID).status
+                guard status == .inUse else {
+                    throw Fault.conflict("Cannot roll back: volume \(present.volumeID) is \(status.rawValue).")
+                }
+                pairs.append(DiskPair(present.volumeID, from: disk.volumeID))
+            } else if disk.role == .firmware {
+                missing.append(disk)
+            } else if ![.cdrom, .swap].contains(disk.role) {
+                throw Fault.conflict(
+                    "The server no longer has the disk that was \(disk.device) (volume \(disk.volumeID)). "
+                        + "Attach it again, or name the disks to roll back.")
+            }
+        }
+        guard !pairs.isEmpty else { throw Fault.conflict("None of these disks is attached for writing.") }
+        return (pairs, missing)
+    }
+
+    private func temporarySnapshot(_ request: Request, of server: Server, _ pairs: [DiskPair]) throws
+        -> NewRestorePoint?
+    {
+        guard request.snapshotID == nil else { return nil }
+        var point = server.restorePoint(.snapshot, id: context.world.newID(), named: "temporary")
+        point.disks = pairs
+        point.backupID = request.backupID
+        point.time = try request.time.map(Moment.instant)
+        return point
+    }
+
+    private func presentSnapshot(of server: Server, goingTo goal: String?) -> NewRestorePoint {
+        let id = context.world.newID()
+        var point = server.restorePoint(
+            .snapshot, id: id, named: RestorePointHandlers.name("before-rollback", at: context.world.now, id))
+        point.description = goal.map { "Before the rollback to \(String($0.unicodeScalars.prefix(200)))" }
+        point.mayExceedQuota = true
+        return point
+    }
+}

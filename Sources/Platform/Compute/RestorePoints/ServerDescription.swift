@@ -1,0 +1,114 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// What a snapshot or a backup records about its server. It has no passwords, and no user data, which a restored guest
+/// would run a second time. See Documentation/formats/volume-backup.md.
+struct ServerDescription: StoredValue {
+    /// How one of the disks is attached.
+    struct Disk: StoredValue {
+        let volumeID, device: String
+        let role: ServerDisk.Role
+        let isLocal, deletesWithServer: Bool
+        let bus, tag: String?
+        let bootIndex: Int?
+    }
+
+    let flavorName: String
+    let vcpus, ram: Int
+    let imageID: String?
+    let image: BootImage
+    let description, keyName, keyType, publicKey: String?
+    let hasConfigDrive: Bool
+    let metadata: [String: String]
+    let tags, networks, securityGroups: [String]
+    let disks: [Disk]
+
+    init(_ server: Server) {
+        flavorName = server.flavor.name
+        vcpus = server.flavor.vcpus
+        ram = server.flavor.ram
+        imageID = server.imageID
+        image = server.image
+        description = server.description
+        keyName = server.keyName
+        keyType = server.keyType
+        publicKey = server.publicKey
+        hasConfigDrive = server.hasConfigDrive
+        metadata = server.metadata
+        tags = server.tags
+        networks = server.interfaces.map(\.networkID)
+        securityGroups = Set(server.securityGroups.map(\.name)).sorted()
+        disks = server.protectedDisks.map {
+            Disk(
+                volumeID: $0.volumeID, device: $0.device, role: $0.role, isLocal: $0.isLocal,
+                deletesWithServer: $0.deletesWithServer, bus: $0.bus, tag: $0.tag, bootIndex: $0.bootIndex)
+        }
+    }
+
+    init(of point: RestorePointView) throws {
+        self = try ValueDecoder.decode(Self.self, from: point.server, named: "server", source: .lenientRequest)
+    }
+
+    /// The disk at a device such as `vdb` or `/dev/vdb`.
+    func disk(at device: String) throws -> Disk {
+        let visible = disks.filter { $0.role != .firmware }
+        guard let disk = visible.first(where: { [device, "/dev/\(device)"].contains($0.device) }) else {
+            let names = visible.map(\.device).joined(separator: ", ")
+            throw Fault.invalid("There is no disk \(device.prefix(100)). The disks are: \(names).")
+        }
+        return disk
+    }
+}
+
+extension RestorePointView {
+    /// In GiB.
+    func size(of volume: String) throws -> Int {
+        guard let part = parts.first(where: { $0.volumeID == volume }) else { throw Fault.notFound("Disk", volume) }
+        return part.size
+    }
+
+    /// A new disk with the contents of one of its own.
+    func copy(of disk: ServerDescription.Disk) throws -> ServerDisk {
+        ServerDisk(
+            role: disk.role, source: .restorePoint, sourceID: "\(id)/\(disk.volumeID)",
+            size: try size(of: disk.volumeID),
+            isLocal: disk.isLocal, deletesWithServer: disk.deletesWithServer, device: disk.device, bus: disk.bus,
+            bootIndex: disk.bootIndex, tag: disk.tag)
+    }
+
+    func requireReadable() throws {
+        guard ![.available, .verifying, .restoring, .damaged].contains(status) else { return }
+        throw Fault.conflict("Cannot restore it: the status of \(kind) \(name) is \(status.rawValue).")
+    }
+}
+
+extension ServerDisk {
+    /// The source that `RestorePointView.copy` has given it.
+    var restorePointSource: RestorePointDisk? {
+        guard source == .restorePoint, let ids = sourceID?.split(separator: "/"), ids.count == 2 else { return nil }
+        return RestorePointDisk(pointID: String(ids[0]), volumeID: String(ids[1]))
+    }
+}
+
+extension Server {
+    /// The disks that a snapshot has.
+    var protectedDisks: [ServerDisk] { disks.filter { $0.isInGuest && $0.role != .rescue } }
+
+    /// The request for a restore point of all of them.
+    func restorePoint(_ kind: RestorePointKind, id point: String, named pointName: String) -> NewRestorePoint {
+        NewRestorePoint(
+            id: point, kind: kind, name: pointName, serverID: id, serverName: name,
+            server: ServerDescription(self).stored,
+            disks: protectedDisks.map { DiskPair($0.volumeID) })
+    }
+
+    /// Throws unless no operation is under way, not even one that shows no task, and its disks are still those of `known`.
+    func requireSettled(as known: Server) throws {
+        guard lastJobID == nil, protectedDisks.map(\.volumeID) == known.protectedDisks.map(\.volumeID) else {
+            throw Fault.conflict("Instance \(id) is busy with another operation.").with(ServerFault.busy)
+        }
+        guard !protectedDisks.isEmpty else { throw Fault.conflict("Instance \(id) has no disks.") }
+    }
+}

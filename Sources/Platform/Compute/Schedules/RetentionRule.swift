@@ -1,0 +1,33 @@
+import Encoding
+import PlatformKit
+
+/// What a schedule keeps of one server, volume or database: all that any of these counts asks for.
+struct RetentionRule: StoredValue {
+    private static let maxCount = 1000
+
+    /// The newest ones.
+    var last: Int?
+    /// The newest of each of so many days, weeks and months. Periods without any do not count.
+    var daily, weekly, monthly: Int?
+
+    func validate() throws {
+        let counts = try [last, daily, weekly, monthly].map {
+            try Validation.number($0 ?? 0, "keep", max: Self.maxCount)
+        }
+        guard counts.contains(where: { $0 > 0 }) else {
+            throw Fault.invalid("keep", "Give at least one of last, daily, weekly and monthly.")
+        }
+    }
+
+    /// The indices of those to keep, given their local dates in days since 1970, newest first.
+    func kept(ofDays days: [Int64]) -> Set<Int> {
+        func newest(_ count: Int?, of periods: [Int64]) -> ArraySlice<Int> {
+            periods.indices.filter { $0 == 0 || periods[$0] != periods[$0 - 1] }.prefix(count ?? 0)
+        }
+        let dates = days.map { CivilDate(epochSeconds: $0 * Timetable.secondsPerDay) }
+        // Weeks begin on Monday.
+        return Set(days.indices.prefix(last ?? 0)).union(newest(daily, of: days))
+            .union(newest(weekly, of: days.map { ($0 + 3) / 7 }))
+            .union(newest(monthly, of: dates.map { Int64($0.year * 12 + $0.month) }))
+    }
+}

@@ -1,0 +1,84 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// Takes snapshots or backups of some of a project's resources. See Documentation/schedules.md.
+struct Schedule: Record {
+    enum Resource: String, StoredValue { case server, volume, database }
+
+    static let table = "schedule"
+
+    let id, projectID, name: String
+    let kind: RestorePointKind
+    let resource: Resource
+    /// Names or ids. They are looked up for each run.
+    let names: [String]
+    let tag, target: String?
+    let timetable: Timetable
+    let keep: RetentionRule
+    var nextAt: Int64 = 0
+    let createdAt: Int64
+
+    /// However many runs were missed, one is made up.
+    mutating func advance(past now: Int64) { nextAt = timetable.next(after: now / Timestamp.second) * Timestamp.second }
+
+    /// Newest first.
+    func runs(_ status: ScheduleRun.Status, of subject: String? = nil, in rows: SQLConnection) throws -> [ScheduleRun] {
+        var filter = Page.Filter()
+        filter.add("schedule_id = ? AND status = ?", [.text(id), .text(status.rawValue)])
+        if let subject { filter.add("subject_id = ?", [.text(subject)]) }
+        return try ScheduleRun.all(where: "\(filter.sql) ORDER BY created_at DESC", filter.values, in: rows)
+    }
+}
+
+/// One run of a schedule on one subject. Only its own product, a snapshot or a backup, is ever deleted.
+struct ScheduleRun: Record {
+    enum Status: String, StoredValue {
+        case waiting, running, succeeded
+        /// It stays until the subject's next run has ended.
+        case failed
+        /// The row goes once its product has.
+        case expired
+    }
+
+    static let table = "schedule_run"
+
+    let id, scheduleID, subjectID, subjectName: String
+    var status = Status.waiting
+    var productID, problem: String?
+    let createdAt: Int64
+    /// When it was first tried.
+    var startedAt: Int64?
+    /// When the runner has to look at it again.
+    var checkAt: Int64?
+
+    var requestID: String { "req-\(id)" }
+
+    /// A repeated attempt finds the product by it.
+    func productName(in schedule: Schedule) -> String { RestorePointHandlers.name(schedule.name, at: createdAt, id) }
+
+    static func healthCheck(_ context: Context) -> HealthCheck {
+        HealthCheck("schedules", every: .seconds(15)) { outcome in
+            let query = """
+                SELECT name, project_id, subject_name, problem FROM schedule_run JOIN schedule ON schedule.id = schedule_id
+                WHERE status = 'failed' ORDER BY schedule_run.created_at DESC LIMIT 1000
+                """
+            let failed = try context.read { try $0.rows(query) }
+            outcome.gauges[.failedSchedules] = Double(failed.count)
+            guard let newest = failed.first else { return }
+            let names = try failed.map { row in
+                try
+                    "\(row.value("name") as String) for \(row.value("subject_name") as String) in project \(row.value("project_id") as String)"
+                    .filter { $0.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control } }
+            }
+            // Not a problem of the cloud: any member can cause it, and `status --check` guards upgrades.
+            let finding = Finding.note(
+                "schedule-failed", "The last run of these schedules has failed: \(Finding.list(names))",
+                fix:
+                    "Older snapshots and backups are kept. Remove the cause, then run `ringfort schedule run NAME` in that project."
+            )
+            outcome.findings.append(finding.because(try newest.value("problem")))
+        }
+    }
+}

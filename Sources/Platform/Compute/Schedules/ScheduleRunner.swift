@@ -1,0 +1,195 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// Starts the runs that are due, follows them, and deletes what retention no longer keeps. One node at a time does this.
+struct ScheduleRunner {
+    let context: Context
+
+    private static let batchSize = 200
+
+    func run(goesOn: () -> Bool) throws {
+        let now = [SQLValue.integer(context.world.now)]
+        func schedules(in rows: SQLConnection) throws -> [Schedule] {
+            try Schedule.all(where: "next_at <= ? ORDER BY next_at LIMIT \(Self.batchSize)", now, in: rows)
+        }
+        func runs(in rows: SQLConnection) throws -> [ScheduleRun] {
+            try ScheduleRun.all(where: "check_at <= ? ORDER BY check_at, id LIMIT \(Self.batchSize)", now, in: rows)
+        }
+        guard try context.read({ try !schedules(in: $0).isEmpty || !runs(in: $0).isEmpty }),
+            let lease = try context.leases.acquire("schedules")
+        else { return }
+        defer { lease.release() }
+        var failure: Fault?
+        // One schedule whose service is down does not hold up the others.
+        func work(on id: String, _ body: (ScheduleWork) throws -> Void) throws {
+            guard goesOn(), let schedule = try context.read({ try Schedule.find(id, in: $0) }) else { return }
+            do { try body(ScheduleWork(schedule, context, lease)) } catch let fault as Fault {
+                failure = failure ?? fault
+            }
+        }
+        for schedule in try context.read(schedules) { try work(on: schedule.id) { try $0.addRuns() } }
+        for run in try context.read(runs) { try work(on: run.scheduleID) { try $0.advance(run.id) } }
+        if let failure { throw failure }
+    }
+}
+
+/// The steps of one schedule's runs. Each is safe to repeat.
+private struct ScheduleWork {
+    private let schedule: Schedule
+    private let context: Context
+    private let lease: Lease
+    private let subjects: any ScheduleSubjects
+
+    /// For how long a run waits for a subject that is busy, and after how long a failed deletion is retried.
+    private static let timeout = 3600 * Timestamp.second
+    private static let pauses = Timestamp.second...(60 * Timestamp.second)
+
+    init(_ schedule: Schedule, _ context: Context, _ lease: Lease) throws {
+        self.schedule = schedule
+        self.context = context
+        self.lease = lease
+        subjects = try schedule.subjects(in: context)
+    }
+
+    private var now: Int64 { context.world.now }
+
+    func addRuns() throws {
+        let (found, missing) = schedule.select(among: try subjects.all())
+        try write { change in
+            func newRun(_ id: String, _ name: String) -> ScheduleRun {
+                ScheduleRun(
+                    id: change.newID(), scheduleID: schedule.id, subjectID: id, subjectName: name,
+                    createdAt: change.now,
+                    checkAt: schedule.nextAt)
+            }
+            let covered = Set(found.map(\.id))
+            try expire(schedule.runs(.failed, in: change.rows).filter { !covered.contains($0.subjectID) }, change)
+            for subject in found where try schedule.runs(.waiting, of: subject.id, in: change.rows).isEmpty {
+                try newRun(subject.id, subject.name).insert(in: change.rows)
+            }
+            for name in missing {
+                let run = newRun(name, name)
+                try run.insert(in: change.rows)
+                try end(run, problem: "The project has no such \(schedule.resource).", change)
+            }
+            var next = schedule
+            next.advance(past: change.now)
+            try next.update(in: change.rows)
+        }
+    }
+
+    func advance(_ id: String) throws {
+        guard let run = try context.read({ try ScheduleRun.find(id, in: $0) }) else { return }
+        switch run.status {
+        case .waiting: try begin(run)
+        case .running: try follow(run)
+        case .succeeded: try prune(after: run)
+        case .failed, .expired: try discardProduct(of: run)
+        }
+    }
+
+    private func begin(_ waiting: ScheduleRun) throws {
+        var run = waiting
+        guard try context.read({ try schedule.runs(.running, of: waiting.subjectID, in: $0) }).isEmpty else {
+            return try postpone(run)
+        }
+        let startedAt = run.startedAt ?? now
+        run.startedAt = startedAt
+        do {
+            run.productID = try subjects.begin(run)
+            run.status = .running
+        } catch let fault as Fault where fault != .ending {
+            let isPassing = [422, 503].contains(fault.status) || fault.code == ServerFault.busy
+            guard isPassing, now - startedAt < Self.timeout else {
+                return try write { try end(run, problem: fault.message, $0) }
+            }
+        }
+        try postpone(run)
+    }
+
+    private func follow(_ run: ScheduleRun) throws {
+        let product = try run.productID.flatMap(subjects.product)
+        // A server's snapshot that has failed is deleted, and the reason is in the server's history.
+        let action = try context.read {
+            try ServerAction.all(
+                where: "server_id = ? AND request_id = ?", [.text(run.subjectID), .text(run.requestID)], in: $0
+            ).first
+        }
+        guard product?.condition != .busy, action == nil || action?.finishedAt != nil else { return try postpone(run) }
+        let problem = product?.problem ?? action?.problem ?? "The \(schedule.kind) was deleted before it was complete."
+        try write { try end(run, problem: product?.condition == .available ? nil : problem, $0) }
+    }
+
+    private func end(_ unfinished: ScheduleRun, problem: String?, _ change: Change) throws {
+        var run = unfinished
+        try expire(schedule.runs(.failed, of: run.subjectID, in: change.rows), change)
+        run.status = problem == nil ? .succeeded : .failed
+        run.problem = problem.map(HostDetail.removed)
+        run.checkAt = change.now
+        try run.update(in: change.rows)
+        let payload: JSONValue = [
+            "schedule_id": schedule.id.stored, "display_name": schedule.name.stored,
+            "tenant_id": schedule.projectID.stored,
+            "subject_id": run.subjectID.stored, "subject_name": run.subjectName.stored, "message": run.problem.stored,
+        ]
+        let event = Event("schedule.run.\(problem == nil ? "end" : "error")", payload, isError: problem != nil)
+        try Outbox.add(event, from: change.publisher, change.world, in: change.rows)
+    }
+
+    /// Only a run that has succeeded prunes, and only products that are whole count.
+    private func prune(after run: ScheduleRun) throws {
+        var whole: [ScheduleRun] = []
+        var gone: [ScheduleRun] = []
+        for other in try context.read({ try schedule.runs(.succeeded, of: run.subjectID, in: $0) }) {
+            switch try other.productID.flatMap(subjects.product)?.condition {
+            case .available?, .busy?, .taken?: whole.append(other)
+            case .deleting?, nil: gone.append(other)
+            case .failed?: break
+            }
+        }
+        let kept = schedule.keep.kept(ofDays: whole.map { schedule.timetable.day(of: $0.createdAt / Timestamp.second) })
+        try write { change in
+            try change.rows.run("UPDATE schedule_run SET check_at = NULL WHERE id = ?", [.text(run.id)])
+            try expire(gone + whole.indices.filter { !kept.contains($0) }.map { whole[$0] }, change)
+        }
+    }
+
+    private func expire(_ runs: [ScheduleRun], _ change: Change) throws {
+        for var run in runs {
+            run.status = .expired
+            run.checkAt = change.now
+            try run.update(in: change.rows)
+        }
+    }
+
+    private func discardProduct(of ended: ScheduleRun) throws {
+        var run = ended
+        guard let id = run.productID, let product = try subjects.product(id) else {
+            run.productID = nil
+            run.checkAt = nil
+            return try write { try run.status == .expired ? run.delete(in: $0.rows) : run.update(in: $0.rows) }
+        }
+        run.checkAt = now + (product.condition == .failed ? Self.timeout : Self.pauses.upperBound)
+        try write { try run.update(in: $0.rows) }
+        guard [.available, .failed].contains(product.condition) else { return }
+        // A refusal means that it is in use.
+        do { try subjects.delete(id) } catch let fault as Fault where fault.status < 500 {}
+    }
+
+    /// Saves a run, to be looked at after a pause that grows with its age.
+    private func postpone(_ pending: ScheduleRun) throws {
+        var run = pending
+        run.checkAt = now + min(max(Self.pauses.lowerBound, (now - run.createdAt) / 4), Self.pauses.upperBound)
+        try write { try run.update(in: $0.rows) }
+    }
+
+    /// Does nothing if the schedule has been removed meanwhile, which locks the whole service.
+    private func write(_ body: (Change) throws -> Void) throws {
+        try context.write(locking: []) { change in
+            try lease.check(in: change.rows)
+            if try Schedule.find(schedule.id, in: change.rows) != nil { try body(change) }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// A server, a volume or a database.
+struct ScheduleSubject {
+    let id, name: String
+    var tags: [String] = []
+}
+
+/// What has become of a run's snapshot or backup.
+struct ScheduleProduct {
+    let condition: VolumeCondition
+    var problem: String?
+}
+
+/// What a schedule works on. It has the rights and the quotas of a member of its project.
+protocol ScheduleSubjects {
+    func all() throws -> [ScheduleSubject]
+    /// Starts the snapshot or the backup, unless an earlier call has, and returns its id.
+    func begin(_ run: ScheduleRun) throws -> String
+    /// `nil` if it is gone.
+    func product(_ id: String) throws -> ScheduleProduct?
+    func delete(_ id: String) throws
+}
+
+extension Schedule {
+    fileprivate var caller: Caller { .member(OwnMoves.user, of: projectID) }
+
+    func subjects(in context: Context) throws -> any ScheduleSubjects {
+        let volumes = try context.volumes(as: caller, "")
+        switch resource {
+        case .server: return ScheduledServers(schedule: self, context: context, volumes: volumes)
+        case .volume: return ScheduledVolumes(schedule: self, volumes: volumes)
+        case .database:
+            let client = DatabaseClient(try context.service("database"), as: caller, requestID: "")
+            return ScheduledDatabases(schedule: self, client: client)
+        }
+    }
+
+    /// Those that it covers now, and the names that match nothing.
+    func select(among all: [ScheduleSubject]) -> (found: [ScheduleSubject], missing: [String]) {
+        let found = all.filter { names.contains($0.id) || names.contains($0.name) || tag.map($0.tags.contains) == true }
+        return (found, names.filter { name in !found.contains { $0.id == name || $0.name == name } })
+    }
+}
+
+private struct ScheduledServers: ScheduleSubjects {
+    let schedule: Schedule
+    let context: Context
+    let volumes: VolumeClient
+
+    func all() throws -> [ScheduleSubject] {
+        let condition = "project_id = ? AND deleted_at IS NULL ORDER BY number"
+        return try context.read { try Server.all(where: condition, [.text(schedule.projectID)], in: $0) }
+            .map { ScheduleSubject(id: $0.id, name: $0.name, tags: $0.tags) }
+    }
+
+    func begin(_ run: ScheduleRun) throws -> String {
+        struct Created: Decodable { let id: String }
+        let name = run.productName(in: schedule)
+        let earlier = try volumes.restorePoints([("server_id", run.subjectID), ("name", name)])
+        if let point = earlier.first(where: { $0.status != .deleting }) { return point.id }
+        let kind = schedule.kind.rawValue
+        let fields: JSONValue = ["name": name.stored, "target": schedule.target.stored]
+        return try send("POST", ["servers", run.subjectID, "os-\(kind)s"], [kind: fields], run.requestID).read(
+            Created.self, kind
+        ).id
+    }
+
+    func product(_ id: String) throws -> ScheduleProduct? {
+        try volumes.find(RestorePointView.self, id).map {
+            ScheduleProduct(condition: $0.condition, problem: $0.failReason)
+        }
+    }
+
+    func delete(_ id: String) throws { _ = try send("DELETE", ["os-server-\(schedule.kind)s", id], .null, "") }
+
+    private func send(_ method: String, _ path: [String], _ body: JSONValue, _ request: String) throws -> Reply {
+        try context.service("compute").send(
+            method, ["v2.1"] + path, body: body, as: schedule.caller, requestID: request)
+    }
+}
+
+private struct ScheduledVolumes: ScheduleSubjects {
+    let schedule: Schedule
+    let volumes: VolumeClient
+
+    /// Volumes have no tags, so each property counts as the tag `KEY=VALUE`.
+    func all() throws -> [ScheduleSubject] {
+        try volumes.allVolumes().map { volume in
+            ScheduleSubject(
+                id: volume.id, name: volume.name.nonEmpty ?? volume.id, tags: volume.metadata.map { "\($0)=\($1)" })
+        }
+    }
+
+    func begin(_ run: ScheduleRun) throws -> String {
+        // The id makes the name unique among the volumes of a run.
+        let name = run.productName(in: schedule) + run.id.suffix(8)
+        let earlier =
+            try schedule.kind == .snapshot
+            ? volumes.find(SnapshotView.self, run.id)?.id : volumes.list(BackupView.self, named: name).first?.id
+        if let earlier { return earlier }
+        let volume = try volumes.show(VolumeView.self, run.subjectID)
+        guard volume.condition == .failed || [.available, .inUse].contains(volume.status) else {
+            throw Fault(503, "The volume is \(volume.status.rawValue).")
+        }
+        guard schedule.kind == .snapshot else {
+            return try volumes.backUp(volume: volume.id, named: name, to: schedule.target)
+        }
+        return try volumes.ensure(NewSnapshot(id: run.id, volumeID: volume.id, name: name)).id
+    }
+
+    func product(_ id: String) throws -> ScheduleProduct? {
+        let found =
+            try schedule.kind == .snapshot
+            ? volumes.find(SnapshotView.self, id)?.condition : volumes.find(BackupView.self, id)?.condition
+        return try found.map {
+            ScheduleProduct(condition: $0, problem: $0 == .failed ? try volumes.problem(of: id) : nil)
+        }
+    }
+
+    func delete(_ id: String) throws {
+        _ = try schedule.kind == .snapshot ? volumes.delete(SnapshotView.self, id) : volumes.delete(BackupView.self, id)
+    }
+}
+
+private struct ScheduledDatabases: ScheduleSubjects {
+    let schedule: Schedule
+    let client: DatabaseClient
+
+    func all() throws -> [ScheduleSubject] { try client.instances().map { ScheduleSubject(id: $0.id, name: $0.name) } }
+
+    func begin(_ run: ScheduleRun) throws -> String {
+        let name = run.productName(in: schedule)
+        return try
+            (client.backups(of: run.subjectID).first { $0.name == name } ?? client.backUp(run.subjectID, named: name))
+            .id
+    }
+
+    func product(_ id: String) throws -> ScheduleProduct? {
+        try client.find(backup: id).map { ScheduleProduct(condition: $0.condition, problem: $0.fault) }
+    }
+
+    func delete(_ id: String) throws { try client.delete(backup: id) }
+}

@@ -1,0 +1,62 @@
+import Foundation
+import PlatformKit
+
+/// When a schedule runs. Times are seconds since 1970.
+struct Timetable: StoredValue {
+    /// In the order of ISO 8601.
+    enum Day: String, StoredValue, CaseIterable { case mon, tue, wed, thu, fri, sat, sun }
+
+    static let secondsPerDay: Int64 = 86_400
+    private static let maxTimes = 96
+
+    /// After local midnight, ascending.
+    let minutes: [Int]
+    let days: [Day]
+    let zone: String
+
+    /// `times` are as in `02:30`; `*:30` stands for every hour. Without days, it runs on all.
+    init(times: [String], days: [Day], zone: String) throws {
+        guard zone.utf8.count <= 64, zone == "UTC" || zone.contains("/"), TimeZone(identifier: zone) != nil else {
+            throw Fault.invalid("time_zone", "It must be UTC or a name such as Europe/Dublin.")
+        }
+        minutes = Set(try times.flatMap(Self.minutes)).sorted()
+        try Validation.number(minutes.count, "number of times", min: 1, max: Self.maxTimes)
+        self.days = Day.allCases.filter { days.isEmpty || days.contains($0) }
+        self.zone = zone
+    }
+
+    private static func minutes(of text: String) throws -> [Int] {
+        let fields = text.split(separator: ":", omittingEmptySubsequences: false)
+        let numbers = fields.map { $0.count <= 2 && $0.allSatisfy(\.isNumber) ? Int($0) : nil }
+        guard fields.count == 2, fields[1].count == 2, let minute = numbers[1], minute < 60,
+            fields[0] == "*" || numbers[0] ?? 24 < 24
+        else { throw Fault.invalid("times", "'\(text.prefix(20))' is not a time such as 02:30, 14:00 or *:15.") }
+        return (numbers[0].map { [$0] } ?? Array(0..<24)).map { $0 * 60 + minute }
+    }
+
+    var times: [String] { minutes.map { "\(String(100 + $0 / 60).dropFirst()):\(String(100 + $0 % 60).dropFirst())" } }
+
+    /// The local date, in days since 1970.
+    func day(of time: Int64) -> Int64 { (time + offset(at: time)) / Self.secondsPerDay }
+
+    /// The first run after a time.
+    func next(after time: Int64) -> Int64 {
+        let today = day(of: time)
+        // 1970 began on a Thursday.
+        for day in today - 1...today + 8 where days.contains(Day.allCases[Int((day + 3) % 7)]) {
+            let runs = minutes.map { moment(ofLocal: day * Self.secondsPerDay + Int64($0) * 60) }
+            if let first = runs.filter({ $0 > time }).min() { return first }
+        }
+        return time + Self.secondsPerDay
+    }
+
+    /// A local time that occurs twice is the first. One that is skipped is when it would have been without the change.
+    private func moment(ofLocal local: Int64) -> Int64 {
+        let candidates = [-1, 1].map { local - offset(at: local + $0 * Self.secondsPerDay) }
+        return candidates.first { $0 + offset(at: $0) == local } ?? candidates[0]
+    }
+
+    private func offset(at time: Int64) -> Int64 {
+        Int64(TimeZone(identifier: zone)?.secondsFromGMT(for: Date(timeIntervalSince1970: Double(time))) ?? 0)
+    }
+}

@@ -1,0 +1,46 @@
+import Cryptography
+
+/// The encrypted part of a repository. Each object is bound to its name, so none can take another's place.
+package struct EncryptedRepository: BackupRepository {
+    private let base: any BackupRepository
+    private let key: BackupKey
+
+    private static let folder = "encrypted/"
+    private static let keyCheck = "key-check"
+
+    package init(_ base: any BackupRepository, key: BackupKey) {
+        self.base = base
+        self.key = key
+    }
+
+    /// Whether a key has been chosen for the repository.
+    package static func exists(in base: any BackupRepository) throws -> Bool { try base.contains(folder + keyCheck) }
+
+    /// Makes this the repository's key. Throws if it has another.
+    package func claim() throws {
+        do {
+            if try get(Self.keyCheck) == nil { try put(Self.keyCheck, [1]) }
+        } catch BackupError.damaged {
+            throw BackupError.refused("The bucket's backups are encrypted with another key.")
+        }
+    }
+
+    package func get(_ name: String) throws -> [UInt8]? {
+        guard let stored = try base.get(Self.folder + name) else { return nil }
+        do { return try key.box.open(stored, context: Array(name.utf8)) } catch {
+            throw BackupError.damaged("The object \(Self.folder + name) of the backup is damaged.")
+        }
+    }
+
+    package func put(_ name: String, _ bytes: [UInt8]) throws {
+        try base.put(Self.folder + name, key.box.seal(bytes, context: Array(name.utf8)))
+    }
+
+    package func contains(_ name: String) throws -> Bool { try base.contains(Self.folder + name) }
+    package func delete(_ name: String) throws { try base.delete(Self.folder + name) }
+
+    package func list(prefix: String, after marker: String) throws -> [String] {
+        try base.list(prefix: Self.folder + prefix, after: marker.isEmpty ? "" : Self.folder + marker)
+            .map { String($0.trimmingPrefix(Self.folder)) }
+    }
+}

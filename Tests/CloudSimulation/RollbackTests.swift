@@ -1,0 +1,113 @@
+import JSON
+import PlatformKit
+import ServiceAPI
+import TestWorld
+import Testing
+import VirtualDisk
+
+@testable import BlockStorage
+@testable import Compute
+
+/// Rolls a server with two disks back, with a fault at each step.
+struct RollbackTests {
+    enum Source: CaseIterable { case snapshotBeforeRebuild, backup, time }
+
+    @Test(arguments: Source.allCases)
+    func allDisksAreOldOrAllAreNew(_ source: Source) throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        try cloud.send("volume", "PUT", "v3/os-quota-sets/project", ["quota_set": ["snapshots": -1, "backups": -1]])
+        let server = try tenant.newServer(attaching: tenant.newVolume())
+        try cloud.setWindow(of: server, seconds: 86_400)
+        try cloud.write(1, to: server)
+        let request = try prepare(source, server, tenant)
+        try StepFaults.everywhere(in: RollBackServer.kind) { faults in
+            try cloud.write(2, to: server)
+            let known = try cloud.restorePoints().map(\.id)
+            cloud.inject = { point, node in
+                if cloud.nodes.contains(where: { $0.host.domains[server]?.isAlive == true }) {
+                    #expect(Set(try cloud.firstBytes(of: server)).count == 1, faults.comment)
+                }
+                try faults.inject(point, node)
+            }
+            try cloud.rollBack(server, request)
+            try cloud.finishOperations()
+            cloud.inject = { _, _ in }
+            #expect(try cloud.inconsistencies() == [], faults.comment)
+            #expect(try cloud.server(server).vmState == .active, faults.comment)
+            let action = try cloud.readCompute { try ServerAction.all(where: "1 = 1 ORDER BY created_at", in: $0).last }
+            guard try action?.problem == nil || cloud.firstBytes(of: server) != [2, 2] else { return }
+            #expect(try cloud.firstBytes(of: server) == [1, 1], faults.comment)
+            let present = try #require(try cloud.restorePoints().first { !known.contains($0.id) })
+            try cloud.rollBack(server, ["snapshot_id": present.id.stored])
+            try cloud.finishOperations()
+            #expect(try cloud.firstBytes(of: server) == [2, 2], faults.comment)
+        }
+        #expect(try cloud.leaks(keeping: tenant.image) == [])
+        #expect(try cloud.leakedObjects(deleting: tenant.image) == [])
+    }
+
+    private func prepare(_ source: Source, _ server: String, _ tenant: Tenant) throws -> JSONValue {
+        let cloud = tenant.cloud
+        switch source {
+        case .snapshotBeforeRebuild:
+            let id = try cloud.new(.snapshot, of: server)
+            try cloud.act(on: server, "rebuild", ["imageRef": tenant.image.stored])
+            try cloud.finishOperations()
+            return ["snapshot_id": id.stored]
+        case .backup: return ["backup_id": try cloud.new(.backup, of: server).stored]
+        case .time:
+            cloud.time.run(upTo: .seconds(2))
+            defer { cloud.time.run(upTo: .seconds(1)) }
+            return ["time": cloud.moment]
+        }
+    }
+
+    @Test func crashesInARowDoNotStopARollbackHalfway() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer(attaching: tenant.newVolume())
+        try cloud.write(1, to: server)
+        let request = try prepare(.snapshotBeforeRebuild, server, tenant)
+        try cloud.write(2, to: server)
+        cloud.inject = { point, node in
+            guard point.step == "switch disks", point.hasActed, !point.isUndoing else { return }
+            try node.kill()
+            try node.start()
+            throw Fault.ending
+        }
+        try cloud.rollBack(server, request)
+        #expect(try cloud.inconsistencies() == [])
+        #expect(try cloud.firstBytes(of: server) == [1, 1])
+    }
+
+    @Test(arguments: [false, true])
+    func theOldestHistoryGoesWhenTheStoreFills(isFull: Bool) throws {
+        let tenant = try Tenant(seed: 1, nodes: ["a"])
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer()
+        try cloud.setWindow(of: server, seconds: 3600)
+        var moments: [JSONValue] = []
+        for byte in UInt8(1)...8 {
+            try cloud.write(byte, to: server)
+            cloud.time.run(upTo: .seconds(5))
+            moments.append(cloud.moment)
+            cloud.time.run(upTo: .seconds(1))
+        }
+        let before = cloud.disks.storedBytes
+        cloud.freeShare = 0.09
+        cloud.disks.isFull = isFull
+        cloud.time.run(upTo: .seconds(30))
+        #expect(cloud.disks.storedBytes < before)
+        cloud.freeShare = 1
+        cloud.disks.isFull = false
+        #expect(throws: Fault.self) { try cloud.rollBack(server, ["time": moments[0]]) }
+        cloud.time.run(upTo: .seconds(7))
+        try cloud.rollBack(server, ["time": isFull ? cloud.moment : moments[6]])
+        #expect(try cloud.inconsistencies() == [])
+        #expect(try cloud.firstBytes(of: server) == [isFull ? 8 : 7])
+    }
+}

@@ -1,0 +1,133 @@
+import Foundation
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+import TestRun
+import TestWorld
+import Testing
+import VirtualDisk
+
+@testable import BlockStorage
+@testable import Compute
+@testable import Databases
+
+struct ScheduleTests {
+    @Test(arguments: [
+        // Skipped in spring, and twice in autumn.
+        ("02:30", "Europe/Berlin", "2027-03-27T01:30:00Z", ["2027-03-28T01:30:00Z", "2027-03-29T00:30:00Z"]),
+        ("02:30", "Europe/Berlin", "2027-10-30T00:30:00Z", ["2027-10-31T00:30:00Z", "2027-11-01T01:30:00Z"]),
+        ("*:15", "Asia/Kolkata", "2027-01-01T18:00:00Z", ["2027-01-01T18:45:00Z", "2027-01-01T19:45:00Z"]),
+        ("0:00", "America/New_York", "2027-03-14T04:59:59Z", ["2027-03-14T05:00:00Z", "2027-03-15T04:00:00Z"]),
+    ])
+    func aTimeIsLocal(time: String, zone: String, start: String, expected: [String]) throws {
+        let timetable = try Timetable(times: [time], days: [], zone: zone)
+        let first = timetable.next(after: try #require(Moment.seconds(start)))
+        #expect([first, timetable.next(after: first)].map { Moment.text($0) } == expected)
+    }
+
+    @Test func aWeeklyRunIsOnItsLocalDay() throws {
+        let timetable = try Timetable(times: ["01:00"], days: [.mon], zone: "Pacific/Auckland")
+        let start = try #require(Moment.seconds("2027-01-03T12:00:00Z"))
+        #expect(Moment.text(timetable.next(after: start)) == "2027-01-10T12:00:00Z")
+    }
+
+    /// The node is off between runs, and sometimes for days. The short form has only the change to summer time.
+    @Test func aYearKeepsExactlyWhatTheRetentionSays() throws {
+        let cloud = try SimulatedCloud(seed: TestRun.seed, nodes: ["a"])
+        defer { cloud.close() }
+        var calendar = Calendar(identifier: .iso8601)
+        calendar.timeZone = try #require(TimeZone(identifier: "Europe/Berlin"))
+        try cloud.sleep(until: cloud.time.now + 55 * 86_400_000_000)
+        try cloud.send("volume", "PUT", "v3/os-quota-sets/project", ["quota_set": ["snapshots": -1]])
+        _ = try cloud.new("volume", ["size": 1, "metadata": ["backup": "yes"]])
+        try cloud.addSchedule([
+            "kind": "snapshot", "resource": "volume", "tag": "backup=yes", "time_zone": "Europe/Berlin",
+            "keep": ["last": 2, "daily": 5, "weekly": 4, "monthly": 6],
+        ])
+        var taken: [Int64] = []
+        let end = cloud.time.now + (TestRun.isFull ? 365 : 40) * 86_400_000_000
+        while cloud.time.now < end {
+            let outage = cloud.time.random(below: 10) == 0 ? cloud.time.random(below: 120) : 0
+            let fails = cloud.time.random(below: 10) == 0
+            cloud.disks.isFull = fails
+            try cloud.runSchedule(late: .seconds(outage * 3600))
+            let present = try cloud.readVolumes { try Snapshot.all(where: "status = 'available'", in: $0) }.map(
+                \.createdAt)
+            let new = present.filter { !taken.contains($0) }
+            try #require(new.count == (fails ? 0 : 1))
+            #expect(try cloud.failedRuns().count == (fails ? 1 : 0))
+            taken += new
+            func newest(_ count: Int, in period: Calendar.Component) -> [Int64] {
+                let periods = Dictionary(grouping: taken) {
+                    calendar.dateInterval(of: period, for: Date(timeIntervalSince1970: Double($0) / 1e6))
+                }
+                return periods.values.compactMap { $0.max() }.sorted().suffix(count)
+            }
+            let kept = [Array(taken.suffix(2)), newest(5, in: .day), newest(4, in: .weekOfYear), newest(6, in: .month)]
+            try #require(Set(present) == Set(kept.joined()))
+        }
+    }
+
+    @Test func aFailedRunRemovesNothingAndTheUsersOwnBackupsStay() throws {
+        let tenant = try Tenant(seed: 1, nodes: ["a"])
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let own = try cloud.new(.backup, of: tenant.newServer())
+        try cloud.addSchedule(["resource": "server", "names": ["server"]])
+        try cloud.runSchedule()
+        let first = try cloud.restorePoints().map(\.id)
+        #expect(first.count == 2)
+        cloud.backups.isFull = true
+        try cloud.runSchedule()
+        #expect(try cloud.restorePoints().map(\.id) == first)
+        #expect(try cloud.failedRuns().map(\.problem) == ["The store is full."])
+        cloud.backups.isFull = false
+        try cloud.runSchedule()
+        let last = try cloud.restorePoints().map(\.id)
+        #expect(last.count == 2 && Set(last).intersection(first) == [own])
+        #expect(try cloud.failedRuns().isEmpty)
+    }
+
+    @Test(arguments: ["database", "volume"])
+    func otherBackupsArePrunedToo(resource: String) throws {
+        let owner = try DatabaseOwner(seed: 1)
+        let cloud = owner.cloud
+        defer { owner.databases.close() }
+        let id = try resource == "volume" ? cloud.new("volume", ["size": 1]) : owner.newInstance()
+        let schedule = try cloud.addSchedule(["resource": resource.stored, "names": [id.stored]])
+        var seen: Set<String> = []
+        for _ in 0..<2 {
+            try cloud.send("compute", "POST", "v2.1/os-schedules/\(schedule)/runs")
+            cloud.time.run(upTo: .seconds(40))
+            let backups = try cloud.readVolumes { try BlockStorage.Backup.all(in: $0) }
+            #expect(backups.map(\.status) == [.available])
+            seen.formUnion(backups.map(\.id))
+        }
+        #expect(try seen.count == 2 && cloud.failedRuns().isEmpty)
+    }
+}
+
+extension SimulatedCloud {
+    @discardableResult
+    fileprivate func addSchedule(_ fields: JSONValue) throws -> String {
+        let usual: JSONValue = ["name": "nightly", "kind": "backup", "times": ["02:30"], "keep": ["last": 1]]
+        return try create("compute", "v2.1/os-schedules", "schedule", usual.with(fields.members ?? []))
+    }
+
+    fileprivate func sleep(until moment: Int64) throws {
+        nodes[0].stop()
+        time.clear()
+        time.run(upTo: .microseconds(moment - time.now))
+        try nodes[0].start()
+    }
+
+    fileprivate func runSchedule(late delay: Duration = .zero) throws {
+        try sleep(until: readCompute { try Schedule.all(in: $0) }[0].nextAt + delay.microseconds)
+        time.run(upTo: .seconds(22))
+    }
+
+    fileprivate func failedRuns() throws -> [ScheduleRun] {
+        try readCompute { try ScheduleRun.all(where: "status = 'failed'", in: $0) }
+    }
+}

@@ -1,0 +1,114 @@
+"""A real guest writes a numbered log across two disks, through a snapshot, a backup, a new cloud and a rewind."""
+
+import time
+import unittest
+
+import isolation
+from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell
+from ringfort import Store, ringfort
+from test_join import eventually
+from test_server_snapshots import now
+
+# Record N is the Nth sector of a region behind the file system: first on vda, then on vdb, each time with a flush.
+FIRST_SECTOR = 1 << 20
+WRITER = f"""
+n=$1
+while :; do
+    for disk in vda vdb; do echo $n | dd of=/dev/$disk seek=$(({FIRST_SECTOR} + n)) conv=sync,fsync 2>/dev/null; done
+    n=$((n + 1))
+    echo $n >/dev/count.new && mv /dev/count.new /dev/count
+    usleep 20000
+done
+"""
+
+
+class LogTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        isolation.enter()
+        cls.remote = Store().start()
+        cls.addClassCleanup(cls.remote.remove)
+        cls.remote.client()("PUT", "/backups")
+        (cls.remote.scratch / "secret").write_text(cls.remote.credentials()["ST_KEY"])
+
+    def new_cloud(self):
+        self.cloud = GuestCloud()
+        self.api = GuestAPI(self.cloud.start(), self.cloud.cloud_port)
+        self.network, self.public = self.api.routed_network()
+        self.flavor = self.api.flavor(ram=128)
+        self.command(
+            *("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{self.remote.port}", "--default"),
+            *("--bucket", "backups", "--user", "admin:admin", "--secret-file", self.remote.scratch / "secret"),
+            *("--key-file", self.remote.scratch / "backup.key"),
+        )
+
+    def command(self, *words):
+        ringfort(*words, "--data", self.cloud.data, timeout=BOOT_SECONDS)
+
+    def count(self):
+        return int(self.ssh("cat /dev/count 2>/dev/null || echo 0"))
+
+    def write_some(self):
+        start = self.count()
+        eventually(lambda: self.count() > start + 10, "the guest writes", BOOT_SECONDS)
+
+    def start_writing(self, first):
+        self.ssh(f"echo {first} >/dev/count; setsid sh -c '{WRITER}' - {first} >/dev/null 2>&1 </dev/null &")
+        self.write_some()
+
+    def during(self, action):
+        """The lengths that the log can have had while the action ran."""
+        before = self.count()
+        action()
+        after = self.count()
+        self.write_some()
+        return range(before, after + 2)
+
+    def assert_log(self, lengths):
+        read = f"dd if=/dev/%s bs=1M skip={FIRST_SECTOR // 2048} count=4 2>/dev/null | tr -d '\\0'"
+        first, second = ([int(number) for number in self.ssh(read % disk).split()] for disk in ("vda", "vdb"))
+        self.assertEqual(first, list(range(len(first))))
+        self.assertIn(second, (first, first[:-1]))
+        self.assertIn(len(second), lengths)
+        self.start_writing(len(second))
+
+    def test_the_log_is_whole_and_the_disks_agree(self):
+        self.addCleanup(lambda: self.cloud.remove())
+        self.new_cloud()
+        key = self.api.key_pair().rename(self.remote.scratch / "ssh-key")
+        disk = {"source_type": "blank", "destination_type": "volume", "volume_size": 1}
+        server = self.api.boot(
+            self.api.tiny_image(),
+            name="web",
+            flavorRef=self.flavor,
+            networks=[{"uuid": self.network}],
+            key_name="key",
+            block_device_mapping_v2=[disk],
+        )
+        self.ssh = Shell(self.api.floating_address(server, self.public), key)
+        self.ssh("sync")
+        self.start_writing(0)
+        lengths = self.during(lambda: self.command("server", "snapshot", "create", "web", "first"))
+        self.command("server", "snapshot", "rollback", "web", "first")
+        self.assert_log(lengths)
+
+        lengths = self.during(lambda: self.command("server", "backup", "create", "web"))
+        self.cloud.remove()
+        self.new_cloud()
+        self.command("server", "backup", "import", "offsite")
+        self.command("server", "backup", "restore", "web", "--new-server", "web")
+        (server,) = self.api("GET", "servers")["servers"]
+        self.ssh = Shell(self.api.floating_address(server["id"], self.public), key)
+        self.assert_log(lengths)
+
+        self.command("server", "rewind", "web", "--window", "1h")
+        time.sleep(1)
+        moments = []
+        lengths = [self.during(lambda: moments.append(now())) for _ in range(2)]
+        # Back, and then forward again.
+        for moment, expected in zip(moments, lengths, strict=True):
+            self.command("server", "rewind", "web", "--to", moment)
+            self.assert_log(expected)
+
+        self.command("server", "grow", "web", "--size", 2)
+        eventually(lambda: int(self.ssh("blockdev --getsize64 /dev/vda")) == 2 << 30, "the guest sees it", BOOT_SECONDS)
