@@ -158,6 +158,17 @@ paths:
   "/v2.1/os-quota-sets/{id}/detail":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-quota-sets:show", x-roles: [reader]}
+  "/v2.1/os-schedules":
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
+    post: {x-rule: "os_compute_api:os-schedules:create", x-roles: [member]}
+  "/v2.1/os-schedules/{schedule}":
+    parameters: [{$ref: "#/components/parameters/schedule"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
+    delete: {x-rule: "os_compute_api:os-schedules:delete", x-roles: [member]}
+  "/v2.1/os-schedules/{schedule}/runs":
+    parameters: [{$ref: "#/components/parameters/schedule"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
+    post: {x-rule: "os_compute_api:os-schedules:run", x-roles: [member]}
   "/v2.1/os-security-group-rules":
     post: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
   "/v2.1/os-security-group-rules/{id}":
@@ -171,6 +182,23 @@ paths:
     get: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
     put: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
     delete: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
+  "/v2.1/os-server-backups":
+    get: {x-rule: "os_compute_api:os-server-backups:show", x-roles: [reader]}
+  "/v2.1/os-server-backups/import":
+    post: {x-rule: "os_compute_api:os-server-backups:import", x-roles: [admin]}
+  "/v2.1/os-server-backups/{point}":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    get: {x-rule: "os_compute_api:os-server-backups:show", x-roles: [reader]}
+    delete: {x-rule: "os_compute_api:os-server-backups:delete", x-roles: [member]}
+  "/v2.1/os-server-backups/{point}/servers":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:servers:create", x-roles: [member]}
+  "/v2.1/os-server-backups/{point}/verify":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:os-server-backups:verify", x-roles: [member]}
+  "/v2.1/os-server-backups/{point}/volumes":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:os-server-backups:restore", x-roles: [member]}
   "/v2.1/os-server-external-events":
     post: {x-rule: "os_compute_api:os-server-external-events", x-roles: [admin, service]}
   "/v2.1/os-server-groups":
@@ -180,6 +208,18 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-server-groups:show", x-roles: [reader]}
     delete: {x-rule: "os_compute_api:os-server-groups:delete", x-roles: [member]}
+  "/v2.1/os-server-snapshots":
+    get: {x-rule: "os_compute_api:os-server-snapshots:show", x-roles: [reader]}
+  "/v2.1/os-server-snapshots/{point}":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    get: {x-rule: "os_compute_api:os-server-snapshots:show", x-roles: [reader]}
+    delete: {x-rule: "os_compute_api:os-server-snapshots:delete", x-roles: [member]}
+  "/v2.1/os-server-snapshots/{point}/servers":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:servers:create", x-roles: [member]}
+  "/v2.1/os-server-snapshots/{point}/volumes":
+    parameters: [{$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:os-server-snapshots:restore", x-roles: [member]}
   "/v2.1/os-services":
     get: {x-rule: "os_compute_api:os-services", x-roles: [admin]}
   "/v2.1/os-services/{id}":
@@ -315,6 +355,9 @@ paths:
       x-since: "2.22"
       x-actions:
         "force_complete": {x-rule: "os_compute_api:servers:migrations", x-roles: [admin]}
+  "/v2.1/servers/{id}/os-backups":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "os_compute_api:os-server-backups:create", x-roles: [member]}
   "/v2.1/servers/{id}/os-instance-actions":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-instance-actions:list", x-roles: [reader]}
@@ -329,6 +372,19 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/port"}]
     get: {x-rule: "os_compute_api:os-attach-interfaces:show", x-roles: [reader]}
     delete: {x-rule: "os_compute_api:os-attach-interfaces:delete", x-roles: [member]}
+  "/v2.1/servers/{id}/os-rewind-window":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "os_compute_api:os-rewind-window:show", x-roles: [reader]}
+    put: {x-rule: "os_compute_api:os-rewind-window:update", x-roles: [member]}
+  "/v2.1/servers/{id}/os-rollback":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "os_compute_api:os-rollback", x-roles: [member]}
+  "/v2.1/servers/{id}/os-root-disk":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    put: {x-rule: "os_compute_api:os-root-disk:update", x-roles: [member]}
+  "/v2.1/servers/{id}/os-schedule-runs":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
   "/v2.1/servers/{id}/os-security-groups":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-security-groups:list", x-roles: [reader]}
@@ -336,6 +392,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-server-password:show", x-roles: [reader]}
     delete: {x-rule: "os_compute_api:os-server-password:clear", x-roles: [member]}
+  "/v2.1/servers/{id}/os-snapshots":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "os_compute_api:os-server-snapshots:create", x-roles: [member]}
   "/v2.1/servers/{id}/os-volume_attachments":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-volumes-attachments:index", x-roles: [reader]}
@@ -526,6 +585,18 @@ paths:
   "/v2.1/{project}/os-quota-sets/{id}/detail":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-quota-sets:show", x-roles: [reader]}
+  "/v2.1/{project}/os-schedules":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
+    post: {x-rule: "os_compute_api:os-schedules:create", x-roles: [member]}
+  "/v2.1/{project}/os-schedules/{schedule}":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/schedule"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
+    delete: {x-rule: "os_compute_api:os-schedules:delete", x-roles: [member]}
+  "/v2.1/{project}/os-schedules/{schedule}/runs":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/schedule"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
+    post: {x-rule: "os_compute_api:os-schedules:run", x-roles: [member]}
   "/v2.1/{project}/os-security-group-rules":
     parameters: [{$ref: "#/components/parameters/project"}]
     post: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
@@ -541,6 +612,25 @@ paths:
     get: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
     put: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
     delete: {x-rule: "os_compute_api:proxy", x-roles: [any], x-until: "2.35"}
+  "/v2.1/{project}/os-server-backups":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    get: {x-rule: "os_compute_api:os-server-backups:show", x-roles: [reader]}
+  "/v2.1/{project}/os-server-backups/import":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    post: {x-rule: "os_compute_api:os-server-backups:import", x-roles: [admin]}
+  "/v2.1/{project}/os-server-backups/{point}":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    get: {x-rule: "os_compute_api:os-server-backups:show", x-roles: [reader]}
+    delete: {x-rule: "os_compute_api:os-server-backups:delete", x-roles: [member]}
+  "/v2.1/{project}/os-server-backups/{point}/servers":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:servers:create", x-roles: [member]}
+  "/v2.1/{project}/os-server-backups/{point}/verify":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:os-server-backups:verify", x-roles: [member]}
+  "/v2.1/{project}/os-server-backups/{point}/volumes":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:os-server-backups:restore", x-roles: [member]}
   "/v2.1/{project}/os-server-external-events":
     parameters: [{$ref: "#/components/parameters/project"}]
     post: {x-rule: "os_compute_api:os-server-external-events", x-roles: [admin, service]}
@@ -552,6 +642,19 @@ paths:
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-server-groups:show", x-roles: [reader]}
     delete: {x-rule: "os_compute_api:os-server-groups:delete", x-roles: [member]}
+  "/v2.1/{project}/os-server-snapshots":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    get: {x-rule: "os_compute_api:os-server-snapshots:show", x-roles: [reader]}
+  "/v2.1/{project}/os-server-snapshots/{point}":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    get: {x-rule: "os_compute_api:os-server-snapshots:show", x-roles: [reader]}
+    delete: {x-rule: "os_compute_api:os-server-snapshots:delete", x-roles: [member]}
+  "/v2.1/{project}/os-server-snapshots/{point}/servers":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:servers:create", x-roles: [member]}
+  "/v2.1/{project}/os-server-snapshots/{point}/volumes":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}]
+    post: {x-rule: "os_compute_api:os-server-snapshots:restore", x-roles: [member]}
   "/v2.1/{project}/os-services":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "os_compute_api:os-services", x-roles: [admin]}
@@ -697,6 +800,9 @@ paths:
       x-since: "2.22"
       x-actions:
         "force_complete": {x-rule: "os_compute_api:servers:migrations", x-roles: [admin]}
+  "/v2.1/{project}/servers/{id}/os-backups":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    post: {x-rule: "os_compute_api:os-server-backups:create", x-roles: [member]}
   "/v2.1/{project}/servers/{id}/os-instance-actions":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-instance-actions:list", x-roles: [reader]}
@@ -711,6 +817,19 @@ paths:
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/port"}]
     get: {x-rule: "os_compute_api:os-attach-interfaces:show", x-roles: [reader]}
     delete: {x-rule: "os_compute_api:os-attach-interfaces:delete", x-roles: [member]}
+  "/v2.1/{project}/servers/{id}/os-rewind-window":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    get: {x-rule: "os_compute_api:os-rewind-window:show", x-roles: [reader]}
+    put: {x-rule: "os_compute_api:os-rewind-window:update", x-roles: [member]}
+  "/v2.1/{project}/servers/{id}/os-rollback":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    post: {x-rule: "os_compute_api:os-rollback", x-roles: [member]}
+  "/v2.1/{project}/servers/{id}/os-root-disk":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    put: {x-rule: "os_compute_api:os-root-disk:update", x-roles: [member]}
+  "/v2.1/{project}/servers/{id}/os-schedule-runs":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    get: {x-rule: "os_compute_api:os-schedules:show", x-roles: [reader]}
   "/v2.1/{project}/servers/{id}/os-security-groups":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-security-groups:list", x-roles: [reader]}
@@ -718,6 +837,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-server-password:show", x-roles: [reader]}
     delete: {x-rule: "os_compute_api:os-server-password:clear", x-roles: [member]}
+  "/v2.1/{project}/servers/{id}/os-snapshots":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    post: {x-rule: "os_compute_api:os-server-snapshots:create", x-roles: [member]}
   "/v2.1/{project}/servers/{id}/os-volume_attachments":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-volumes-attachments:index", x-roles: [reader]}
@@ -753,10 +875,12 @@ components:
     network: {name: network, in: path, required: true, schema: {type: string}}
     node: {name: node, in: path, required: true, schema: {type: string}}
     number: {name: number, in: path, required: true, schema: {type: string}}
+    point: {name: point, in: path, required: true, schema: {type: string}}
     port: {name: port, in: path, required: true, schema: {type: string}}
     power: {name: power, in: path, required: true, schema: {type: string}}
     project: {name: project, in: path, required: true, schema: {type: string}}
     request: {name: request, in: path, required: true, schema: {type: string}}
+    schedule: {name: schedule, in: path, required: true, schema: {type: string}}
     tag: {name: tag, in: path, required: true, schema: {type: string}}
     token: {name: token, in: path, required: true, schema: {type: string}}
     volume: {name: volume, in: path, required: true, schema: {type: string}}

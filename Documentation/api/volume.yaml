@@ -75,6 +75,8 @@ paths:
     delete: {x-rule: "message:delete", x-roles: [member], x-since: "3.3"}
   "/v3/os-availability-zone":
     get: {x-rule: "volume_extension:availability_zones", x-roles: [reader]}
+  "/v3/os-backup-targets":
+    get: {x-rule: "backup:get_all", x-roles: [reader]}
   "/v3/os-hosts":
     get: {x-rule: "volume_extension:hosts", x-roles: [admin]}
   "/v3/os-hosts/{host}":
@@ -140,8 +142,39 @@ paths:
     get: {x-rule: "volume_extension:qos_specs_manage", x-roles: [admin]}
   "/v3/resource_filters":
     get: {x-rule: "volume:resource_filters", x-roles: [reader], x-since: "3.33"}
+  "/v3/restore_points":
+    get: {x-rule: "volume:get_restore_points", x-roles: [admin]}
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/import":
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "volume:get_restore_points", x-roles: [admin]}
+    delete: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/{id}/abandon":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/{id}/complete":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/{id}/restore":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/{id}/take":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/restore_points/{id}/verify":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:change_restore_points", x-roles: [admin]}
   "/v3/scheduler-stats/get_pools":
     get: {x-rule: "scheduler_extension:scheduler_stats:get_pools", x-roles: [admin]}
+  "/v3/servers/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    delete: {x-rule: "volume:change_restore_points", x-roles: [admin]}
+  "/v3/servers/{id}/rewind_window":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "volume:rewind_window", x-roles: [admin]}
+    put: {x-rule: "volume:rewind_window", x-roles: [admin]}
   "/v3/snapshots":
     get: {x-rule: "volume:get_all_snapshots", x-roles: [reader]}
     post: {x-rule: "volume:create_snapshot", x-roles: [member]}
@@ -263,6 +296,12 @@ paths:
     get: {x-rule: "volume:get_volume_metadata", x-roles: [reader]}
     put: {x-rule: "volume:update_volume_metadata", x-roles: [member]}
     delete: {x-rule: "volume:update_volume_metadata", x-roles: [member]}
+  "/v3/volumes/{id}/os-rewind":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:create", x-roles: [member]}
+  "/v3/volumes/{id}/os-rewind-window":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "volume:get", x-roles: [reader]}
   "/v3/{project}/attachments":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "volume:attachment_get", x-roles: [reader], x-since: "3.27"}
@@ -331,6 +370,9 @@ paths:
   "/v3/{project}/os-availability-zone":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "volume_extension:availability_zones", x-roles: [reader]}
+  "/v3/{project}/os-backup-targets":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    get: {x-rule: "backup:get_all", x-roles: [reader]}
   "/v3/{project}/os-hosts":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "volume_extension:hosts", x-roles: [admin]}
@@ -540,6 +582,12 @@ paths:
     get: {x-rule: "volume:get_volume_metadata", x-roles: [reader]}
     put: {x-rule: "volume:update_volume_metadata", x-roles: [member]}
     delete: {x-rule: "volume:update_volume_metadata", x-roles: [member]}
+  "/v3/{project}/volumes/{id}/os-rewind":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    post: {x-rule: "volume:create", x-roles: [member]}
+  "/v3/{project}/volumes/{id}/os-rewind-window":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
+    get: {x-rule: "volume:get", x-roles: [reader]}
 components:
   securitySchemes:
     token: {type: apiKey, in: header, name: X-Auth-Token}

@@ -64,7 +64,8 @@ struct RollbackTests {
         }
     }
 
-    @Test func crashesInARowDoNotStopARollbackHalfway() throws {
+    @Test(arguments: ["switch disks", "restore disks"])
+    func crashesInARowDoNotStopARollbackHalfway(step: String) throws {
         let tenant = try Tenant(seed: 1)
         let cloud = tenant.cloud
         defer { cloud.close() }
@@ -73,7 +74,7 @@ struct RollbackTests {
         let request = try prepare(.snapshotBeforeRebuild, server, tenant)
         try cloud.write(2, to: server)
         cloud.inject = { point, node in
-            guard point.step == "switch disks", point.hasActed, !point.isUndoing else { return }
+            guard point.step == step, point.hasActed, !point.isUndoing else { return }
             try node.kill()
             try node.start()
             throw Fault.ending
@@ -81,6 +82,61 @@ struct RollbackTests {
         try cloud.rollBack(server, request)
         #expect(try cloud.inconsistencies() == [])
         #expect(try cloud.firstBytes(of: server) == [1, 1])
+    }
+
+    @Test func aRollbackDoesNotRegainSpaceThatAnotherServerHasTaken() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        func newLargeServer() throws -> String {
+            let server = try tenant.newServer()
+            try cloud.send("compute", "PUT", "v2.1/servers/\(server)/os-root-disk", ["root_disk": ["size": 900]])
+            try cloud.finishOperations()
+            return server
+        }
+        let server = try newLargeServer()
+        let request = try prepare(.backup, server, tenant)
+        try cloud.act(on: server, "rebuild", ["imageRef": tenant.image.stored])
+        try cloud.finishOperations()
+        let other = try newLargeServer()
+        let refusal = #expect(throws: Fault.self) { try cloud.rollBack(server, request) }
+        #expect(refusal?.status == 403)
+        try cloud.send("compute", "DELETE", "v2.1/servers/\(other)")
+        try cloud.finishOperations()
+        try cloud.rollBack(server, request)
+        #expect(try cloud.inconsistencies() == [] && cloud.server(server).rootDisk?.size == 900)
+    }
+
+    @Test(arguments: ["fetchServerBackup", "discard source"])
+    func aHostThatIsLostEndsARollback(at step: String) throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer()
+        cloud.inject = { point, _ in
+            guard point.step == step else { return }
+            try cloud.force(cloud.server(server).host, down: true)
+            if point.kind == FetchServerBackup.kind, point.hasActed { throw Wait(for: "a slow target") }
+        }
+        try cloud.rollBack(server, prepare(.backup, server, tenant))
+        cloud.time.run(upTo: .seconds(20))
+        #expect(try cloud.server(server).lastJobID == nil)
+        let saysDisksHaveChanged = try cloud.server(server).fault?.hasPrefix("The disks have been rolled back") == true
+        #expect(saysDisksHaveChanged == (step == "discard source"))
+    }
+
+    @Test func aDamagedIndexStopsNeitherLaterBackupsNorDeletions() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer()
+        let backups = try (0..<2).map { _ in try cloud.new(.backup, of: server) }
+        try cloud.backups.delete(cloud.backups.names.filter { $0.contains("/chunks/") })
+        try cloud.send("compute", "DELETE", "v2.1/os-server-backups/\(backups[0])")
+        try cloud.finishOperations()
+        try cloud.send("compute", "POST", "v2.1/os-server-backups/\(cloud.new(.backup, of: server))/verify")
+        try cloud.finishOperations()
+        #expect(try cloud.restorePoints().map(\.status) == [.available, .available])
     }
 
     @Test(arguments: [false, true])

@@ -89,6 +89,14 @@ struct ScheduleTests {
         #expect(try cloud.failedRuns().isEmpty)
     }
 
+    @Test func aTagThatMatchesNothingIsAFailure() throws {
+        let cloud = try SimulatedCloud(seed: 1, nodes: ["a"])
+        defer { cloud.close() }
+        try cloud.addSchedule(["resource": "server", "tag": "prodution"])
+        for _ in 0..<2 { try cloud.runSchedule() }
+        #expect(try cloud.failedRuns().map(\.subjectName) == ["tag prodution"])
+    }
+
     @Test(arguments: ["database", "volume"])
     func otherBackupsArePrunedToo(resource: String) throws {
         let owner = try DatabaseOwner(seed: 1)
@@ -130,4 +138,5 @@ extension SimulatedCloud {
     fileprivate func failedRuns() throws -> [ScheduleRun] {
         try readCompute { try ScheduleRun.all(where: "status = 'failed'", in: $0) }
     }
+
 }

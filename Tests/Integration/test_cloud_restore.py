@@ -236,6 +236,7 @@ class RestoreTests(unittest.TestCase):
         server = admin.boot(self.image)
         ringfort("server", "snapshot", "create", server, "kept", "--data", self.node.data)
         self.sql("compute", "UPDATE server SET job_id = 'lost', last_job_id = 'lost', task_state = 'rebuilding'")
+        self.sql("volumes", "UPDATE restore_point SET job_id = 'lost', status = 'restoring'")
         backup = self.cloud("backup")["name"]
         self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
         self.sql("volumes", "DELETE FROM restore_point")
@@ -244,6 +245,17 @@ class RestoreTests(unittest.TestCase):
         self.assert_no_guest_was_touched()
         ringfort("server", "snapshot", "rollback", server, "kept", "--data", self.node.data)
         admin.settle(server)
+
+    @full_only
+    def test_a_removed_schedule_comes_back_without_a_claim_on_what_it_made(self):
+        server = self.admin.boot(self.image)
+        for words in (f"add daily --snapshot --server {server} --at 02:00 --keep-last 1", "run daily"):
+            ringfort("schedule", *words.split(), "--data", self.node.data)
+        backup = self.cloud("backup")["name"]
+        ringfort("schedule", "remove", "daily", "--data", self.node.data)
+        self.restore(backup)
+        (schedule,) = self.admin("GET", "os-schedules")["schedules"]
+        self.assertEqual(self.admin("GET", f"os-schedules/{schedule['id']}/runs")["runs"], [])
 
     @full_only
     def test_a_guest_without_a_server_runs_until_the_operator_removes_it(self):

@@ -555,3 +555,17 @@ class DatabaseTests(DatabaseTestCase):
 @full_only
 class PostgreSQLTests(OnPostgreSQL, DatabaseTests):
     """The same with the service's own tables on PostgreSQL."""
+
+
+@full_only
+class CloudRestoreTests(DatabaseTestCase):
+    def test_a_restore_of_the_cloud_keeps_newer_instances_and_revives_no_deleted_one(self):
+        old = self.user.create()
+        backup = ringfort.ringfort_json("cloud", "backup", "--data", self.store.data)["name"]
+        self.user.remove(old)
+        new = self.user.create()
+        listed = ringfort.ringfort_json("cloud", "restore", backup, "--data", self.store.data)["resources"]
+        outcomes = {one["id"]: one["outcome"] for one in listed if one["kind"] == "database instance"}
+        self.assertEqual(outcomes, {old: "deleted", new: "kept"})
+        self.user.act(new, "restart")
+        self.user.back_up(new)

@@ -127,6 +127,7 @@ class ProtectionTests(ComputeTestCase):
         self.fails("has no encryption key", *create)
         self.assertIn("Keep a copy", ringfort(*add, "--key-file", key, "--data", self.store.data).stderr)
         self.command(*create, "first")
+        self.command(*create, "second")
         contents = b"".join(bucket("GET", f"/backups/{name}").body for name in stored())
         self.assertFalse([text for text in (OLD[:32], b"precious", b"boot") if text in contents])
 
@@ -135,6 +136,7 @@ class ProtectionTests(ComputeTestCase):
         self.fails("is damaged", "server", "backup", "verify", "precious")
         self.fails("is damaged", "server", "backup", "restore", "precious", "first")
         self.assertEqual(self.admin.settle(server)["status"], "ACTIVE")
+        self.command("server", "backup", "delete", "precious", "second")
         self.command(*create, "repairs")
         self.command("server", "backup", "verify", "precious", "first")
         self.overwrite(server, volume, NEW)
@@ -176,6 +178,17 @@ class ProtectionTests(ComputeTestCase):
             self.assert_holds(self.command(*rewind, moment)["id"], b"\1" * 4096)
         self.fails("outside the rewind window", *rewind, "2h ago")
         self.fails("with a zone", *rewind, moment[:19])
+
+        transfer = self.admin("POST", "/volume/v3/volume-transfers", {"transfer": {"volume_id": volume}})["transfer"]
+        self.user(
+            "POST",
+            f"/volume/v3/volume-transfers/{transfer['id']}/accept",
+            {"accept": {"auth_key": transfer["auth_key"]}},
+        )
+        request = ("POST", f"/volume/v3/volumes/{volume}/os-rewind", {"rewind": {"time": moment}})
+        self.assertIn(self.user.status(*request), (400, 409))
+        eventually(lambda: self.command("volume", "rewind", volume)["earliest"], "the new owner's history begins")
+        self.refused(400, *request, says="outside the rewind window")
 
     def test_a_failed_schedule_shows_until_it_runs_again(self):
         server = self.admin.boot(self.image, name="tagged", tags=["nightly"])

@@ -88,7 +88,11 @@ enum Schema {
         CREATE INDEX restore_point_by_project ON restore_point (project_id, created_at);
         CREATE INDEX restore_point_by_server ON restore_point (server_id);
         -- The id is that of a server.
-        CREATE TABLE server_window (id TEXT PRIMARY KEY, project_id TEXT NOT NULL, seconds INTEGER NOT NULL);
+        CREATE TABLE server_window (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, seconds INTEGER NOT NULL, created_at INTEGER NOT NULL,
+            updated_at INTEGER);
+        -- When a damaged or missing object was last found in an archive. The id is its location.
+        CREATE TABLE archive_damage (id TEXT PRIMARY KEY, found_at INTEGER NOT NULL);
         -- The id is that of a disk.
         CREATE TABLE rewind_history (
             id TEXT PRIMARY KEY, project_id TEXT NOT NULL, volume_id TEXT NOT NULL, disk TEXT NOT NULL,

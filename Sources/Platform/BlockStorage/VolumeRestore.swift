@@ -17,7 +17,8 @@ extension BlockStorageService {
 
     /// Changes whenever a volume, a snapshot or a backup does.
     package func changeMark() throws -> String {
-        try context.database.changeMark(of: Volume.table, Snapshot.table, Backup.table, RestorePoint.table)
+        try context.database.changeMark(
+            of: Volume.table, Snapshot.table, Backup.table, RestorePoint.table, ServerWindow.table)
     }
 }
 
@@ -39,7 +40,9 @@ private struct VolumeRestore {
 
     func run() throws {
         try merge.unite("volume_type", with: [("type_access", "type_id")])
-        for table in ["qos_spec", "backup_target", "host_service", RewindHistory.table] { try merge.unite(table) }
+        for table in ["qos_spec", "backup_target", "host_service", RewindHistory.table, "archive_damage"] {
+            try merge.unite(table)
+        }
         for table in ["used_policy", "detachment"] { try merge.take(table) }
         try merge.usePresent(["message", "image_base", ServerWindow.table])
         try restoration.keepWork(["garbage", "archive_lock"], in: merge)
@@ -75,6 +78,12 @@ private struct VolumeRestore {
 
         let isRunning = "id IN stale AND job_id IS NOT NULL"
         try list(merge.texts("SELECT id FROM \(table) WHERE \(isRunning)"), .interrupted)
+        if table == RestorePoint.table {
+            // These only read it.
+            try merge.rows.run(
+                "UPDATE \(table) SET job_id = NULL, status = 'available' WHERE \(isRunning) "
+                    + "AND status IN ('verifying', 'restoring')")
+        }
         if table == Volume.table {
             for var volume in try Volume.all(where: isRunning, in: merge.rows) {
                 // These leave its contents as they are.
@@ -89,6 +98,11 @@ private struct VolumeRestore {
 
     /// `nil` if the store cannot tell: for a backup, a file, or a volume that has no disk yet.
     private func hasData(_ row: SQLRow, isSnapshot: Bool) throws -> Bool? {
+        if row.text("kind") == RestorePointKind.snapshot.rawValue {
+            return try RestorePoint(row).parts.allSatisfy { part in
+                try part.snapshot.flatMap { try exists($0, isSnapshot: true) } == true
+            }
+        }
         guard row.text("disk") != nil else { return nil }
         let disk: Disk = try row.value("disk")
         let isGarbage = try merge.rows.row("SELECT 1 FROM present.garbage WHERE id = ?", [.text(disk.id)]) != nil

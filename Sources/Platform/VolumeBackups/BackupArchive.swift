@@ -8,7 +8,7 @@ import Synchronization
 /// The caller must not let `delete` run at the same time as `create` or `copy`.
 package struct BackupArchive: Sendable {
     package let repository: any BackupRepository
-    /// Makes `create` read back the chunks that exist already, and replace the damaged ones.
+    /// Makes `create` read back the chunks that it finds in the repository, and replace the damaged ones.
     package var repairs = false
     private let key: BackupKey?
     private let chunks: String
@@ -34,7 +34,7 @@ package struct BackupArchive: Sendable {
     package func create(
         _ backup: String, of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress
     ) throws -> BackupManifest {
-        let earlier = try (repairs ? nil : parent).flatMap { try self.manifest(of: $0) }?.pages ?? []
+        let earlier = try parent.flatMap { try self.manifest(of: $0) }?.pages ?? []
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
         var pages = [ChunkHash?](repeating: nil, count: BackupManifest.pageCount(size: source.size))
         var (done, chunkCount, addedBytes) = (0, 0, 0)

@@ -20,7 +20,7 @@ struct CreateBackup: VolumeOperation {
     func perform(_ work: DiskWork) throws -> Commit {
         work.backupID = header.resourceID
         if let disk { try work.take(snapshot, of: disk) }
-        let archive = try work.lockArchive(at: archive, exclusively: false)
+        try work.lockArchive(at: archive, exclusively: false)
         let (backup, details) = try work.context.read { rows in
             let backup = try header.subject(Backup.self, in: rows)
             let volume = try Volume.find(backup.volumeID, in: rows)
@@ -33,9 +33,9 @@ struct CreateBackup: VolumeOperation {
                 bootable: snapshot?.bootable ?? volume?.bootable ?? false)
             return (backup, details)
         }
-        let manifest = try archive.create(
-            backup.id, of: work.driver(snapshot).open(snapshot.id, progress: work.progress), since: backup.parentID,
-            details: details.stored, progress: work.progress)
+        let parent = try backup.parentID.flatMap { id in try work.context.read { try Backup.find(id, in: $0) } }
+        let manifest = try work.backUp(
+            snapshot, as: backup.id, to: archive, since: parent.map { ($0.id, $0.createdAt) }, details: details)
         return { try header.finishBackup(manifest, $0) }
     }
 

@@ -27,7 +27,13 @@ struct DeleteRestorePoint: VolumeOperation {
             let archive = try work.lockArchive(at: location, exclusively: true)
             try archive.repository.delete(ServerBackupRecord.folder + point.id)
             let known = try work.context.read(location.manifests)
-            try archive.delete(point.parts.map(\.id), keeping: known, progress: work.progress)
+            do {
+                try work.notingDamage(at: location) {
+                    try archive.delete(point.parts.map(\.id), keeping: known, progress: work.progress)
+                }
+            } catch BackupError.damaged {
+                // Another backup's index is unreadable, so no chunk is known to be unused. A later deletion frees them.
+            }
         }
         return forget
     }

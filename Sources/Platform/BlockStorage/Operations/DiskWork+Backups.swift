@@ -1,4 +1,5 @@
 import DiskImages
+import JSON
 import PlatformKit
 import SQL
 import VolumeBackups
@@ -11,12 +12,51 @@ extension DiskWork {
     {
         backupID = backup
         let archive = try context.archive(at: location)
-        let manifest = try Self.manifest(of: backup, in: archive)
+        let manifest = try notingDamage(at: location) { try Self.manifest(of: backup, in: archive) }
         guard manifest.size <= size.gibibytes else { throw Fault.invalid("The backup is larger than the volume.") }
-        try driver(target).create(
-            target.id, size: size.gibibytes, fill: { try archive.restore(manifest, to: $0, progress: progress) },
-            progress: progress)
+        try notingDamage(at: location) {
+            try driver(target).create(
+                target.id, size: size.gibibytes, fill: { try archive.restore(manifest, to: $0, progress: progress) },
+                progress: progress)
+        }
         return try BackupDetails.read(manifest.details)
+    }
+
+    /// Writes the backup of a snapshot, under `lockArchive`.
+    ///
+    /// Backups share chunks. So once damage has been found in an archive, shared chunks are read back, and a parent
+    /// from before that is not relied on.
+    func backUp(
+        _ snapshot: Disk, as id: String, to location: ArchiveLocation, since parent: (id: String, createdAt: Int64)?,
+        details: BackupDetails
+    ) throws -> BackupManifest {
+        let damagedAt = try context.read {
+            try $0.row("SELECT found_at FROM archive_damage WHERE id = ?", [.text(location.stored.text)])?.integer(
+                "found_at")
+        }
+        var archive = try context.archive(at: location)
+        archive.repairs = damagedAt != nil
+        let trusted = parent.flatMap { $0.createdAt > damagedAt ?? .min ? $0.id : nil }
+        let source = try driver(snapshot).open(snapshot.id, progress: progress)
+        do {
+            return try notingDamage(at: location) {
+                try archive.create(id, of: source, since: trusted, details: details.stored, progress: progress)
+            }
+        } catch BackupError.damaged where trusted != nil {
+            return try backUp(snapshot, as: id, to: location, since: nil, details: details)
+        }
+    }
+
+    /// The note outlives the backup in which the damage was found, because the chunk may too.
+    func notingDamage<Value>(at location: ArchiveLocation, _ body: () throws -> Value) throws -> Value {
+        do { return try body() } catch BackupError.damaged(let problem) {
+            try write {
+                try $0.rows.run(
+                    "INSERT OR REPLACE INTO archive_damage VALUES (?, ?)",
+                    [.text(location.stored.text), .integer($0.now)])
+            }
+            throw BackupError.damaged(problem)
+        }
     }
 
     static func manifest(of backup: String, in archive: BackupArchive) throws -> BackupManifest {
@@ -29,6 +69,7 @@ extension DiskWork {
     /// Keeps the deletion of unused chunks apart from backups that rely on them, until `unlockArchive`.
     ///
     /// The lock is taken by project, not by target, since two targets may name the same bucket.
+    @discardableResult
     func lockArchive(at location: ArchiveLocation, exclusively: Bool) throws -> BackupArchive {
         try write { change in
             let others = try change.rows.rows(

@@ -29,6 +29,9 @@ struct RestoreDisks: VolumeOperation {
     static let kind = "restoreDisks"
     static let subject = OperationSubject.restorePoint("roll back server")
 
+    /// The progress of the restore point from the point of no return on.
+    private static let switching = 100
+
     let header: OperationHeader
     let targets: [Target]
 
@@ -44,7 +47,11 @@ struct RestoreDisks: VolumeOperation {
                 _ = try work.driver(snapshot).open(snapshot.id, progress: work.progress)
             }
         }
-        return { _ in }
+        return { change in
+            var point = try header.subject(RestorePoint.self, in: change.rows)
+            point.percent = Self.switching
+            try change.save(point)
+        }
     }
 
     /// The engine turns back even from this step after several crashes in a row. Going on is still the only way out.
@@ -87,11 +94,11 @@ struct RestoreDisks: VolumeOperation {
 
     func fail(_ problem: String, _ change: Change) throws {
         // Otherwise the undo has switched the disks, and the replacements are in use.
-        guard try header.held(RestorePoint.self, in: change.rows) != nil else { return }
+        guard let point = try header.held(RestorePoint.self, in: change.rows) else { return }
         for target in targets {
             try change.discard(target.replacement)
             guard var volume = try header.held(Volume.self, target.volumeID, in: change.rows) else { continue }
-            try volume.settle(in: change.rows)
+            try volume.settle(as: point.percent == Self.switching ? .errorRestoring : nil, in: change.rows)
             try change.save(volume, event: "update.end")
         }
         try header.settlePoint(as: .available, problem: problem, event: "restore", change)

@@ -15,25 +15,22 @@ struct UploadServerBackup: VolumeOperation {
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {
-        var archive = try work.lockArchive(at: archive, exclusively: false)
+        let repository = try work.lockArchive(at: archive, exclusively: false).repository
         let point = try work.point()
-        let others = try work.context.read { try self.archive.serverBackups(in: $0) }
+        let others = try work.context.read { try archive.serverBackups(in: $0) }
         let parent = others.filter { $0.serverID == point.serverID && $0.status == .available }
             .max { $0.createdAt < $1.createdAt }
-        // Backups share chunks, so this one would inherit damage that has been found since its parent was made.
-        archive.repairs = others.contains { $0.status == .damaged && $0.verifiedAt ?? 0 >= parent?.createdAt ?? 0 }
         try work.forEachPart(of: point) { part in
-            let snapshot = try part.existingSnapshot()
             let details = BackupDetails(
                 name: point.name, description: point.description, metadata: [:], volumeID: part.volumeID,
                 dataTimestamp: point.createdAt, volumeName: nil, volumeDescription: nil, volumeMetadata: [:],
                 imageMetadata: part.imageMetadata, bootable: part.bootable)
-            _ = try archive.create(
-                part.id, of: work.driver(snapshot).open(snapshot.id, progress: work.progress),
-                since: parent?.parts.first { $0.volumeID == part.volumeID }?.id, details: details.stored,
-                progress: work.progress)
+            let earlier = parent.flatMap { parent in
+                (try? parent.part(of: part.volumeID)).map { ($0.id, parent.createdAt) }
+            }
+            _ = try work.backUp(part.existingSnapshot(), as: part.id, to: archive, since: earlier, details: details)
         }
-        try archive.repository.put(ServerBackupRecord.folder + point.id, ServerBackupRecord(point).stored.encoded)
+        try repository.put(ServerBackupRecord.folder + point.id, ServerBackupRecord(point).stored.encoded)
         return { change in
             try header.settlePoint(as: .available, event: "create", change) { try $0.discardSnapshots(change) }
         }

@@ -20,8 +20,10 @@ struct VerifyServerBackup: VolumeOperation {
         do {
             _ = try ServerBackupRecord.read(header.resourceID, from: archive.repository)
             try work.forEachPart(of: work.point()) { part in
-                try archive.restore(
-                    DiskWork.manifest(of: part.id, in: archive), to: { _, _ in }, progress: work.progress)
+                try work.notingDamage(at: self.archive) {
+                    try archive.restore(
+                        DiskWork.manifest(of: part.id, in: archive), to: { _, _ in }, progress: work.progress)
+                }
             }
         } catch BackupError.damaged(let problem) { damage = problem }
         return { change in

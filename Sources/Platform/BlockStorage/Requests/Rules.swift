@@ -16,7 +16,7 @@ extension Rule {
     /// The same callers, but only through another service of this process. That binds administrators too.
     var throughService: Rule {
         var rule = self
-        rule.accepts = { _, call in call.isByService }
+        rule.accepts = { _, call in call.isByService && call.address == nil }
         return rule
     }
 }

@@ -129,7 +129,7 @@ struct RestorePointHandlers: Sendable {
                 guard var volume = try Volume.find(pair.volumeID, in: change.rows) else {
                     throw Fault.notFound(Volume.kind, pair.volumeID)
                 }
-                try volume.require(.inUse, to: "roll it back")
+                try volume.require(.inUse, .errorRestoring, to: "roll it back")
                 try volume.requireNoPendingCopy(to: "roll it back", in: change.rows)
                 volume.begin(header, as: .reverting)
                 try change.save(volume, event: "revert.start")

@@ -39,7 +39,8 @@ struct RewindHandlers: Sendable {
             throw Fault.invalid("A rewind window is from 60 seconds to 30 days, or 0 for none.")
         }
         try context.write { change in
-            let window = ServerWindow(id: call["id"], projectID: try call.projectID, seconds: seconds)
+            let window = ServerWindow(
+                id: call["id"], projectID: try call.projectID, seconds: seconds, createdAt: change.now)
             try window.delete(in: change.rows)
             guard seconds > 0 else { return }
             for volume in try Volume.all(ofServer: window.id, in: change.rows)

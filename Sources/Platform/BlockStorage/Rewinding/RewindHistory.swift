@@ -11,6 +11,7 @@ struct ServerWindow: Record {
     let id: String
     let projectID: String
     let seconds: Int
+    let createdAt: Int64
 }
 
 /// A disk that may have a history. The row is there before the history, and until it is gone.
@@ -29,6 +30,11 @@ struct RewindHistory: Record, Equatable {
     var bytes = 0
 
     var gibibytes: Int { (bytes + (1 << 30) - 1) >> 30 }
+
+    /// Whether the volume has been transferred since. The new owner must not see what the old one has erased.
+    func isForeign(to project: String) -> Bool {
+        projectID != project && ![projectID, project].contains(VolumeClient.serverDiskProject)
+    }
 
     /// What types and servers ask for, by disk. The longer window counts.
     static func wanted(in rows: SQLConnection) throws -> [String: RewindHistory] {

@@ -27,6 +27,11 @@ struct Rewinding: Sendable {
         }
         let now = context.world.now
         guard time < earliest || time > now else { return }
+        let covered = try volumes.filter { try time <= now && time >= earliestTime(of: [$0]) ?? .max }.map(\.id)
+        if !covered.isEmpty, let other = volumes.first(where: { !covered.contains($0.id) }) {
+            throw Fault.invalid(
+                "The history of volume \(other.id) begins after that time. Name the other disks to rewind them.")
+        }
         throw Fault.invalid(
             "That time is outside the rewind window, which goes from \(Self.text(earliest)) to \(Moment.text(now / Self.second))."
         )
@@ -36,7 +41,8 @@ struct Rewinding: Sendable {
     private func earliestTime(of volumes: [Volume]) throws -> Int64? {
         var times: [Int64] = []
         for volume in volumes {
-            guard let disk = volume.disk, disk.backend.driver == .store,
+            guard let disk = volume.disk,
+                try context.read({ try RewindHistory.find(disk.id, in: $0) })?.isForeign(to: volume.projectID) == false,
                 let time = try using(disk, { try $0.earliestTime(of: disk.id) })
             else { return nil }
             times.append(time)
@@ -83,6 +89,7 @@ struct Rewinding: Sendable {
                 try history.notify("delete.end", change)
             }
         }
+        if history.isForeign(to: new.projectID) { try using(new.disk) { try $0.dropHistory(of: new.id) } }
         try using(new.disk) { try $0.keepHistory(of: new.id, for: Int64(new.seconds) * Self.second) }
         history.seconds = new.seconds
         history.projectID = new.projectID

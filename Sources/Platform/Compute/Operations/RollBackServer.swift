@@ -23,14 +23,18 @@ struct RollBackServer: ServerOperation {
             try common.drop(server.disks(among: staged).filter { $0.state == .staged })
         }
         let takePresent = ServerStep("take present") { _ in
-            try common.volumes().perform(.take, on: presentID)
+            do { try common.volumes().perform(.take, on: presentID) } catch let fault as Fault where fault.status == 500
+            {
+                throw Fault(
+                    500, "The present disks cannot be snapshotted, so nothing has changed. Restore as a new server.",
+                    detail: fault.detail)
+            }
             return nil
         }
-        let restart = ServerStep("restart", { try header.resumedState == .stopped ? nil : common.ordering(.start)($0) })
         return [
             awaitSource(common), createDisks, common.completeAttachments(staged), common.shutDown, common.repair,
-            takePresent, common.keep(restorePoint: presentID), restore(common), restart, common.awaitPorts(),
-            ServerStep("discard source", { try cleanUp($0, common) }).optional, common.finish(as: header.resumedState),
+            takePresent, common.keep(restorePoint: presentID), restore(common),
+            ServerStep("discard source", { try cleanUp($0, common) }).optional, restart(common),
         ]
     }
 
@@ -41,8 +45,32 @@ struct RollBackServer: ServerOperation {
 
     func fail(_ problem: String, _ server: inout Server, _ change: Change) { server.giveUp(staged: staged) }
 
+    /// A long download must not keep the server from restarting elsewhere.
+    func endsWaiting(_ common: ServerSteps) throws -> Bool {
+        let host = try common.context.read { try Host.find(named: common.load(in: $0).host, in: $0) }
+        return host?.lostAt != nil || host?.isForcedDown == true
+    }
+
+    private func restart(_ common: ServerSteps) -> ServerStep {
+        var step = common.finish(
+            checking: { server in
+                guard header.resumedState == .active else { return }
+                try common.order(.start, on: server.host)
+                try common.requirePortsUp(server)
+            }, { server, _ in server.settle(as: header.resumedState) })
+        step.recover = { fault in
+            { server, change in
+                let problem = "The disks have been rolled back, but the server did not come up: \(fault.message)"
+                server.fail(with: problem, at: change.now)
+                try common.conclude(&server, problem: problem, change)
+            }
+        }
+        return step
+    }
+
     private func awaitSource(_ common: ServerSteps) -> ServerStep {
         ServerStep("await source") { _ in
+            guard try !endsWaiting(common) else { throw Context.hostDown }
             let source = try common.volumes().show(RestorePointView.self, sourceID)
             if source.condition == .busy { throw Wait(for: "the disks", until: Signal(.volume, sourceID)) }
             guard source.status == .available else {
@@ -65,15 +93,19 @@ struct RollBackServer: ServerOperation {
             if source.status == .restoring { throw Wait(for: "the disks", until: Signal(.volume, sourceID)) }
             if let problem = source.failReason { throw Fault.conflict(problem).with(Step.notDone) }
             return { server, _ in try record(source, in: &server) }
+        } undo: { _ in
+            // After several crashes in a row the engine turns back anyway, and the next undo boots the guest.
+            guard let source = try common.volumes().find(RestorePointView.self, sourceID), source.restoreID == header.id
+            else { return nil }
+            if source.status == .restoring { throw Wait(for: "the disks", until: Signal(.volume, sourceID)) }
+            guard source.failReason == nil else { return nil }
+            return { server, _ in try record(source, in: &server) }
         }.failing(.undoIfNotDone)
     }
 
     private func record(_ source: RestorePointView, in server: inout Server) throws {
         server.setDisks(staged, to: .attached)
-        for pair in disks {
-            let size = try source.size(of: pair.sourceID)
-            server.disks.update(where: { $0.volumeID == pair.volumeID }) { $0.size = max($0.size, size) }
-        }
+        try server.growDisks(disks, toFit: source)
         guard let image else { return }
         if imageID != server.imageID { server.postedPassword = nil }
         server.image = image

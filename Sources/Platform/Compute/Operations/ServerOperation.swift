@@ -18,12 +18,15 @@ protocol ServerOperation: Operation {
     func fail(_ problem: String, _ server: inout Server, _ change: Change) throws
     /// The same for a server that is being deleted.
     func abandon(_ change: Change) throws
+    /// Whether a step that waits should look again, although its signal has not come.
+    func endsWaiting(_ common: ServerSteps) throws -> Bool
 }
 
 extension ServerOperation {
     func cleanUp(_ server: Server, _ common: ServerSteps) throws -> ServerStep.Commit? { nil }
     func fail(_ problem: String, _ server: inout Server, _ change: Change) throws {}
     func abandon(_ change: Change) throws {}
+    func endsWaiting(_ common: ServerSteps) throws -> Bool { false }
 
     func plan(in context: Context) -> OperationPlan {
         let common = ServerSteps(context: context, header: header, names: Self.names)
@@ -46,7 +49,7 @@ extension ServerOperation {
                 try common.conclude(&server, problem: problem, change)
             }
         }
-        plan.hasHappened = { try common.hasHappened($0) }
+        plan.hasHappened = { try common.hasHappened($0) || endsWaiting(common) }
         plan.locks = [Lock.server(header.serverID).name]
         plan.endSignals = [Signal(.server, header.serverID)]
         return plan

@@ -36,7 +36,11 @@ private struct ServerRestore {
         try list(servers.missing, .returned, where: Self.isLive)
         try list(before, .deleted, where: "deleted_at IS NOT NULL")
         for table in ["compute_host", "server_group"] { try merge.unite(table) }
-        try merge.unite(Schedule.table, with: [(ScheduleRun.table, "schedule_id")])
+        let schedules = try merge.unite(Schedule.table, with: [(ScheduleRun.table, "schedule_id")])
+        // What a removed schedule has left is its user's now, and must not be pruned when the schedule returns.
+        for id in schedules.missing {
+            try merge.rows.run("DELETE FROM schedule_run WHERE schedule_id = ?", [.text(id)])
+        }
         try restoration.keepWork(["host_vote"], in: merge)
         try merge.take(
             "counter", where: "n > ifnull((SELECT n FROM main.counter AS old WHERE old.name = counter.name), 0)")

@@ -51,9 +51,14 @@ struct RollbackHandlers: Sendable {
         let temporary = try temporarySnapshot(request, of: known, pairs)
         let present = presentSnapshot(of: known, goingTo: source?.name ?? request.time)
         guard let sourceID = temporary?.id ?? source?.id else { throw Self.noSource }
+        var grown = known
+        if let source { try grown.growDisks(pairs, toFit: source) }
+        let added = grown.diskBeyondFlavor - known.diskBeyondFlavor
+        let free = try added > 0 ? context.volumes(as: .nova, call.id).freeGibibytes(of: known.projectID) : nil
         let points = try context.start(call, creating: [present, temporary].compactMap(\.self), in: known.projectID) {
             server, header, change in
             try check(server)
+            try Usage.require(diskBeyondFlavors: added, free: free, in: server.projectID, change.rows)
             return RollBackServer(
                 header: header, sourceID: sourceID, presentID: present.id,
                 disks: temporary == nil ? pairs : pairs.map { DiskPair($0.volumeID) },
@@ -105,7 +110,7 @@ struct RollbackHandlers: Sendable {
             if let present {
                 guard !present.isReadOnly else { continue }
                 let status = try context.volumes(as: .nova, call.id).show(VolumeView.self, present.volumeID).status
-                guard status == .inUse else {
+                guard [.inUse, .errorRestoring].contains(status) else {
                     throw Fault.conflict("Cannot roll back: volume \(present.volumeID) is \(status.rawValue).")
                 }
                 pairs.append(DiskPair(present.volumeID, from: disk.volumeID))

@@ -104,6 +104,14 @@ extension Server {
             disks: protectedDisks.map { DiskPair($0.volumeID) })
     }
 
+    /// A rollback across a rebuild can make a disk larger, but none smaller.
+    mutating func growDisks(_ pairs: [DiskPair], toFit point: RestorePointView) throws {
+        for pair in pairs {
+            let size = try point.size(of: pair.sourceID)
+            disks.update(where: { $0.volumeID == pair.volumeID }) { $0.size = max($0.size, size) }
+        }
+    }
+
     /// Throws unless no operation is under way, not even one that shows no task, and its disks are still those of `known`.
     func requireSettled(as known: Server) throws {
         guard lastJobID == nil, protectedDisks.map(\.volumeID) == known.protectedDisks.map(\.volumeID) else {

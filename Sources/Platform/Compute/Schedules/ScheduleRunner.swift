@@ -69,7 +69,8 @@ private struct ScheduleWork {
             for subject in found where try schedule.runs(.waiting, of: subject.id, in: change.rows).isEmpty {
                 try newRun(subject.id, subject.name).insert(in: change.rows)
             }
-            for name in missing {
+            // A mistyped tag would otherwise pass for protection.
+            for name in found.isEmpty && missing.isEmpty ? ["tag \(schedule.tag ?? "")"] : missing {
                 let run = newRun(name, name)
                 try run.insert(in: change.rows)
                 try end(run, problem: "The project has no such \(schedule.resource).", change)
