@@ -1,10 +1,12 @@
 import JSON
 import PlatformKit
 import TestRun
+import TestWorld
 import Testing
 
 @testable import BlockStorage
 @testable import Compute
+@testable import SQL
 
 /// Fails, crashes and repeats every step of every operation, including those that it starts in other services.
 struct EveryStepTests {
@@ -43,6 +45,26 @@ struct EveryStepTests {
         try cloud.finishOperations()
         #expect(failed.contains("release") && !failed.contains(nil))
         #expect(try cloud.servers().isEmpty)
+        #expect(try cloud.leaks(keeping: tenant.image) == [])
+    }
+
+    @Test func aDeletionWaitsForAllEarlierOperationsWhenOneBetweenFails() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let volume = try tenant.newVolume()
+        let server = try tenant.newServer(attaching: volume)
+        cloud.inject = { point, _ in
+            if point.kind == MigrateServer.kind { throw SQLFailure(kind: .unreachable, message: "injected") }
+            if point.kind == "extendVolume", !point.isUndoing { throw Fault(500, "Injected.") }
+        }
+        try cloud.act(on: server, "migrate")
+        try cloud.act(onVolume: volume, "os-extend", ["new_size": 2])
+        cloud.time.run(upTo: .seconds(2))
+        try cloud.send("compute", "DELETE", "v2.1/servers/\(server)")
+        cloud.time.run(upTo: .seconds(2))
+        #expect(try cloud.servers().count == 1)
+        cloud.inject = { _, _ in }
         #expect(try cloud.leaks(keeping: tenant.image) == [])
     }
 

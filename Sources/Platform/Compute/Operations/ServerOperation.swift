@@ -30,13 +30,18 @@ extension ServerOperation {
 
     func plan(in context: Context) -> OperationPlan {
         let common = ServerSteps(context: context, header: header, names: Self.names)
+        @Sendable func awaitPredecessor() throws {
+            guard let predecessor = header.predecessor,
+                try context.read({ try ServerAction.isRunning(predecessor, in: $0) })
+            else { return }
+            throw Wait(for: "an earlier operation", until: Signal(.operation, predecessor))
+        }
         var queue = Step("queue") { attempt in
-            guard let predecessor = header.predecessor else { return }
-            guard try !context.read({ try ServerAction.isRunning(predecessor, in: $0) }) else {
-                throw Wait(for: "an earlier operation", until: Signal(.operation, predecessor))
-            }
-            try common.complete(attempt, with: nil)
+            try awaitPredecessor()
+            if header.predecessor != nil { try common.complete(attempt, with: nil) }
         } undo: { attempt in
+            // The next operation waits only for this one, so even a failure must not end before its turn.
+            try awaitPredecessor()
             try common.complete(attempt, with: cleanUp(context.read(common.load), common))
         }
         queue.skipsFailedUndo = true
