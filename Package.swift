@@ -114,7 +114,7 @@ let package = Package(
         target(
             "ObjectServer", "ObjectServer",
             ["Ring", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", nioCore, nioPosix, logging]),
-        target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", nioCore]),
+        target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", "Ring", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
         target("Hypervisor", "Platform/Hypervisor", [nioCore]),
         target("Libvirt", "Platform/Libvirt", ["Daemon"]),
@@ -197,7 +197,7 @@ let package = Package(
             "Images", "Platform/Images",
             [
                 "JSON", "Access", "Daemon", "DiskImages", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto",
-                "CExpat", "Encoding", nioCore, logging,
+                "CExpat", "Encoding", "VirtualDisk", nioCore, logging,
             ]),
         target(
             "BlockStorage", "Platform/BlockStorage",
@@ -393,7 +393,7 @@ let package = Package(
         tests(
             "StorageTests",
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
-        tests("VirtualDiskTests", ["VirtualDisk", "Daemon", nioCore]),
+        tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("SetupTests", ["Setup"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),

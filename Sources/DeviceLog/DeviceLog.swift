@@ -1,7 +1,7 @@
 internal import Glibc
 package import Logging
 package import NIOCore
-internal import Ring
+package import Ring
 internal import Synchronization
 
 /// One disk: a log of records that is the truth, an index that is a cache of it, and one sync for everybody who waits.
@@ -355,20 +355,24 @@ package final class DeviceLog: Sendable {
     /// Queues one write and returns; the outcome comes through the completion's sink, also when the queue is full.
     ///
     /// - Parameter isPatient: no client waits for it. While clients write it is written and synced together with what they write, some milliseconds later at most.
-    package func submit(_ write: consuming Write, isPatient: Bool = false, completion: any WriteCompletion) {
+    package func submit(
+        _ write: consuming Write, isPatient: Bool = false, reserveAccess: ReserveAccess = .none,
+        completion: any WriteCompletion
+    ) {
         let write = write
-        if let error = submitUnlessRefused(write, isPatient, completion) {
+        if let error = submitUnlessRefused(write, isPatient, reserveAccess, completion) {
             completion.sink.deliver([FinishedWrite(completion: completion, outcome: .failed(error))])
         }
     }
 
     private func submitUnlessRefused(
-        _ write: Write, _ isPatient: Bool, _ completion: any WriteCompletion
+        _ write: Write, _ isPatient: Bool, _ reserveAccess: ReserveAccess, _ completion: any WriteCompletion
     ) -> DeviceLogError? {
         guard let size = configuration.size(of: write) else { return .tooLarge }
         return queue.append(
             QueuedOperation(
-                operation: .write(write), completion: completion, size: size, blob: write.blob, isPatient: isPatient))
+                operation: .write(write), completion: completion, size: size, blob: write.blob, isPatient: isPatient,
+                reserveAccess: reserveAccess))
     }
 
     /// Submits and waits. For cold paths and tests, never on an event loop; with the manual driver it commits.
@@ -423,9 +427,11 @@ package final class DeviceLog: Sendable {
     }
 
     /// Begins a body beyond `Configuration.maximumInlineBody`. `expectedLength` allocates the space at once.
-    package func stageBlob(expectedLength: Int64?) throws(DeviceLogError) -> StagedBlob {
+    package func stageBlob(
+        expectedLength: Int64?, reserveAccess: ReserveAccess = .none
+    ) throws(DeviceLogError) -> StagedBlob {
         guard !state.withLock({ $0.isClosed }) else { throw .closed }
-        guard !space.isAtReserve() else { throw .full }
+        guard space.room(with: reserveAccess, segmentSize: configuration.segmentSize) > 0 else { throw .full }
         do {
             return try StagedBlob(
                 files: blobs, blockSize: configuration.blobBlock, pieceSize: configuration.blobPiece,

@@ -116,7 +116,9 @@ package struct DiskLibrary: Sendable {
     /// Finishes interrupted deletes and snapshots, and removes what crashed or fenced owners left behind.
     ///
     /// - Parameter goesOn: asked between steps; false ends the pass early.
-    package func collectGarbage(goesOn: () -> Bool) throws { try Collector(catalog: catalog).collect(goesOn: goesOn) }
+    package func collectGarbage(goesOn: () -> Bool) throws {
+        try Collector(catalog: catalog.essential).collect(goesOn: goesOn)
+    }
 
     /// Counts all objects of all disks and snapshots, garbage included, by listing them.
     package func usage() throws -> (objects: Int, bytes: Int) {
@@ -151,7 +153,11 @@ package struct DiskLibrary: Sendable {
     package func size(of disk: String) throws -> Int64 { try catalog.disk(disk).size }
 
     /// Takes ownership of a disk, for writing from one thread.
-    package func openWriter(_ disk: String) throws -> DiskWriter { DiskWriter(try attach(disk), limits: limits) }
+    package func openWriter(_ disk: String) throws -> DiskWriter {
+        let session = try attach(disk)
+        session.disk.update { $0.reserve = ReserveBudget(bytes: 0) }
+        return DiskWriter(session, limits: limits)
+    }
 
     /// Opens a snapshot for reading. It must not be deleted while it is read.
     package func openSnapshot(_ snapshot: String) throws -> SnapshotReader {
@@ -163,7 +169,8 @@ package struct DiskLibrary: Sendable {
     /// Takes ownership of a disk, and fences the previous owner.
     package func attach(_ disk: String) throws -> DiskSession {
         var (record, replay) = try takeOver(try catalog.disk(disk).key)
-        return DiskSession(record, map: try replay.takeMap(), isReadOnly: false, catalog: catalog, limits: limits)
+        return DiskSession(
+            record, map: try replay.takeMap(), isReadOnly: false, catalog: catalog.essential, limits: limits)
     }
 
     /// Opens a disk as it is now, without writing anything or fencing anyone.
@@ -189,6 +196,7 @@ package struct DiskLibrary: Sendable {
     private func takeOver(
         _ key: Key, and change: (inout DiskRecord) throws -> Void = { _ in }
     ) throws -> (DiskRecord, LogReplay) {
+        let catalog = catalog.essential
         // From here on the previous owner cannot move the head, so no part of its log is deleted during the replay.
         let claimed = try catalog.update(key) { record in
             guard !record.isDeleted else { throw DiskError.notFound }
@@ -208,7 +216,7 @@ package struct DiskLibrary: Sendable {
     }
 
     func reclaim(_ disk: Key, _ deletion: (inout DiskRecord) -> Void) throws {
-        try Collector(catalog: catalog).reclaim(disk, goesOn: { true }, deletion)
+        try Collector(catalog: catalog.essential).reclaim(disk, goesOn: { true }, deletion)
     }
 
     func makeKey() -> Key { Key(high: random(), low: random()) }

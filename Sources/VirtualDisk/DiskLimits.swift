@@ -20,6 +20,8 @@ package struct DiskLimits: Sendable {
     package var smallBatches = 8192
     /// Extents in one MiB of the disk before it is rewritten. Aligned 4 KiB writes make at most 256.
     package var extentsPerRegion = 288
+    /// Bytes that a disk's owner may write into the reserve of a full store: enough to boot and to delete files.
+    package var reserveBytes = 64 << 20
 
     package static let maximumDiskSize: Int64 = 1 << 50
     /// Snapshots of one disk, counting deleted ones that clones still use.

@@ -90,10 +90,10 @@ package final class DiskSession {
     /// Returns whether anything was rewritten.
     private func compact(_ policy: MaintenancePolicy) throws -> Bool {
         guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
-        let key = record.key
+        let (key, isStoreFull) = (record.key, disk.update { $0.reserve.isInUse })
         var pieces = policy.piecesToRewrite(disk.update { $0.map }) { batch in
             // A little data must not keep a whole batch of a deleted ancestor alive.
-            guard batch.id.disk == key else { return 4 * batch.liveBytes < batch.size }
+            guard batch.id.disk == key else { return !isStoreFull && 4 * batch.liveBytes < batch.size }
             return !pinned.contains(batch.id.position)
         }[...]
         let hasWork = !pieces.isEmpty
@@ -105,6 +105,8 @@ package final class DiskSession {
                 bytes += piece.range.count
             }
             try rewrite(group.sorted { $0.range.lowerBound < $1.range.lowerBound })
+            // On a full store, what was moved is freed before more is written.
+            if disk.update({ $0.reserve.isInUse }) { try checkpoint() }
         }
         return hasWork
     }

@@ -93,7 +93,8 @@ package final class OpenDisk: Sendable {
 
     private func send(_ upload: WriteLog.Upload) {
         let id = upload.id
-        store.put(id.name(.batch), [upload.data, upload.index], if: .absent) { [self] result in
+        store.put(id.name(.batch), [upload.data, upload.index], if: .absent, reserveAccess: upload.reserveAccess) {
+            [self] result in
             switch result {
             case .success(true): update { $0.stored(id) }
             case .success(false): resolveConflict(id)

@@ -1,10 +1,12 @@
 """`ringfort volume export` with real NBD clients, and with its processes killed."""
 
 import json
+import os
 import random
 import signal
 import socket
 import subprocess
+import time
 import unittest
 import unittest.mock
 
@@ -276,17 +278,42 @@ class ClusterTests(Exporting, JoinTestCase):
 
 
 class FullStoreTests(Exporting, unittest.TestCase):
-    def test_writes_fail_with_enospc_and_go_on_when_there_is_room(self):
+    def setUp(self):
         if not disks_work(print):
             self.skipTest("needs to mount a file system")
         store = Cloud()
-        disk = Disk(store.scratch / "image", store.data / "devices").make()
+        self.disk = disk = Disk(store.scratch / "image", store.data / "devices").make()
         self.addCleanup(store.remove)
         self.addCleanup(disk.unmount)
         self.addCleanup(store.kill)
         store.arguments += ["--devices", "1", "--replicas", "1"]
         self.volumes = Volumes(store.start(), store.cloud_port)
-        export = self.export(self.volumes.create())
+
+    def test_a_volume_opens_and_a_trim_makes_room(self):
+        export, objects = self.export(self.volumes.create()), self.volumes.node.client()
+        objects("PUT", "/other")
+        self.assertEqual(export.io(*(f"write -P 1 {offset}M 16M" for offset in range(0, 256, 16)), "flush"), "")
+
+        def is_full():
+            status = os.statvfs(self.disk.place)
+            room = (status.f_bavail - status.f_blocks // 10) * status.f_frsize
+            with open(self.disk.place / "ballast", "ab") as ballast:
+                os.posix_fallocate(ballast.fileno(), ballast.tell(), max(1, room + MIB))
+            # The device gives up its spare segments first.
+            time.sleep(2)
+            return room < 0 and objects("PUT", "/other/object", bytes(MIB)).status == 503
+
+        eventually(is_full, "the store is full")
+        export.kill()
+        self.assertEqual(export.start().io("write -f -P 2 512M 8M", "read -P 1 0 1M"), "")
+        self.assertIn("No space left", export.io(*(f"write -f -P 3 {offset}M 4M" for offset in range(600, 700, 4))))
+        self.assertEqual(export.io("discard 1M 255M", "flush"), "")
+        eventually(lambda: objects("PUT", "/other/object", bytes(MIB)).status == 201, "the store has room")
+        export.kill()
+        self.assertEqual(export.start().io("read -P 1 0 1M", "read -P 0 1M 16M", "read -P 2 512M 8M"), "")
+
+    def test_writes_fail_with_enospc_and_go_on_when_there_is_room(self):
+        disk, export = self.disk, self.export(self.volumes.create())
         self.assertEqual(export.io("write -P 1 0 1M", "flush"), "")
         disk.fill()
         self.assertIn("No space left", export.io(*(f"write -f -P 2 {offset}M 4M" for offset in range(4, 64, 4))))

@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import Synchronization
 
 @testable import VirtualDisk
@@ -49,11 +50,13 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
 
     init(_ base: MemoryDiskStore) { self.base = base }
 
-    func put(_ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, then: @escaping DiskCompletion<Bool>)
-    {
+    func put(
+        _ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, reserveAccess: ReserveAccess,
+        then: @escaping DiskCompletion<Bool>
+    ) {
         run(then) { [self] in
             writeCount += 1
-            base.put(name, parts, if: condition) { [self] result in
+            base.put(name, parts, if: condition, reserveAccess: reserveAccess) { [self] result in
                 then(result.map { isStored in isStored && !losesResponse() })
             }
         }

@@ -1,12 +1,13 @@
 package import DeviceLog
 import NIOCore
+import Ring
 package import StorageWire
 
 extension ContainerServer {
     func putRow(_ put: PutRow, call: ServerCall) {
         submit(
-            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient, call: call,
-            completion: RowWrite(server: self, table: put.table, call: call))
+            .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient, reserveAccess: put.reserveAccess,
+            call: call, completion: RowWrite(server: self, table: put.table, call: call))
     }
 
     /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row at once.
@@ -24,12 +25,13 @@ extension ContainerServer {
 
     /// Writes to a table that is its device's own: a proxy or an object server with an older ring would count what those of today don't have.
     private func submit(
-        _ write: consuming Write, to table: TableAddress, isPatient: Bool = false, call: ServerCall,
-        completion: any WriteCompletion
+        _ write: consuming Write, to table: TableAddress, isPatient: Bool = false,
+        reserveAccess: ReserveAccess = .none, call: ServerCall, completion: any WriteCompletion
     ) {
         guard let log = device(table, call: call) else { return }
         switch log.standing(table.kind.space, table.hash) {
-        case .full, .behind(source: nil): log.submit(write, isPatient: isPatient, completion: completion)
+        case .full, .behind(source: nil):
+            log.submit(write, isPatient: isPatient, reserveAccess: reserveAccess, completion: completion)
         case .behind(let source?):
             submit(write, to: log, at: table, after: source, isPatient: isPatient, call: call, completion: completion)
         case .foreign: call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))

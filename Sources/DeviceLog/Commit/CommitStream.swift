@@ -1,5 +1,6 @@
 internal import Glibc
 internal import Logging
+internal import Ring
 internal import Synchronization
 
 /// Takes what waits, decides, lays it out, writes and syncs it, makes it visible, and tells who waited.
@@ -43,6 +44,8 @@ final class CommitStream: @unchecked Sendable {
     var newPositions: [LogPosition] = []
     var reservations = Reservations()
     var nextPending: UInt64
+    private var isAtReserve = false
+    /// For the operation that is being decided.
     private(set) var isFull = false
     /// Batches until the free space is looked at again.
     private var untilLook = 0
@@ -156,7 +159,7 @@ final class CommitStream: @unchecked Sendable {
     private func lookAtSpace() {
         guard untilLook == 0 else { return untilLook -= 1 }
         let room = space.room()
-        isFull = room <= 0
+        isAtReserve = room <= 0
         untilLook = room > Int64(Self.mostUntilLook * 4 * configuration.maximumBatchBytes) ? Self.mostUntilLook : 0
     }
 
@@ -182,8 +185,13 @@ final class CommitStream: @unchecked Sendable {
                     return
                 }
             }
+            isFull = isAtReserve && !mayUseReserve(queued.reserveAccess)
             finish(queued, decide(queued.operation))
         }
+    }
+
+    private func mayUseReserve(_ access: ReserveAccess) -> Bool {
+        access != .none && space.room(with: access, segmentSize: configuration.segmentSize) > Int64(buffer.count)
     }
 
     /// What the index has of an operation is on its way to the processor before that is decided.
@@ -262,7 +270,7 @@ final class CommitStream: @unchecked Sendable {
             figures.commits += commits
             figures.records += UInt64(records)
             figures.failure = failure
-            figures.isFull = isFull
+            figures.isFull = isAtReserve
         }
     }
 
@@ -320,6 +328,18 @@ struct SpaceGauge: Sendable {
     func room(withReserve: Bool = false) -> Int64 {
         guard let (free, total) = try? fileSystem.space(at: directory) else { return .max }
         return withReserve ? free : free - (reserve ?? Self.defaultReserve(total: total))
+    }
+
+    /// Free bytes for a write with this access. Half of the reserve, and one segment, always stay for deletes and compaction.
+    func room(with access: ReserveAccess, segmentSize: Int) -> Int64 {
+        guard let (free, total) = try? fileSystem.space(at: directory) else { return .max }
+        let reserve = reserve ?? Self.defaultReserve(total: total)
+        let usable = max(0, min(reserve / 2, reserve - Int64(segmentSize)))
+        switch access {
+        case .none: return free - reserve
+        case .limited: return free - reserve + usable / 2
+        case .essential: return free - reserve + usable
+        }
     }
 
     static func defaultReserve(total: Int64) -> Int64 {

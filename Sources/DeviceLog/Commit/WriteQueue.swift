@@ -1,3 +1,4 @@
+internal import Ring
 internal import Synchronization
 
 /// What the commit stream works on.
@@ -31,6 +32,7 @@ struct QueuedOperation: Sendable {
     var blob: StagedBlob?
     /// Whether it may wait for others to be written with.
     var isPatient = false
+    var reserveAccess = ReserveAccess.none
 
     /// Whether a client waits for it.
     var isUrgentWrite: Bool { if case .write = operation { !isPatient } else { false } }

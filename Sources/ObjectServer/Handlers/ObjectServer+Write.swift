@@ -1,5 +1,6 @@
 import DeviceLog
 import NIOCore
+import Ring
 import StorageWire
 import Synchronization
 
@@ -13,7 +14,7 @@ extension ObjectServer {
             metadata: put.head, body: .inline(put.body), condition: WriteCondition(put.condition))
         submit(
             write, to: log, at: put.address, call: call, timestamp: put.timestamp, row: put.row,
-            source: .head(put.head, policy: put.address.policy))
+            source: .head(put.head, policy: put.address.policy), reserveAccess: put.reserveAccess)
     }
 
     func delete(_ delete: DeleteObject, call: ServerCall) {
@@ -59,7 +60,7 @@ extension ObjectServer {
     /// - Parameter source: is read first, so that a message whose head makes no sense changes nothing.
     private func submit(
         _ write: consuming Write, to log: DeviceLog, at address: ObjectAddress, call: ServerCall, timestamp: Timestamp,
-        row: RowTarget?, source: ContainerRow.Source, isPatient: Bool = false
+        row: RowTarget?, source: ContainerRow.Source, isPatient: Bool = false, reserveAccess: ReserveAccess = .none
     ) {
         if !isPatient { clientRequests.add(1, ordering: .relaxed) }
         guard var row = ContainerRow.make(source, for: row, timestamp: timestamp) else {
@@ -71,6 +72,7 @@ extension ObjectServer {
         }
         let completion = ObjectWrite(server: self, log: log, call: call, timestamp: timestamp, row: row)
         completion.isPatient = isPatient
+        completion.reserveAccess = reserveAccess
         completion.submit(write, at: address)
     }
 }
@@ -94,6 +96,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private(set) var wasReplaced = false
     /// Whether no client waits for it.
     var isPatient = false
+    /// Of the object and of its row.
+    var reserveAccess = ReserveAccess.none
     /// Told of the final reply instead of the call, for an upload that may be committed again.
     var onReply: ((StorageReply) -> Void)?
 
@@ -128,9 +132,9 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
         if case .wanted(let put) = row, put.table.device == device,
             let both = server.rowsBeside?.write(write, put, log)
         {
-            return log.submit(both, isPatient: isPatient, completion: self)
+            return log.submit(both, isPatient: isPatient, reserveAccess: reserveAccess, completion: self)
         }
-        log.submit(write, isPatient: isPatient, completion: self)
+        log.submit(write, isPatient: isPatient, reserveAccess: reserveAccess, completion: self)
     }
 
     func completed(_ outcome: WriteOutcome) {
@@ -174,10 +178,11 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     }
 
     private func updateRow() {
-        guard case .wanted(let putRow) = row else {
+        guard case .wanted(var putRow) = row else {
             confirm()
             return reply(.stored(rowStored: true))
         }
+        putRow.reserveAccess = reserveAccess
         guard let node = server.nodes.node(ofDevice: putRow.table.device) else { return keepForLater() }
         node.call(
             .putRow(putRow), deadline: call.eventLoop.now + ObjectServer.rowTimeout, on: call.eventLoop, receiver: self,

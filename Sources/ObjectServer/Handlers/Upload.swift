@@ -1,6 +1,7 @@
 import Daemon
 import DeviceLog
 import NIOCore
+import Ring
 import StorageWire
 import Synchronization
 
@@ -8,8 +9,11 @@ extension ObjectServer {
     func openUpload(_ open: OpenUpload, call: ServerCall) {
         guard let log = device(open.address.device, call: call) else { return }
         do throws(DeviceLogError) {
-            let blob = try log.stageBlob(expectedLength: open.expectedLength >= 0 ? open.expectedLength : nil)
-            call.session = Upload(server: self, log: log, blob: blob, address: open.address, call: call)
+            let blob = try log.stageBlob(
+                expectedLength: open.expectedLength >= 0 ? open.expectedLength : nil, reserveAccess: open.reserveAccess)
+            let upload = Upload(server: self, log: log, blob: blob, address: open.address, call: call)
+            upload.reserveAccess = open.reserveAccess
+            call.session = upload
             call.reply(.accepted(bytes: 0))
         } catch {
             call.reply(.failed(StorageFailure(error)))
@@ -40,6 +44,7 @@ final class Upload: @unchecked Sendable {
     private var isStored = false
     private var isAbandoned = false
     private var failure: StorageFailure?
+    fileprivate var reserveAccess = ReserveAccess.none
 
     /// Commits that may wait for each other: the proxy sends a further one when another replica holds something newer.
     private static let maximumCommits = 8
@@ -143,7 +148,7 @@ final class Upload: @unchecked Sendable {
     private func restage() {
         let old = blob.reader()
         do throws(DeviceLogError) {
-            blob = try log.stageBlob(expectedLength: blob.length)
+            blob = try log.stageBlob(expectedLength: blob.length, reserveAccess: reserveAccess)
         } catch {
             failure = StorageFailure(error)
             return work()
@@ -207,6 +212,7 @@ final class Upload: @unchecked Sendable {
         let completion = ObjectWrite(
             server: server, log: log, call: call, timestamp: commit.timestamp,
             row: row)
+        completion.reserveAccess = reserveAccess
         completion.onReply = { [self, call, unowned completion] reply in
             isCommitting = false
             if case .stored = reply, !completion.wasReplaced { isStored = true }

@@ -31,6 +31,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private let eventLoop: any EventLoop
     private let promise: EventLoopPromise<Outcome>
     private let renewal: Renewal?
+    private let reserveAccess: ReserveAccess
     private let onWritten: (WriteOutcome, ObjectReply?) -> Void
     private var call: (any StorageCall)?
     private var object: ObjectReply?
@@ -43,8 +44,9 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     /// - Parameter onWritten: hears what became of the write here, and of what object; nil for a deletion.
     init(
         _ key: ObjectKey, to device: UInt16, _ log: DeviceLog, fetcher: ObjectFetcher, renewal: Renewal? = nil,
-        onWritten: @escaping (WriteOutcome, ObjectReply?) -> Void
+        reserveAccess: ReserveAccess = .none, onWritten: @escaping (WriteOutcome, ObjectReply?) -> Void
     ) {
+        self.reserveAccess = reserveAccess
         self.renewal = renewal
         self.onWritten = onWritten
         self.key = key
@@ -91,8 +93,8 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     // MARK: A large body
 
     private func stage(_ object: ObjectReply) {
-        run { [log] () throws(DeviceLogError) in
-            try log.stageBlob(expectedLength: object.bodyLength)
+        run { [log, reserveAccess] () throws(DeviceLogError) in
+            try log.stageBlob(expectedLength: object.bodyLength, reserveAccess: reserveAccess)
         } then: {
             [self] blob in
             self.blob = blob
@@ -153,7 +155,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         let write = Write.restore(
             key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
             metadata: object.head, body: body)
-        server.submit(write, to: log, on: eventLoop) { [self] in completed($0) }
+        server.submit(write, to: log, on: eventLoop, reserveAccess: reserveAccess) { [self] in completed($0) }
     }
 
     private func completed(_ outcome: WriteOutcome) {

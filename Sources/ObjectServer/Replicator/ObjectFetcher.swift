@@ -64,7 +64,8 @@ final class ObjectFetcher: @unchecked Sendable {
 
     /// Brings `version` or something newer of an object to a device of this node; at once when it is there. On the event loop; never fails.
     func fetch(
-        _ version: ReplicaVersion, policy: UInt8, to device: UInt16, from source: UInt16
+        _ version: ReplicaVersion, policy: UInt8, to device: UInt16, from source: UInt16,
+        reserveAccess: ReserveAccess = .none
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
         let place = Place(device: device, key: ObjectKey(policy: policy, hash: version.hash))
         if let known = underWay[place] {
@@ -72,12 +73,16 @@ final class ObjectFetcher: @unchecked Sendable {
             let isOwnCase = Fragment.isSpace(policy) && version.timestamp.rawValue == .max && source != known.source
             guard isOwnCase || VersionDifference.isBetter(version, than: known.version) else { return known.outcome }
             // Something older comes, from another replica.
-            return known.outcome.flatMap { [self] _ in self.fetch(version, policy: policy, to: device, from: source) }
+            return known.outcome.flatMap { [self] _ in
+                self.fetch(version, policy: policy, to: device, from: source, reserveAccess: reserveAccess)
+            }
         }
         guard let log = server.devices[device] else {
             return failed(.noDevice, "device \(device) is not on this node")
         }
-        let fetch = (Fragment.isSpace(policy) ? fragments : singles).run { [self] in start(version, place, log, source) }
+        let fetch = (Fragment.isSpace(policy) ? fragments : singles).run { [self] in
+            start(version, place, log, source, reserveAccess)
+        }
         guard let fetch else { return failed(.busy, "too many fetches wait") }
         let outcome = fetch.flatMapErrorThrowing { _ in .failed(StorageFailure(.closing)) }
         underWay[place] = Running(version: version, source: source, outcome: outcome)
@@ -92,11 +97,14 @@ final class ObjectFetcher: @unchecked Sendable {
     ///
     /// - Parameter versions: at most `ObjectsQuery.maximumHashes`.
     func fetch(
-        _ versions: [ReplicaVersion], policy: UInt8, to device: UInt16, from source: UInt16
+        _ versions: [ReplicaVersion], policy: UInt8, to device: UInt16, from source: UInt16,
+        reserveAccess: ReserveAccess = .none
     ) -> EventLoopFuture<[ObjectFetch.Outcome]> {
         guard !versions.isEmpty else { return eventLoop.makeSucceededFuture([]) }
-        if Fragment.isSpace(policy) {
-            let outcomes = versions.map { self.fetch($0, policy: policy, to: device, from: source) }
+        if Fragment.isSpace(policy) || reserveAccess != .none {
+            let outcomes = versions.map {
+                self.fetch($0, policy: policy, to: device, from: source, reserveAccess: reserveAccess)
+            }
             return EventLoopFuture.whenAllSucceed(outcomes, on: eventLoop)
         }
         guard let log = server.devices[device], let node = server.nodes.node(ofDevice: source) else {
@@ -120,7 +128,7 @@ final class ObjectFetcher: @unchecked Sendable {
     }
 
     private func start(
-        _ version: ReplicaVersion, _ place: Place, _ log: DeviceLog, _ source: UInt16
+        _ version: ReplicaVersion, _ place: Place, _ log: DeviceLog, _ source: UInt16, _ reserveAccess: ReserveAccess
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
         if Fragment.isSpace(place.key.policy) {
             return reconstructor?.reconcile(version, space: place.key.policy, on: place.device, log, from: source)
@@ -138,7 +146,8 @@ final class ObjectFetcher: @unchecked Sendable {
         guard let node = server.nodes.node(ofDevice: source) else {
             return failed(.unreachable, "no node has device \(source)")
         }
-        return ObjectFetch(place.key, to: place.device, log, fetcher: self) { [self] outcome, object in
+        return ObjectFetch(place.key, to: place.device, log, fetcher: self, reserveAccess: reserveAccess) {
+            [self] outcome, object in
             settle(outcome, of: object, place.key, from: source, on: place.device, log)
         }.start(from: source, on: node)
     }

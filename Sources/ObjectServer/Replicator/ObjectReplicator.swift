@@ -415,7 +415,8 @@ extension ObjectServer {
                 ReplicaVersion(hash: $0, timestamp: Timestamp(rawValue: .max), kind: .live)
             }
             let batches = versions.parts(of: ObjectsQuery.maximumHashes).map {
-                desk.fetcher.fetch($0, policy: fetch.policy, to: fetch.device, from: fetch.source)
+                desk.fetcher.fetch(
+                    $0, policy: fetch.policy, to: fetch.device, from: fetch.source, reserveAccess: fetch.reserveAccess)
             }
             EventLoopFuture.whenAllSucceed(batches, on: desk.eventLoop).whenComplete { result in
                 let flags = ((try? result.get()) ?? []).joined().map { outcome in

@@ -1,5 +1,6 @@
 import DeviceLog
 import NIOCore
+import Ring
 
 extension ObjectServer {
     /// Has a device write something; what became of it is told on the event loop. A write that meets a reservation waits for its end.
@@ -7,10 +8,10 @@ extension ObjectServer {
     /// - Parameter isPatient: no client waits for it.
     func submit(
         _ write: Write, to log: DeviceLog, on eventLoop: any EventLoop, isPatient: Bool = false,
-        whenCompleted: @escaping (WriteOutcome) -> Void
+        reserveAccess: ReserveAccess = .none, whenCompleted: @escaping (WriteOutcome) -> Void
     ) {
         log.submit(
-            write, isPatient: isPatient,
+            write, isPatient: isPatient, reserveAccess: reserveAccess,
             completion: WriteCallback(log, sinks.sink(for: eventLoop), eventLoop, whenCompleted))
     }
 }

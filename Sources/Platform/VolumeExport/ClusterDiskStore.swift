@@ -1,5 +1,6 @@
 package import NIOCore
 package import Proxy
+package import Ring
 import StorageWire
 package import VirtualDisk
 
@@ -45,10 +46,13 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
     }
 
     package func put(
-        _ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, then: @escaping DiskCompletion<Bool>
+        _ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, reserveAccess: ReserveAccess,
+        then: @escaping DiskCompletion<Bool>
     ) {
         let expected: ByteBuffer? = if case .unchanged(let bytes) = condition { bytes } else { nil }
-        onLoop { [self] in retry({ $0.put(name, parts, replacing: expected, then: $1) }, then: then) }
+        onLoop { [self] in
+            retry({ $0.put(name, parts, replacing: expected, reserveAccess: reserveAccess, then: $1) }, then: then)
+        }
     }
 
     package func get(_ name: String, _ span: ByteSpan, then: @escaping DiskCompletion<ByteBuffer?>) {

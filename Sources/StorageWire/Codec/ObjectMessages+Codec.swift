@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 
 // Each message writes its fields into a buffer and hands back the body that follows them, if it has one, so that a large body is never
 // copied; and is read from the payload of a frame, of which its body is a slice.
@@ -7,7 +8,7 @@ extension PutObject {
     func encode(into buffer: inout ByteBuffer) -> ByteBuffer {
         buffer.write(address)
         buffer.write(timestamp)
-        buffer.writeInteger(condition.rawValue)
+        buffer.writeInteger(reserveAccess.rawValue << 4 | condition.rawValue)
         buffer.write(row)
         buffer.writeSlice(head)
         return body
@@ -16,7 +17,10 @@ extension PutObject {
     init(from reader: inout WireReader) throws(WireError) {
         address = try reader.objectAddress()
         timestamp = try reader.timestamp()
-        condition = try reader.putCondition()
+        let both = try reader.integer(UInt8.self)
+        guard let condition = PutCondition(rawValue: both & 15) else { throw .malformed("put condition \(both)") }
+        self.condition = condition
+        reserveAccess = try ReserveAccess(number: both >> 4)
         row = try reader.rowTarget()
         head = try reader.slice()
         body = reader.rest()
@@ -27,11 +31,27 @@ extension OpenUpload {
     func encode(into buffer: inout ByteBuffer) {
         buffer.write(address)
         buffer.writeInteger(expectedLength)
+        if reserveAccess != .none { buffer.writeInteger(reserveAccess.rawValue) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         address = try reader.objectAddress()
         expectedLength = try reader.number(atLeast: -1)
+        reserveAccess = try reader.trailingReserveAccess()
+    }
+}
+
+extension WireReader {
+    /// The last field of a message, which is left out if it is `none`.
+    mutating func trailingReserveAccess() throws(WireError) -> ReserveAccess {
+        remaining > 0 ? try ReserveAccess(number: try integer(UInt8.self)) : .none
+    }
+}
+
+extension ReserveAccess {
+    init(number: UInt8) throws(WireError) {
+        guard let access = ReserveAccess(rawValue: number) else { throw .malformed("reserve access \(number)") }
+        self = access
     }
 }
 

@@ -38,6 +38,7 @@ extension ReplicationRequest {
         case .fetch(let fetch):
             buffer.writeMultipleIntegers(Kind.fetch.rawValue, fetch.device, fetch.source, fetch.policy)
             buffer.write(fetch.hashes)
+            if fetch.reserveAccess != .none { buffer.writeInteger(fetch.reserveAccess.rawValue) }
         case .objects(let query):
             buffer.writeMultipleIntegers(Kind.objects.rawValue, query.device, query.policy)
             buffer.write(query.hashes)
@@ -106,7 +107,8 @@ extension ReplicationRequest {
             self = .fetch(
                 FetchObjects(
                     device: try reader.integer(), source: try reader.integer(), policy: try reader.integer(),
-                    hashes: try reader.hashes(atMost: FetchObjects.maximumHashes)))
+                    hashes: try reader.hashes(atMost: FetchObjects.maximumHashes),
+                    reserveAccess: try reader.trailingReserveAccess()))
         case .objects:
             self = .objects(
                 ObjectsQuery(

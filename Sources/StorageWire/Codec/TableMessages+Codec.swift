@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 
 extension TableRow {
     func encode(into buffer: inout ByteBuffer) {
@@ -24,13 +25,15 @@ extension PutRow {
     func encode(into buffer: inout ByteBuffer) {
         buffer.write(table)
         row.encode(into: &buffer)
-        if isPatient { buffer.write(true) }
+        if isPatient || reserveAccess != .none { buffer.write(isPatient) }
+        if reserveAccess != .none { buffer.writeInteger(reserveAccess.rawValue) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         table = try reader.tableAddress()
         row = try TableRow(from: &reader)
         isPatient = reader.remaining > 0 ? try reader.flag() : false
+        reserveAccess = try reader.trailingReserveAccess()
     }
 }
 

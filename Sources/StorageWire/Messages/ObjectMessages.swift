@@ -62,11 +62,13 @@ package struct PutObject: Sendable {
     /// An encoded `ObjectHead`.
     package var head: ByteBuffer
     package var body: ByteBuffer
+    package var reserveAccess: ReserveAccess
 
     package init(
         address: ObjectAddress, timestamp: Timestamp, condition: PutCondition, row: RowTarget?, head: ByteBuffer,
-        body: ByteBuffer
+        body: ByteBuffer, reserveAccess: ReserveAccess = .none
     ) {
+        self.reserveAccess = reserveAccess
         self.address = address
         self.timestamp = timestamp
         self.condition = condition
@@ -81,8 +83,11 @@ package struct OpenUpload: Sendable {
     package var address: ObjectAddress
     /// Bytes that will come, -1 when not known.
     package var expectedLength: Int64
+    /// Also of the commits.
+    package var reserveAccess: ReserveAccess
 
-    package init(address: ObjectAddress, expectedLength: Int64) {
+    package init(address: ObjectAddress, expectedLength: Int64, reserveAccess: ReserveAccess = .none) {
+        self.reserveAccess = reserveAccess
         self.address = address
         self.expectedLength = expectedLength
     }

@@ -195,8 +195,12 @@ package struct FetchObjects: Equatable, Sendable {
     package var source: UInt16
     package var policy: UInt8
     package var hashes: [PathHash]
+    package var reserveAccess: ReserveAccess
 
-    package init(device: UInt16, source: UInt16, policy: UInt8, hashes: [PathHash]) {
+    package init(
+        device: UInt16, source: UInt16, policy: UInt8, hashes: [PathHash], reserveAccess: ReserveAccess = .none
+    ) {
+        self.reserveAccess = reserveAccess
         self.device = device
         self.source = source
         self.policy = policy

@@ -80,8 +80,10 @@ package struct PutRow: Sendable {
     package var row: TableRow
     /// Whether no client waits for it.
     package var isPatient = false
+    package var reserveAccess: ReserveAccess
 
-    package init(table: TableAddress, row: TableRow) {
+    package init(table: TableAddress, row: TableRow, reserveAccess: ReserveAccess = .none) {
+        self.reserveAccess = reserveAccess
         self.table = table
         self.row = row
     }

@@ -1,3 +1,5 @@
+import Ring
+
 /// A version of what nodes say to each other. `Documentation/formats/storage-wire.md` tells what came with each.
 ///
 /// Two nodes use the newest that both speak, so that a cluster goes on while its nodes are upgraded one by one.
@@ -12,8 +14,9 @@ package struct WireVersion: RawRepresentable, Hashable, Comparable, Sendable, Cu
     package static let version5 = WireVersion(rawValue: 5)
     package static let version6 = WireVersion(rawValue: 6)
     package static let version7 = WireVersion(rawValue: 7)
+    package static let version8 = WireVersion(rawValue: 8)
     /// Those that this program speaks.
-    package static let spoken = version2...version7
+    package static let spoken = version2...version8
 
     package static func < (left: WireVersion, right: WireVersion) -> Bool { left.rawValue < right.rawValue }
 
@@ -40,6 +43,25 @@ extension StorageRequest {
         case .updateTable(let update): update.metadata.contains(where: \.tellsDeletion) ? .version5 : .version2
         case .restoreTable: .version5
         case .identity: .version7
+        }
+    }
+
+    /// The request for a peer that may speak less than version 8. It then fails on a full device, as any other write.
+    package var withoutReserveAccess: StorageRequest {
+        switch self {
+        case .putObject(var put):
+            put.reserveAccess = .none
+            return .putObject(put)
+        case .openUpload(var open):
+            open.reserveAccess = .none
+            return .openUpload(open)
+        case .putRow(var put):
+            put.reserveAccess = .none
+            return .putRow(put)
+        case .replication(.fetch(var fetch)):
+            fetch.reserveAccess = .none
+            return .replication(.fetch(fetch))
+        default: return self
         }
     }
 }

@@ -1,5 +1,6 @@
 import Daemon
 import NIOCore
+import Ring
 
 /// Reads and changes the small objects that describe disks: pointers and records. All calls block.
 struct Catalog: Sendable {
@@ -10,6 +11,14 @@ struct Catalog: Sendable {
     let store: any DiskStore
     /// Only histories depend on it.
     var clock = WallClock.system
+    private(set) var reserveAccess = ReserveAccess.none
+
+    /// For taking ownership, checkpoints and deletions, without which a full store could not be relieved.
+    var essential: Catalog {
+        var catalog = self
+        catalog.reserveAccess = .essential
+        return catalog
+    }
 
     /// A change fails as `unavailable` after losing this many races in a row.
     private static let maximumAttempts = 1000
@@ -78,7 +87,9 @@ struct Catalog: Sendable {
             try change(&new)
             guard new != old else { return old }
             new.revision &+= 1
-            if try store.put(key.recordName, new.encoded(), if: .unchanged(bytes)) { return new }
+            if try store.put(key.recordName, new.encoded(), if: .unchanged(bytes), reserveAccess: reserveAccess) {
+                return new
+            }
         }
         throw DiskError.unavailable("too many concurrent changes to one disk")
     }
@@ -104,7 +115,7 @@ struct Catalog: Sendable {
     /// Stores the state of a disk before a position. All who save the same position save the same contents.
     func save(_ map: ExtentMap, of disk: Key, before position: LogPosition) throws -> ObjectID {
         let id = ObjectID(disk: disk, position: position)
-        _ = try store.put(id.name(.map), map.encoded(), if: .absent)
+        _ = try store.put(id.name(.map), map.encoded(), if: .absent, reserveAccess: reserveAccess)
         return id
     }
 

@@ -55,7 +55,7 @@ struct LogReplay {
 
     /// Returns whether the position holds a fence afterwards, no matter whose.
     private func placeFence(at position: LogPosition) throws -> Bool {
-        try store.put(name(position), ByteBuffer(), if: .absent)
+        try store.put(name(position), ByteBuffer(), if: .absent, reserveAccess: catalog.reserveAccess)
             || store.get(name(position), .last(1))?.readableBytes == 0
     }
 

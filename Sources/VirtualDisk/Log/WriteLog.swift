@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 
 /// Gathers the writes of a disk's owner into numbered batches, and decides when each request is complete.
 ///
@@ -17,6 +18,8 @@ struct WriteLog: Sendable {
         var id: ObjectID
         var data: ByteBuffer
         var index: ByteBuffer
+        var reserveAccess = ReserveAccess.none
+        var isRelocation = false
     }
 
     struct Effects: Sendable {
@@ -35,6 +38,7 @@ struct WriteLog: Sendable {
     private(set) var changeCount = 0
     /// Data bytes in all batches sealed so far.
     private(set) var sealedBytes = 0
+    var reserve: ReserveBudget
 
     private let disk: Key
     private let limits: DiskLimits
@@ -43,6 +47,8 @@ struct WriteLog: Sendable {
     /// Of the open batch; `nil` while that is empty.
     private var slot: UInt32?
     private var lastBatchBytes = 0
+    /// The sequence number of the newest batch with a trim.
+    private var lastTrim: UInt64?
     /// Sealed batches from the oldest that is not stored, without gaps.
     private var unconfirmed: [(upload: Upload, progress: Progress)] = []
     private var waiting = CircularBuffer<(change: Change, then: Completion)>()
@@ -58,6 +64,7 @@ struct WriteLog: Sendable {
         self.map = map
         self.next = next
         self.limits = limits
+        reserve = ReserveBudget(bytes: limits.reserveBytes)
     }
 
     mutating func takeEffects() -> Effects {
@@ -96,12 +103,12 @@ struct WriteLog: Sendable {
                 guard let part = bytes.getSlice(at: start, length: current.range.count) else { continue }
                 var change = Change.write(part, at: current.range.lowerBound)
                 while let rest = append(change) {
-                    seal()
+                    seal(isRelocation: true)
                     change = rest
                 }
             }
         }
-        seal()
+        seal(isRelocation: true)
     }
 
     /// Seals the open batch, so that `map` is the state before `next`, and returns the batches that it no longer uses.
@@ -122,6 +129,7 @@ struct WriteLog: Sendable {
     mutating func stored(_ id: ObjectID) {
         guard let place = unconfirmed.firstIndex(where: { $0.upload.id == id }) else { return }
         unconfirmed[place].progress = .stored
+        reserve.noteStored()
         while unconfirmed.first?.progress == .stored { unconfirmed.removeFirst() }
         advance()
     }
@@ -129,6 +137,13 @@ struct WriteLog: Sendable {
     mutating func failed(_ id: ObjectID, _ error: DiskError) {
         guard error != .fenced else { return end(error) }
         guard let place = unconfirmed.firstIndex(where: { $0.upload.id == id }) else { return }
+        let upload = unconfirmed[place].upload
+        if error == .noSpace,
+            let access = reserve.raise(upload.reserveAccess, size: upload.data.readableBytes, for: purpose(of: upload))
+        {
+            unconfirmed[place].upload.reserveAccess = access
+            return effects.uploads.append(unconfirmed[place].upload)
+        }
         unconfirmed[place].progress = .failed
         failRequests(from: id.position.sequence, error)
     }
@@ -143,6 +158,12 @@ struct WriteLog: Sendable {
 
     private var firstUnconfirmed: LogPosition { unconfirmed.first?.upload.id.position ?? next }
     private var hasRoom: Bool { unconfirmed.count < limits.batchesInFlight }
+
+    private func purpose(of upload: Upload) -> ReserveBudget.Purpose {
+        if upload.isRelocation { return .relocation }
+        if let lastTrim, lastTrim >= upload.id.position.sequence { return .trim }
+        return waiting.contains { if case .zero = $0.change { true } else { false } } ? .trim : .write
+    }
 
     private mutating func failRequests(from sequence: UInt64, _ error: DiskError) {
         while let request = waiting.popFirst() { effects.completions.append((request.then, .failure(error))) }
@@ -190,6 +211,7 @@ struct WriteLog: Sendable {
             guard !map.allocatedRanges(in: range, limit: 1).isEmpty else { return nil }
             _ = openSlot()
             index.append(range, isZero: true)
+            lastTrim = next.sequence
             map.clear(range)
             return nil
         case .write(var bytes, let start):
@@ -214,9 +236,10 @@ struct WriteLog: Sendable {
         return opened
     }
 
-    private mutating func seal() {
+    private mutating func seal(isRelocation: Bool = false) {
         guard let slot else { return }
-        let upload = Upload(id: ObjectID(disk: disk, position: next), data: data, index: index.encoded())
+        let upload = Upload(
+            id: ObjectID(disk: disk, position: next), data: data, index: index.encoded(), isRelocation: isRelocation)
         lastBatchBytes = data.readableBytes
         sealedBytes += lastBatchBytes
         map.seal(slot, size: lastBatchBytes)

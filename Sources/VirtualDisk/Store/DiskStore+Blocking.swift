@@ -1,5 +1,6 @@
 import Daemon
 package import NIOCore
+package import Ring
 import Synchronization
 
 /// Requests that one blocking operation sends to the store at a time.
@@ -33,8 +34,10 @@ private final class Outcomes<Value: Sendable>: Sendable {
 }
 
 extension DiskStore {
-    package func put(_ name: String, _ body: ByteBuffer, if condition: StoreCondition) throws -> Bool {
-        try waitFor { put(name, [body], if: condition, then: $0) }
+    package func put(
+        _ name: String, _ body: ByteBuffer, if condition: StoreCondition, reserveAccess: ReserveAccess = .none
+    ) throws -> Bool {
+        try waitFor { put(name, [body], if: condition, reserveAccess: reserveAccess, then: $0) }
     }
 
     package func get(_ name: String, _ span: ByteSpan = .all) throws -> ByteBuffer? {

@@ -1,4 +1,5 @@
 package import NIOCore
+package import Ring
 
 /// The object store as virtual disks need it. Reads and conditional writes of one object must be linearizable.
 ///
@@ -7,7 +8,9 @@ package protocol DiskStore: Sendable {
     /// Stores the concatenated parts durably, or yields `false` if the condition does not hold.
     ///
     /// A store that retries internally may yield `false` because of this call's own first attempt.
-    func put(_ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, then: @escaping DiskCompletion<Bool>)
+    func put(
+        _ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, reserveAccess: ReserveAccess,
+        then: @escaping DiskCompletion<Bool>)
 
     /// Yields the part of the object that lies in `span`, or `nil` if there is no such object.
     func get(_ name: String, _ span: ByteSpan, then: @escaping DiskCompletion<ByteBuffer?>)

@@ -1,5 +1,6 @@
 package import Daemon
 package import NIOCore
+package import Ring
 import Synchronization
 
 /// An object store in memory, for tests. Every call completes before it returns.
@@ -8,6 +9,7 @@ package final class MemoryDiskStore: DiskStore {
         var objects: [String: ByteBuffer] = [:]
         var times: [String: Int64] = [:]
         var isFull = false
+        var openReserve: ReserveAccess?
     }
 
     private let state = Mutex(State())
@@ -27,13 +29,20 @@ package final class MemoryDiskStore: DiskStore {
         set { state.withLock { $0.isFull = newValue } }
     }
 
+    /// The least access with which a write succeeds while the store is full; `nil` if the reserve is used up.
+    package var openReserve: ReserveAccess? {
+        get { state.withLock { $0.openReserve } }
+        set { state.withLock { $0.openReserve = newValue } }
+    }
+
     package func put(
-        _ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, then: @escaping DiskCompletion<Bool>
+        _ name: String, _ parts: [ByteBuffer], if condition: StoreCondition, reserveAccess: ReserveAccess,
+        then: @escaping DiskCompletion<Bool>
     ) {
         var body = ByteBuffer()
         for part in parts { body.writeImmutableBuffer(part) }
         let result: Result<Bool, DiskError> = state.withLock { state in
-            if state.isFull { return .failure(.noSpace) }
+            if state.isFull, state.openReserve.map({ reserveAccess < $0 }) ?? true { return .failure(.noSpace) }
             let expected: ByteBuffer? = if case .unchanged(let bytes) = condition { bytes } else { nil }
             guard state.objects[name] == expected else { return .success(false) }
             state.objects[name] = body

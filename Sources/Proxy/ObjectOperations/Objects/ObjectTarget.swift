@@ -29,6 +29,8 @@ package struct ObjectTarget {
     var encryption: Encryption?
     /// That versions can be locked, if the container wants that.
     var lock: LockConfiguration?
+    /// Whether it is written, or repaired by a read, also on a full device.
+    var reserveAccess = ReserveAccess.none
     /// Who hears of what becomes of it; `nil`: nobody.
     var events: EventSource?
     /// What it is called when the object is made.
@@ -116,7 +118,8 @@ package struct ObjectTarget {
             table: TableAddress(device: target.device, kind: .container, hash: target.container),
             row: TableRow(
                 name: object, timestamp: timestamp, deleted: head == nil, policy: policy, bytes: head?.size ?? 0,
-                count: head == nil ? 0 : TableRow.count(ofObject: object), value: value))
+                count: head == nil ? 0 : TableRow.count(ofObject: object), value: value),
+            reserveAccess: reserveAccess)
     }
 
     /// The first handoff device for the primary `index`; each primary has its own.

@@ -1,6 +1,7 @@
 package import Access
 import ErasureCoding
 package import NIOCore
+import Ring
 package import StorageWire
 
 /// Takes a body from a client and makes it an object: durable on a majority, listed on a majority, then acknowledged.
@@ -142,7 +143,8 @@ package final class ObjectUpload {
             }
             let put = PutObject(
                 address: ObjectAddress(device: device, policy: target.policy, hash: target.hash),
-                timestamp: timestamp, condition: condition, row: row, head: encoded, body: body)
+                timestamp: timestamp, condition: condition, row: row, head: encoded, body: body,
+                reserveAccess: target.reserveAccess)
             fanOut.ask(.putObject(put), device: device, index: place, timeout: timeout)
         }
         begin(
@@ -184,6 +186,7 @@ package final class ObjectUpload {
             fragments.map { UploadStream(loop, to: $0.destination, expectedLength: expectedLength, cipher: cipher) }
             ?? UploadStream(loop, target: target, expectedLength: expectedLength, cipher: cipher)
         self.stream = stream
+        stream.reserveAccess = target.reserveAccess
         stream.onPause = { [unowned self] paused in onPause?(paused) }
         stream.onFailure = { [unowned self] failure in end(.unavailable(failure)) }
         stream.onWhole = { [unowned self] etag in commit(stream, etag: etag) }

@@ -1,4 +1,5 @@
 package import NIOCore
+package import Ring
 package import StorageWire
 
 /// Conditional writes, range reads and listings of the store's own objects, for callers that hold whole bodies.
@@ -7,7 +8,7 @@ extension OwnObjects {
     ///
     /// Yields false if the condition does not hold. Refuses a storage policy that cannot check it atomically.
     package func put(
-        _ name: String, _ parts: [ByteBuffer], replacing expected: ByteBuffer?,
+        _ name: String, _ parts: [ByteBuffer], replacing expected: ByteBuffer?, reserveAccess: ReserveAccess = .none,
         then: @escaping (Result<Bool, StorageFailure>) -> Void
     ) {
         find(name) { [loop] found in
@@ -15,7 +16,8 @@ extension OwnObjects {
             case .failure(let failure): then(.failure(failure))
             case .success(let target) where target.isEventual:
                 then(.failure(StorageFailure(.refused, "the storage policy is only eventually consistent")))
-            case .success(let target):
+            case .success(var target):
+                target.reserveAccess = reserveAccess
                 BufferedUpload(parts).start(loop, target, replacing: expected.map { BodyDigest.md5($0) }, then: then)
             }
         }
@@ -41,7 +43,8 @@ extension OwnObjects {
                 onEnd: { finish($0 ? .success(bytes) : .failure(StorageFailure(.unreachable, "the body broke off"))) }
             ).resume()
         }
-        read(name) {
+        // A write that reached only a minority must not make a disk unreadable on a full store.
+        read(name, repairingWith: .essential) {
             running = $0
         } then: { found in
             switch found {

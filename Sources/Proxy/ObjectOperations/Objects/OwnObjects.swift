@@ -1,4 +1,5 @@
 import NIOCore
+package import Ring
 package import StorageWire
 
 /// Objects that the store keeps for services beside it, in a container of its own account. Bound to its event loop.
@@ -115,11 +116,15 @@ package final class OwnObjects {
     /// Finds an object, whose bytes can be pulled then.
     ///
     /// - Parameter begin: is given what does it, before it does.
-    package func read(_ name: String, begin: @escaping (ObjectRead) -> Void, then: @escaping (Found) -> Void) {
+    package func read(
+        _ name: String, repairingWith reserveAccess: ReserveAccess = .none, begin: @escaping (ObjectRead) -> Void,
+        then: @escaping (Found) -> Void
+    ) {
         find(name) { [loop] found in
             switch found {
             case .failure(let failure): then(.unavailable(failure))
-            case .success(let target):
+            case .success(var target):
+                target.reserveAccess = reserveAccess
                 let read = ObjectRead(loop, target: target, wanted: .body) { outcome in
                     switch outcome {
                     case .found(let reply): then(.object(reply))

@@ -93,7 +93,7 @@ struct ReadRepair {
                 return .putObject(
                     PutObject(
                         address: target.address(index), timestamp: object.timestamp, condition: .none,
-                        row: target.row(index), head: object.head, body: body))
+                        row: target.row(index), head: object.head, body: body, reserveAccess: target.reserveAccess))
             }
             return isAwaited ? fetch(to: index) : nil
         }
@@ -102,7 +102,7 @@ struct ReadRepair {
     private func fetch(to index: Int) -> StorageRequest {
         let fetch = FetchObjects(
             device: target.primaries[index], source: target.primaries[newest.source], policy: target.policy,
-            hashes: [target.hash])
+            hashes: [target.hash], reserveAccess: target.reserveAccess)
         return .replication(.fetch(fetch))
     }
 

@@ -27,6 +27,8 @@ package final class UploadStream {
     private var destination: Destination
     private var encoder: StripeEncoder?
     private let expectedLength: Int64
+    /// To be set before `open`.
+    var reserveAccess = ReserveAccess.none
 
     package var onPause: ((Bool) -> Void)?
     package var onFailure: ((StorageFailure) -> Void)?
@@ -128,8 +130,8 @@ package final class UploadStream {
     private func open(_ index: Int, on device: UInt16) {
         let address = ObjectAddress(device: device, policy: destination.space, hash: destination.hash)
         fanOut?.ask(
-            .openUpload(OpenUpload(address: address, expectedLength: expectedLength)), device: device, index: index,
-            timeout: loop.limits.writeTimeout)
+            .openUpload(OpenUpload(address: address, expectedLength: expectedLength, reserveAccess: reserveAccess)),
+            device: device, index: index, timeout: loop.limits.writeTimeout)
     }
 
     /// Where handoffs count, one takes the place of a replica that is lost before it was sent anything.
