@@ -1,9 +1,9 @@
 # Generated from the routes by `make api`. Do not edit.
 openapi: 3.1.0
-info: {title: Ringfort compute API, version: "2.85"}
+info: {title: Ringfort compute API, version: "2.96"}
 servers: [{url: /compute}]
 security: [{token: []}]
-x-microversions: {min: "2.1", max: "2.85"}
+x-microversions: {min: "2.1", max: "2.96"}
 paths:
   "/":
     get: {security: []}
@@ -116,7 +116,7 @@ paths:
   "/v2.1/os-hypervisors/detail":
     get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
   "/v2.1/os-hypervisors/statistics":
-    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
+    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin], x-until: "2.87"}
   "/v2.1/os-hypervisors/{id}":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
@@ -128,7 +128,7 @@ paths:
     get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin], x-until: "2.52"}
   "/v2.1/os-hypervisors/{id}/uptime":
     parameters: [{$ref: "#/components/parameters/id"}]
-    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
+    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin], x-until: "2.87"}
   "/v2.1/os-keypairs":
     get: {x-rule: "os_compute_api:os-keypairs", x-roles: [any]}
     post: {x-rule: "os_compute_api:os-keypairs", x-roles: [any]}
@@ -540,7 +540,7 @@ paths:
     get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
   "/v2.1/{project}/os-hypervisors/statistics":
     parameters: [{$ref: "#/components/parameters/project"}]
-    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
+    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin], x-until: "2.87"}
   "/v2.1/{project}/os-hypervisors/{id}":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
@@ -552,7 +552,7 @@ paths:
     get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin], x-until: "2.52"}
   "/v2.1/{project}/os-hypervisors/{id}/uptime":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
-    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin]}
+    get: {x-rule: "os_compute_api:os-hypervisors", x-roles: [admin], x-until: "2.87"}
   "/v2.1/{project}/os-keypairs":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "os_compute_api:os-keypairs", x-roles: [any]}

@@ -41,6 +41,9 @@ paths:
   "/v2/images/{id}/actions/reactivate":
     parameters: [{$ref: "#/components/parameters/id"}]
     post: {x-rule: "reactivate", x-roles: [member]}
+  "/v2/images/{id}/disk":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    put: {x-rule: "upload_image", x-roles: [member]}
   "/v2/images/{id}/file":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "download_image", x-roles: [member, service]}

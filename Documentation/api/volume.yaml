@@ -1,9 +1,9 @@
 # Generated from the routes by `make api`. Do not edit.
 openapi: 3.1.0
-info: {title: Ringfort volume API, version: "3.67"}
+info: {title: Ringfort volume API, version: "3.70"}
 servers: [{url: /volume}]
 security: [{token: []}]
-x-microversions: {min: "3.0", max: "3.67"}
+x-microversions: {min: "3.0", max: "3.70"}
 paths:
   "/":
     get: {security: []}
@@ -273,6 +273,7 @@ paths:
         "os-force_delete": {x-rule: "volume_extension:volume_admin_actions:force_delete", x-roles: [admin]}
         "os-force_detach": {x-rule: "volume_extension:volume_admin_actions:force_detach", x-roles: [admin]}
         "os-initialize_connection": {x-rule: "volume_extension:volume_actions:initialize_connection", x-roles: [member]}
+        "os-reimage": {x-rule: "volume:reimage", x-roles: [member], x-since: "3.68"}
         "os-reserve": {x-rule: "volume_extension:volume_actions:reserve", x-roles: [member]}
         "os-reset_status": {x-rule: "volume_extension:volume_admin_actions:reset_status", x-roles: [admin]}
         "os-retype": {x-rule: "volume:retype", x-roles: [member]}
@@ -286,6 +287,9 @@ paths:
         "os-update_readonly_flag": {x-rule: "volume:update_readonly_flag", x-roles: [member]}
         "os-volume_upload_image": {x-rule: "volume_extension:volume_actions:upload_image", x-roles: [member]}
         "revert": {x-rule: "volume:revert_to_snapshot", x-roles: [member], x-since: "3.40"}
+  "/v3/volumes/{id}/exchange":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    put: {x-rule: "volume:exchange", x-roles: [admin]}
   "/v3/volumes/{id}/metadata":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "volume:get_volume_metadata", x-roles: [reader]}
@@ -559,6 +563,7 @@ paths:
         "os-force_delete": {x-rule: "volume_extension:volume_admin_actions:force_delete", x-roles: [admin]}
         "os-force_detach": {x-rule: "volume_extension:volume_admin_actions:force_detach", x-roles: [admin]}
         "os-initialize_connection": {x-rule: "volume_extension:volume_actions:initialize_connection", x-roles: [member]}
+        "os-reimage": {x-rule: "volume:reimage", x-roles: [member], x-since: "3.68"}
         "os-reserve": {x-rule: "volume_extension:volume_actions:reserve", x-roles: [member]}
         "os-reset_status": {x-rule: "volume_extension:volume_admin_actions:reset_status", x-roles: [admin]}
         "os-retype": {x-rule: "volume:retype", x-roles: [member]}

@@ -18,12 +18,13 @@ extension SimulatedCloud {
     @discardableResult
     func send(
         _ service: String, _ method: String, _ path: String, _ body: JSONValue = .null,
-        query: [(name: String, value: String)] = [], upload: (() throws -> ByteBuffer?)? = nil
+        query: [(name: String, value: String)] = [], upload: (() throws -> ByteBuffer?)? = nil, minor: Int = 85
     ) throws -> JSONValue {
         guard let local = node.services[service] else { throw Fault.ending }
         if method != "GET" { trace("request: \(method) \(path) \(body.text)") }
         let reply = try local.send(
-            method, path.split(separator: "/").map { String($0) }, query: query, body: body, upload: upload,
+            method, path.split(separator: "/").map { String($0) }, query: query,
+            version: service == "compute" ? Microversion(2, minor) : nil, body: body, upload: upload,
             as: Self.user, requestID: "request", isByService: false)
         return reply.body ?? .null
     }
@@ -34,8 +35,9 @@ extension SimulatedCloud {
         try send(service, "POST", path, .object([JSONMember(name, fields)]))[name]?["id"]?.string ?? ""
     }
 
-    func act(on server: String, _ action: String, _ arguments: JSONValue = .null) throws {
-        try send("compute", "POST", "v2.1/servers/\(server)/action", .object([JSONMember(action, arguments)]))
+    func act(on server: String, _ action: String, _ arguments: JSONValue = .null, minor: Int = 85) throws {
+        try send(
+            "compute", "POST", "v2.1/servers/\(server)/action", .object([JSONMember(action, arguments)]), minor: minor)
     }
 
     func act(onVolume volume: String, _ action: String, _ arguments: JSONValue) throws {

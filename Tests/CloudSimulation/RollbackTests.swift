@@ -48,6 +48,28 @@ struct RollbackTests {
         #expect(try cloud.leakedObjects(deleting: tenant.image) == [])
     }
 
+    @Test func aRootVolumeKeepsItsContentsUnlessTheRebuildSucceeds() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer(fromVolume: true)
+        let (root, fresh) = (try cloud.server(server).rootDisk?.volumeID, try cloud.firstBytes(of: server))
+        try StepFaults.everywhere(in: RebuildServer.kind) { faults in
+            try cloud.write(200, to: server)
+            cloud.inject = faults.inject
+            try cloud.act(on: server, "rebuild", ["imageRef": tenant.image.stored], minor: 93)
+            try cloud.finishOperations()
+            cloud.inject = { _, _ in }
+            let isRebuilt = try cloud.server(server).vmState == .active
+            try cloud.act(on: server, "reboot", ["type": "HARD"])
+            try cloud.finishOperations()
+            #expect(try cloud.firstBytes(of: server) == (isRebuilt ? fresh : [200]), faults.comment)
+            #expect(try cloud.server(server).rootDisk?.volumeID == root, faults.comment)
+        }
+        #expect(try cloud.leaks(keeping: tenant.image) == [])
+        #expect(try cloud.leakedObjects(deleting: tenant.image) == [])
+    }
+
     private func prepare(_ source: Source, _ server: String, _ tenant: Tenant) throws -> JSONValue {
         let cloud = tenant.cloud
         switch source {

@@ -61,6 +61,18 @@ struct Scenario: Sendable, CustomTestStringConvertible {
             let server = try tenant.newServer()
             return { try tenant.cloud.act(on: server, "rebuild", ["imageRef": .string(tenant.image)]) }
         },
+        Scenario("rebuild", "of a root volume") { tenant in
+            let server = try tenant.newServer(fromVolume: true)
+            return { try tenant.cloud.act(on: server, "rebuild", ["imageRef": .string(tenant.image)], minor: 93) }
+        },
+        Scenario("reimage") { tenant in
+            let volume = try tenant.newVolume()
+            return { try tenant.cloud.act(onVolume: volume, "os-reimage", ["image_id": .string(tenant.image)]) }
+        },
+        Scenario("upload", "of a server") { tenant in
+            let server = try tenant.newServer()
+            return { try tenant.cloud.act(on: server, "createImage", ["name": "snapshot"]) }
+        },
         Scenario("snapshot") { tenant in
             let server = try tenant.newServer(fromVolume: true)
             return { try tenant.cloud.act(on: server, "createImage", ["name": "snapshot"]) }

@@ -59,8 +59,10 @@ final class SimulatedCloud: @unchecked Sendable {
         networking = try NetworkingService(
             database: "\(path)/network.db", nodeID: "shared", hostName: "shared", world: world, logger: logger)
         let images = try ImagesService(
-            path: "\(path)/images.db", world: world, stores: ImageBytes(), pages: NoDownloads(), work: process.work,
+            path: "\(path)/images.db", world: world, stores: ImageBytes(),
+            disks: { [disks] _ in DiskLibrary(store: disks) }, pages: NoDownloads(), work: process.work,
             logger: logger, limit: { _, _ in nil }, caller: { _ in nil }, now: { world.clock.seconds })
+        run([Chore("images", everySeconds: 10) { try images.sweep(while: $0) }], in: process)
         sharedServices = [
             "image": images.service, "networking": networking.services(caller: { _ in nil })[0],
             "placement": try PlacementService(database: "\(path)/placement.db", world: world, caller: { _ in nil })

@@ -22,7 +22,7 @@ image_ref_alt = {images[1]}
 flavor_ref = {flavors[0]}
 flavor_ref_alt = {flavors[1]}
 min_microversion = 2.1
-max_microversion = 2.85
+max_microversion = 2.96
 build_interval = 1
 build_timeout = 90
 [compute-feature-enabled]
@@ -39,7 +39,7 @@ floating_network_name = public
 [volume]
 build_interval = 1
 min_microversion = 3.0
-max_microversion = 3.67
+max_microversion = 3.70
 """
 USUAL = r"tempest\.api\.(compute|volume.*\[.*compute)"
 # A part of the test's name, and why it fails.

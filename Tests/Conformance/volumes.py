@@ -19,7 +19,7 @@ image_ref = {image}
 [volume]
 build_interval = 1
 min_microversion = 3.0
-max_microversion = 3.67
+max_microversion = 3.70
 vendor_name = Ringfort
 storage_protocol = nbd
 backend_names = store,file

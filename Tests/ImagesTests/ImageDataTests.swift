@@ -53,7 +53,7 @@ final class ImageDataTests {
         let found = try data.take(source(Array("abc".utf8), by: 1), as: upload("u"), raw, expected: nil)
         // RFC 1321 A.5 and FIPS 180-4
         #expect(found.md5 == "900150983cd24fb0d6963f7d28e17f72")
-        #expect(found.sha512.hasPrefix("ddaf35a193617abacc417349ae204131"))
+        #expect(found.sha512?.hasPrefix("ddaf35a193617abacc417349ae204131") == true)
     }
 
     @Test func whatWasSaidOfTheSizeHolds() {

@@ -33,7 +33,7 @@ class ComputeCloud(Cloud):
 class ComputeAPI(VolumeAPI):
     """One user in one project. A path without a leading slash is below /compute/v2.1."""
 
-    def send(self, method, path, body=None, version="latest"):
+    def send(self, method, path, body=None, version="2.85"):
         headers = {"X-Auth-Token": self.token, "Content-Type": "application/json"}
         headers["OpenStack-API-Version"] = f"compute {version}, volume latest, placement latest"
         if isinstance(body, bytes):

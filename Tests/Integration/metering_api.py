@@ -33,7 +33,7 @@ class MeteringCloud(ComputeCloud):
 
 
 class MeteringAPI(ComputeAPI):
-    def send(self, method, path, body=None, version="latest"):
+    def send(self, method, path, body=None, version="2.85"):
         return super().send(method, path, json.dumps(body) if isinstance(body, list) else body, version)
 
     def new_user(self, role="member", project=None):

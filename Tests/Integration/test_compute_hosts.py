@@ -74,7 +74,9 @@ class TwoHosts:
         self.second.kill()
         (service,) = self.api("GET", "os-services?host=two")["services"]
         self.api("PUT", f"os-services/{service['id']}", {"forced_down": True})
-        self.api.do(server, "evacuate")
+        self.api("POST", f"servers/{server}/action", {"evacuate": {}}, version="2.95")
+        self.api.settle(server, "SHUTOFF")
+        self.api.do(server, "os-start")
         self.assert_on("one", server, volume)
         self.api.remove(doomed)
         self.assertEqual((self.api.claims(doomed), self.api.local_disks(doomed)), ({}, []))

@@ -1,9 +1,14 @@
-"""A real guest writes a numbered log across two disks, through a snapshot, a backup, a new cloud and a rewind."""
+"""A real guest writes a numbered log across two disks, through a snapshot, a backup, a new cloud and a rewind.
+
+The backup goes to MinIO if that is installed, and otherwise to a second Ringfort.
+"""
 
 import time
 import unittest
 
+import boto3
 import isolation
+import minio
 from guests import BOOT_SECONDS, GuestAPI, GuestCloud, Shell
 from ringfort import Store, ringfort
 from test_join import eventually
@@ -28,8 +33,13 @@ class LogTests(unittest.TestCase):
         isolation.enter()
         cls.remote = Store().start()
         cls.addClassCleanup(cls.remote.remove)
-        cls.remote.client()("PUT", "/backups")
-        (cls.remote.scratch / "secret").write_text(cls.remote.credentials()["ST_KEY"])
+        cls.port, cls.user, secret = cls.remote.port, "admin:admin", cls.remote.credentials()["ST_KEY"]
+        if minio.PROGRAM:
+            cls.user = "backups"
+            cls.port = minio.start_minio(cls.remote.scratch, cls.addClassCleanup, cls.user, secret)
+        keys = {"aws_access_key_id": cls.user, "aws_secret_access_key": secret, "region_name": "us-east-1"}
+        boto3.client("s3", endpoint_url=f"http://127.0.0.1:{cls.port}", **keys).create_bucket(Bucket="backups")
+        (cls.remote.scratch / "secret").write_text(secret)
 
     def new_cloud(self):
         self.cloud = GuestCloud()
@@ -37,8 +47,8 @@ class LogTests(unittest.TestCase):
         self.network, self.public = self.api.routed_network()
         self.flavor = self.api.flavor(ram=128)
         self.command(
-            *("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{self.remote.port}", "--default"),
-            *("--bucket", "backups", "--user", "admin:admin", "--secret-file", self.remote.scratch / "secret"),
+            *("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{self.port}", "--default"),
+            *("--bucket", "backups", "--user", self.user, "--secret-file", self.remote.scratch / "secret"),
             *("--key-file", self.remote.scratch / "backup.key"),
         )
 

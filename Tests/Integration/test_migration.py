@@ -4,7 +4,6 @@ The MinIO guide needs `minio` and `mc` on PATH. The Swift guide copies from a se
 Swift whose auth URL is in RINGFORT_TEST_SWIFT_AUTH and that has the owner `photos:ann` with the key `old-password`.
 """
 
-import contextlib
 import io
 import os
 import pathlib
@@ -15,11 +14,11 @@ import sys
 import unittest
 
 from botocore.exceptions import ClientError
+from minio import start_minio
 from operating import Server, s3_client, scratch_directory
-from ringfort import BINARY, ROOT, call, free_port, ringfort
+from ringfort import BINARY, ROOT, call, ringfort
 from swiftclient import Connection
 from swiftclient.utils import generate_temp_url
-from test_join import eventually
 
 LARGE = random.Random(1).randbytes(300_000)
 ODD_NAME = "sub/ü ñ+%.jpg"
@@ -58,24 +57,8 @@ class GuideTestCase(unittest.TestCase):
 
 @unittest.skipUnless(all(map(shutil.which, ("minio", "mc", "jq", "unzip"))), "needs minio, mc, jq and unzip")
 class MinIOTests(GuideTestCase):
-    def start_minio(self):
-        port = free_port()
-        variables = {"MINIO_ROOT_USER": "old-root", "MINIO_ROOT_PASSWORD": "old-root-secret", "HOME": self.scratch}
-        variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1"}
-        command = [shutil.which("minio"), "server", "--quiet", "--address", f"127.0.0.1:{port}", self.scratch / "minio"]
-        process = subprocess.Popen(command, env=variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-
-        def is_ready():
-            with contextlib.suppress(OSError):
-                return call(port, "GET", "/minio/health/cluster").status == 200
-
-        eventually(is_ready, "MinIO has started")
-        return port
-
     def test_the_guide(self):
-        port = self.start_minio()
+        port = start_minio(self.scratch, self.addCleanup, "old-root", "old-root-secret")
         self.shell(f"""
             mc alias set old http://127.0.0.1:{port} old-root old-root-secret
             mc mb old/photos old/site

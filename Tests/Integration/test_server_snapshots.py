@@ -3,6 +3,7 @@
 import datetime
 import json
 import random
+import subprocess
 import time
 
 from compute_api import ComputeAPI, ComputeCloud
@@ -46,7 +47,7 @@ class ProtectionTests(ComputeTestCase):
 
     def assert_holds(self, volume, contents, api=None):
         api = api or self.admin
-        clone = api.new_volume(source_volid=volume)
+        clone = api.new_volume(source_volid=volume, size=api.volume(volume)["size"])
         self.assertTrue(api.read(clone, len(contents)) == contents)
         api("DELETE", f"/volume/v3/volumes/{clone}")
 
@@ -223,6 +224,44 @@ class ProtectionTests(ComputeTestCase):
         self.user.do(server, "unrescue")
         self.command("server", "grow", server, "--size", 3)
         self.assertEqual([volume["size"] for volume in self.user.volumes()], [3])
+
+    def test_the_image_of_a_server_shares_its_disk_and_downloads_as_qcow2(self):
+        flavor = self.admin.flavor(disk=5)
+        server = self.user.boot(self.image, flavorRef=flavor)
+        (root,) = self.admin.local_disks(server)
+        with self.admin.export(root["id"], "--attachment", root["attachments"][0]["attachment_id"]) as export:
+            writes = ("write -P 7 70000 3", "write -P 8 511M 3M", f"write -P 9 {(5 << 30) - 1} 1", "flush")
+            self.assertEqual(export.io(*writes), "")
+        image = self.saved(server)
+        self.assertEqual((image["disk_format"], image["virtual_size"], image["checksum"]), ("qcow2", 5 << 30, None))
+        self.user.remove(server)
+        file, path = self.store.scratch / "saved.qcow2", f"/image/v2/images/{image['id']}"
+        self.run_client(f"image save --file {file} {image['id']}")
+        self.assertEqual(file.stat().st_size, image["size"])
+        self.assertLess(image["size"], 5 << 20)
+        subprocess.run(["qemu-img", "check", "-q", file], check=True)
+        reads = ("read -P 7 70000 3", "read -P 0 70003 1M", "read -P 8 511M 3M", f"read -P 9 {(5 << 30) - 1} 1")
+        subprocess.run(["qemu-io", "-r", *(f"-c{one}" for one in reads), file], check=True, capture_output=True)
+        self.refused(403, "PUT", f"{path}/disk", {"disk": {"id": root["id"], "policy": 0}})
+        volume = self.user.new_volume(imageRef=image["id"], size=5)
+        self.user("DELETE", path)
+        self.assertEqual(self.admin.read(volume, 70003)[-4:], bytes([0, 7, 7, 7]))
+
+    def test_a_root_volume_is_rebuilt_with_another_image(self):
+        other = self.admin.public_image(NEW, hw_vif_model="e1000")
+        root = mapping("image", self.image, boot_index=0, volume_size=2)
+        server = self.user.boot("", block_device_mapping_v2=[root])
+        (before,) = self.user.volumes()
+        self.refused(400, "POST", f"servers/{server}/action", {"rebuild": {"imageRef": other}}, says="2.93")
+        large = {"rebuild": {"imageRef": self.admin.public_image(min_disk=3)}}
+        self.refused(400, "POST", f"servers/{server}/action", large, says="Extend", version="2.93")
+        self.run_client(f"server rebuild --image {other} --reimage-boot-volume --hostname new.example.com {server}")
+        self.assertEqual(self.user.settle(server)["image"], "")
+        (after,) = self.user.volumes()
+        self.assertEqual((after["id"], after["size"], after["status"]), (before["id"], 2, "in-use"))
+        self.assertEqual(after["volume_image_metadata"]["image_id"], other)
+        self.assert_holds(after["id"], NEW)
+        self.assertEqual(self.admin.local_disks(server), [])
 
     def visitor(self, user, password):
         visitor = Visitor(self.store.cloud_port)

@@ -6,6 +6,7 @@ The guest is simulated, so its own restart is not in the times. fio writes to th
 import argparse
 import contextlib
 import datetime
+import itertools
 import os
 import statistics
 import subprocess
@@ -29,10 +30,14 @@ def timed(work: Callable[..., object], *arguments: object, **options: object) ->
 
 
 class Server:
-    """A server with one volume."""
+    """A server with one volume, which can be its root disk."""
 
-    def __init__(self, api: Any, mebibytes: int) -> None:
+    def __init__(self, api: Any, mebibytes: int, is_root: bool = False) -> None:
         self.api = api
+        if is_root:
+            self.id = api.boot(api.public_image(), flavorRef=api.flavor(disk=-(-mebibytes // 1024)))
+            self.volume = api.local_disks(self.id)[0]["id"]
+            return
         self.volume = api.new_volume(size=-(-mebibytes // 1024))
         disk = {
             "source_type": "volume",
@@ -76,6 +81,14 @@ def measure_times(api: Any, mebibytes: int) -> None:
     medians = [statistics.median(times) for times in zip(*rounds, strict=True)]
     print("With {} MiB written: snapshot {:.2f} s, rollback {:.2f} s, rewind {:.2f} s".format(mebibytes, *medians))
     api.remove(server.id)
+
+
+def measure_image(api: Any, mebibytes: int) -> None:
+    server = Server(api, mebibytes, is_root=True)
+    with server.export() as export:
+        fio(nbd("Ringfort", export.uri), mebibytes, WORKLOADS[0].options.split())
+    times = [timed(server.act, "action", {"createImage": {"name": "image"}}) for _ in range(ROUNDS)]
+    print(f"With {mebibytes} MiB written: an image of the server {statistics.median(times):.2f} s")
 
 
 def measure_window(api: Any, mebibytes: int) -> None:
@@ -127,10 +140,9 @@ def measure_backup(api: Any, mebibytes: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true", help="only check that it works")
-    sizes = [8] * 3 if parser.parse_args().quick else [512, 1024, 10240]
-    for measure, mebibytes in zip(
-        (measure_backup, measure_window, measure_times, measure_times), [sizes[0], *sizes], strict=True
-    ):
+    small, *sizes = [8] * 3 if parser.parse_args().quick else [512, 1024, 10240]
+    runs = [(measure_backup, small), (measure_window, small), *itertools.product((measure_times, measure_image), sizes)]
+    for measure, mebibytes in runs:
         cloud: Any = ComputeCloud()
         try:
             measure(ComputeAPI(cloud.start(), cloud.cloud_port), mebibytes)

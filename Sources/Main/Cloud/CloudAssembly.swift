@@ -10,6 +10,7 @@ import NIOCore
 import NIOPosix
 import PlatformKit
 import Synchronization
+import VirtualDisk
 
 /// The services of OpenStack that run beside the store, on a port of their own. They keep what they know in `DIR/cloud`.
 final class CloudAssembly: Sendable {
@@ -94,6 +95,7 @@ final class CloudAssembly: Sendable {
             images = try ImagesService(
                 path: Self.database(of: "images", directory, server: database),
                 node: try MemberFile.openOrCreate(directory).node, world: world, stores: proxy.stores(in: "images"),
+                disks: { DiskLibrary(store: proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0))) },
                 pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
                 services: { [identity] in try identity.url(of: "image", $1, in: $0) },
                 mirror: { [weak proxy] in proxy?.imageCatalog },

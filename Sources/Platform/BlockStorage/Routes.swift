@@ -17,7 +17,9 @@ struct Routes {
             Route("GET", "/", .open) { Versions.list($0, status: 300) },
             Route("GET", "/v3", .open) { Versions.list($0, status: 200) },
         ]
-        let forCompute = RestorePointHandlers(context: context).routes + RewindHandlers(context: context).serverRoutes
+        let forCompute =
+            RestorePointHandlers(context: context).routes + RewindHandlers(context: context).serverRoutes
+            + Reimaging(context: context).serverRoutes
         return discovery + DefaultTypeHandlers(context: context).routes
             + (below + forCompute).map { $0.prefixed("/v3", $0.handler) }
             + below.map { route in
@@ -41,7 +43,9 @@ struct Routes {
 
     private var volumes: [Route] {
         let handlers = VolumeHandlers(context: context)
-        let actions = VolumeActions(context: context).all + Attaching(context: context).volumeActions
+        let actions =
+            VolumeActions(context: context).all + Attaching(context: context).volumeActions
+            + Reimaging(context: context).actions
         return [
             Route("GET", "/volumes", .reader("volume:get_all")) { try handlers.list($0, inDetail: false) },
             Route("GET", "/volumes/detail", .reader("volume:get_all")) { try handlers.list($0, inDetail: true) },

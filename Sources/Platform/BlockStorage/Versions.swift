@@ -4,7 +4,7 @@ import ServiceAPI
 
 /// Version discovery, and what each microversion has added to responses.
 enum Versions {
-    static let newest = Microversion(3, 67)
+    static let newest = Microversion(3, 70)
 
     static let all = Microversions(
         of: "volume", Microversion(3, 0)...newest,

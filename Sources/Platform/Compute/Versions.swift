@@ -4,7 +4,7 @@ import PlatformKit
 /// Version discovery. What a microversion changes is stated where the document is read or written, with
 /// `Call.request` and `Call.versioned`.
 enum Versions {
-    static let newest = Microversion(2, 85)
+    static let newest = Microversion(2, 96)
 
     static let all = Microversions(
         of: "compute", Microversion(2, 1)...newest, [], oldHeader: "X-OpenStack-Nova-API-Version")

@@ -36,6 +36,9 @@ struct Image: Sendable {
     /// Whether a store has its bytes.
     func isIn(_ store: Int) -> Bool { locations.contains { $0.store == store && $0.upload != nil } }
 
+    /// The image of a server has no checksum to compare with.
+    func has(sha512: String?) -> Bool { row.text("os_hash_value").map { $0 == sha512 } ?? true }
+
     /// Whether an import has still something to do.
     var isAwaited: Bool { locations.contains { $0.state == .awaited } }
 

@@ -5,6 +5,7 @@ import NIOCore
 import PlatformKit
 import SQL
 import Synchronization
+import VirtualDisk
 
 /// The bytes of images: they come in, are looked at and counted, and lie in a store in pieces of a gibibyte.
 struct ImageData: Sendable {
@@ -14,6 +15,8 @@ struct ImageData: Sendable {
     var cache: ImageCache?
     /// `nil` where nothing else uses the database.
     var uploads: OpenUploads?
+    /// The virtual disks of a storage policy.
+    var disks: (@Sendable (_ store: Int) -> DiskLibrary)?
 
     /// Bytes of an object.
     var piece: Int64 = 1 << 30
@@ -144,8 +147,9 @@ struct ImageData: Sendable {
     /// What was found out about the bytes.
     struct Found: Equatable {
         var size: Int64 = 0
-        var md5 = ""
-        var sha512 = ""
+        /// Nobody has read the bytes of a snapshot, so it has neither.
+        var md5: String?
+        var sha512: String?
         var virtualSize: Int64?
         var appliance: Appliance?
     }
@@ -199,7 +203,7 @@ struct ImageData: Sendable {
             """,
             [
                 .text(way.after), .integer(found.size), found.virtualSize.map { .integer($0) } ?? .null,
-                .text(found.md5), .text(found.sha512), .integer(images.now()), .text(id), .text(way.during),
+                SQLValue(found.md5), SQLValue(found.sha512), .integer(images.now()), .text(id), .text(way.during),
             ])
         guard changed == 1 else { throw Self.gone }
         try found.appliance?.record(for: id, in: rows)
@@ -301,6 +305,7 @@ struct ImageData: Sendable {
 
     /// Hands a range of the bytes on, piece by piece.
     func give(_ range: Range<Int64>, of upload: Upload, to write: @escaping (ByteBuffer) throws -> Void) throws {
+        guard !upload.isSnapshot else { return try give(range, ofSnapshot: upload, to: write) }
         let objects = try backends.objects(upload.store)
         var place = range.lowerBound
         while place < range.upperBound {
@@ -370,7 +375,8 @@ struct ImageData: Sendable {
             do {
                 let upload = Upload(store: Int(row.integer("store") ?? 0), name: row.text("upload") ?? "")
                 let objects = try backends.objects(upload.store)
-                for number in 0..<Int(row.integer("objects") ?? 0) {
+                if upload.isSnapshot { try delete(snapshot: upload) }
+                for number in 0..<Int(row.integer("objects") ?? 0) where !upload.isSnapshot {
                     guard goesOn() else { return }
                     try objects.remove(Self.name(upload, number))
                 }

@@ -4,6 +4,7 @@ import JSON
 package import Logging
 package import PlatformKit
 import SQL
+package import VirtualDisk
 
 /// The images API of OpenStack (Glance v2): disks to boot from, with their bytes in the store.
 package struct ImagesService: Sendable {
@@ -21,6 +22,7 @@ package struct ImagesService: Sendable {
     ///   - node: the ID of this node, among those that share the database.
     ///   - world: for leases and imports.
     ///   - stores: have the bytes.
+    ///   - disks: the virtual disks of a storage policy, of which images of servers are snapshots.
     ///   - pages: where images can be imported from.
     ///   - work: has imports done.
     ///   - services: the address of the image service in a region; `nil`: there is none.
@@ -33,7 +35,8 @@ package struct ImagesService: Sendable {
     ///   - now: seconds since 1970.
     package init(
         path: String, node: String = "local", world: World = .system(),
-        stores: any BulkStores, pages: any ImageDownloads, work: @escaping LongWork, logger: Logger,
+        stores: any BulkStores, disks: (@Sendable (_ store: Int) -> DiskLibrary)? = nil,
+        pages: any ImageDownloads, work: @escaping LongWork, logger: Logger,
         services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
         mirror: @escaping @Sendable () -> String? = { nil },
         cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
@@ -49,6 +52,7 @@ package struct ImagesService: Sendable {
         var data = ImageData(images: images, limits: ImageLimits(limit: limit))
         let leases = try Leases(database: images.database, node: node, world: world)
         data.uploads = OpenUploads(leases)
+        data.disks = disks
         data.cache = try cache.map { try ImageCache(directory: $0.directory, most: $0.most, now: now) }
         if let cache, let files = data.cache {
             caching = ImageCaching(files, data, work, cache)
@@ -141,6 +145,7 @@ package struct ImagesService: Sendable {
                 Route("DELETE", one, .member("delete_image"), delete),
                 Route("PUT", "\(one)/file", .member("upload_image"), isStreaming: true, data.upload),
                 Route("PUT", "\(one)/stage", .member("upload_image"), isStreaming: true, data.stage),
+                Route("PUT", "\(one)/disk", .member("upload_image"), data.pinDisk),
                 Route("POST", "\(one)/import", .member("import_image"), imports.run),
                 Route("DELETE", "/v2/stores/{store}/{id}", .member("delete_image_location"), data.deleteCopy),
                 Route("GET", "\(one)/file", download, data.download),

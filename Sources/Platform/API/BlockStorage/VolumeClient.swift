@@ -140,6 +140,11 @@ package struct VolumeClient: Sendable {
         try send("POST", ["volumes", volume, "action"], body: ["os-volume_upload_image": request])
     }
 
+    /// The volume must not be open.
+    package func apply(_ exchange: DiskExchange, to volume: String) throws {
+        try send("PUT", ["volumes", volume, "exchange"], body: ["exchange": exchange.stored])
+    }
+
     /// Whether a volume type with this name or id exists for the caller.
     package func hasType(_ name: String) throws -> Bool {
         struct VolumeType: Decodable { let id, name: String }

@@ -1,4 +1,4 @@
-import PlatformKit
+package import PlatformKit
 
 /// The request that creates a resource of the block storage service.
 package protocol NewVolumeResource: Encodable, Sendable {
@@ -61,5 +61,19 @@ package struct NewAttachment: NewVolumeResource {
         self.id = id
         volumeUUID = volumeID
         instanceUUID = serverID
+    }
+}
+
+/// Whether a volume is to have the disk that a spare volume was created with, or its own.
+package struct DiskExchange: StoredValue {
+    /// Another operation is using the volume's disk.
+    package static let busy = FaultCode("exchange.busy")
+
+    package let spareID: String
+    package let isExchanged: Bool
+
+    package init(spareID: String, isExchanged: Bool) {
+        self.spareID = spareID
+        self.isExchanged = isExchanged
     }
 }

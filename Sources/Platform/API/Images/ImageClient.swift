@@ -195,6 +195,11 @@ package struct ImageClient: Sendable {
         _ = try service.send("PUT", ["v2", "images", id, "file"], upload: next, as: caller, requestID: requestID)
     }
 
+    /// Gives an image the present contents of a virtual disk, without copying them.
+    package func pin(_ id: String, toDisk disk: String, policy: Int) throws {
+        _ = try send("PUT", [id, "disk"], body: ["disk": ["id": .string(disk), "policy": .integer(policy)]])
+    }
+
     /// Deletes an image, unless it is gone or protected.
     package func delete(_ id: String) throws {
         do { try remove(id) } catch let fault as Fault where [403, 404].contains(fault.status) {}

@@ -54,7 +54,7 @@ struct CreateVolume: VolumeOperation {
         }
     }
 
-    private func fill(_ work: DiskWork) throws -> BackupDetails? {
+    func fill(_ work: DiskWork) throws -> BackupDetails? {
         switch source {
         case .blank: try work.driver(target).create(target.id, size: size.gibibytes)
         case .snapshot(let snapshot): try work.copy(snapshot, to: target, gibibytes: size)

@@ -18,6 +18,15 @@ struct ImageBase: Record {
     /// In bytes.
     let size: Int64
 
+    static func key(image: String, contents: String, _ backend: Backend) -> String {
+        "\(image) \(contents) \(backend.stored.text)"
+    }
+
+    static func discardUnlessBase(_ snapshot: Disk, _ change: Change) throws {
+        guard try count(where: "disk = ?", [.text(snapshot.stored.text)], in: change.rows) == 0 else { return }
+        try change.discard(snapshot, isSnapshot: true)
+    }
+
     func isUsedByServer(in rows: SQLConnection) throws -> Bool {
         let member = "\"image_id\": \(JSONValue.string(imageID).text)"
         return try rows.row(
@@ -55,16 +64,13 @@ struct ImageConversion {
     static func discard(after header: OperationHeader, in backend: Backend, _ change: Change) throws {
         let (disk, snapshot) = disks(of: header, in: backend)
         try change.discard(disk)
-        guard try ImageBase.count(where: "disk = ?", [.text(snapshot.stored.text)], in: change.rows) == 0 else {
-            return
-        }
-        try change.discard(snapshot, isSnapshot: true)
+        try ImageBase.discardUnlessBase(snapshot, change)
     }
 
     func run() throws {
         // The first disk of an OVA sorts before the others, and is the one that rescues a server.
         let contents = "\(image.checksum ?? "")\(image.ovaDisk.map { "/\($0)" } ?? "")"
-        let key = "\(image.id) \(contents) \(target.backend.stored.text)"
+        let key = ImageBase.key(image: image.id, contents: contents, target.backend)
         let base = try work.context.read { try ImageBase.find(key, in: $0) } ?? makeBase(key)
         try requireRoom(for: base.size)
         try work.copy(base.disk, to: target, gibibytes: size)

@@ -14,13 +14,17 @@ struct UploadVolume: VolumeOperation {
     let snapshot: Disk
     let imageID: String
     let imageFormat: String
+    /// For the image of a server, which shares the disk's blocks: the size of the disk in bytes.
+    var sharedSize: Int64?
 
     var disks: [Disk] { [disk] }
-    var copiesData: Bool { true }
+    var copiesData: Bool { sharedSize == nil }
 
     func perform(_ work: DiskWork) throws -> Commit {
         try work.take(snapshot, of: disk)
         switch try work.images.find(imageID)?.status {
+        case .queued? where sharedSize != nil:
+            try work.images.pin(imageID, toDisk: disk.id, policy: disk.backend.policy ?? 0)
         case .queued?: try send(contents(work), work)
         // An earlier attempt was cut off, and the image service has not noticed yet.
         case .saving?: throw Fault(503, "The image is still being written.")
@@ -31,12 +35,16 @@ struct UploadVolume: VolumeOperation {
             var volume = try header.subject(Volume.self, in: change.rows)
             try volume.settle(in: change.rows)
             try change.save(volume, event: "upload.end")
+            // Servers that boot from the image are clones of the snapshot, so nothing is converted.
+            let key = ImageBase.key(image: imageID, contents: "", disk.backend)
+            guard let sharedSize, try ImageBase.find(key, in: change.rows) == nil else { return }
+            try ImageBase(id: key, imageID: imageID, disk: snapshot, size: sharedSize).insert(in: change.rows)
         }
     }
 
     func undo(_ context: Context) throws { try context.images(for: header).delete(imageID) }
     func fail(_ problem: String, _ change: Change) throws { try header.failVolume(as: nil, change) }
-    func release(_ change: Change) throws { try change.discard(snapshot, isSnapshot: true) }
+    func release(_ change: Change) throws { try ImageBase.discardUnlessBase(snapshot, change) }
 
     private func contents(_ work: DiskWork) throws -> any BlockSource {
         let source = try work.driver(snapshot).open(snapshot.id, progress: work.progress)

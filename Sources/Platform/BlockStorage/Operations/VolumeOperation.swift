@@ -85,7 +85,7 @@ enum VolumeOperations {
         CreateVolume.self, DeleteVolume.self, ExtendVolume.self, RetypeVolume.self, RevertVolume.self,
         RestoreVolume.self, UploadVolume.self, CreateSnapshot.self, DeleteSnapshot.self, CreateBackup.self,
         ImportBackup.self, DeleteBackup.self, UploadServerBackup.self, VerifyServerBackup.self, FetchServerBackup.self,
-        RewindDisks.self, RestoreDisks.self, DeleteRestorePoint.self,
+        RewindDisks.self, RestoreDisks.self, DeleteRestorePoint.self, ReimageVolume.self,
     ]
 
     static func read(_ input: JSONValue) throws -> any VolumeOperation {

@@ -193,9 +193,11 @@ struct VolumeActions: Sendable {
         do {
             return try context.start { change in
                 var (volume, disk) = try uploadable(change.rows)
+                let isShared = existing != nil && disk.backend.driver == .store && format == "qcow2"
                 let operation = UploadVolume(
                     header: OperationHeader(for: volume, call, change), disk: disk,
-                    snapshot: change.newDisk(in: disk.backend), imageID: image.id, imageFormat: format)
+                    snapshot: change.newDisk(in: disk.backend), imageID: image.id, imageFormat: format,
+                    sharedSize: isShared ? volume.size.gibibytes : nil)
                 volume.begin(operation.header, as: .uploading)
                 try change.save(volume)
                 let view: JSONValue = [

@@ -41,7 +41,7 @@ struct VolumeCreation {
     let change: Change
 
     /// What the new volume inherits.
-    private struct Source {
+    struct Source {
         var contents = VolumeSource.blank
         var minSize = 1
         var defaultSize: Int?
@@ -189,7 +189,7 @@ struct VolumeCreation {
         return (number, disks[number - 1])
     }
 
-    private func use(_ image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
+    func use(_ image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
         guard image.status == .active else {
             throw Fault.invalid("Invalid input received: Image \(image.id) is not active.")
         }

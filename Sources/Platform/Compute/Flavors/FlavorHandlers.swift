@@ -145,6 +145,7 @@ struct FlavorHandlers: Sendable {
             }
             specs[member.name] = text
         }
+        if call.minor >= 86 { try PropertyRules.check(newSpecs: specs) }
         try change(call) { $0.specs = try Validation.metadata($0.specs.merging(specs) { $1 }) }
         return specs.stored
     }

@@ -6,6 +6,8 @@ import SQL
 /// `os-services` and `os-hypervisors`.
 struct HostHandlers: Sendable {
     static let binary = "nova-compute"
+    /// A longer list has no uptimes, because each is a call to its host.
+    private static let maxUptimes = 50
 
     let context: Context
 
@@ -17,16 +19,16 @@ struct HostHandlers: Sendable {
             Route("DELETE", "/os-services/{id}", services, delete),
             Route("GET", "/os-hypervisors", rule) { try listHypervisors($0, inDetail: false) },
             Route("GET", "/os-hypervisors/detail", rule) { try listHypervisors($0, inDetail: true) },
-            Route("GET", "/os-hypervisors/statistics", rule, statistics),
+            Route("GET", "/os-hypervisors/statistics", rule, in: 1...87, statistics),
             Route("GET", "/os-hypervisors/{id}", rule) { call in
                 let withServers = try call.minor >= 53 && call.flag("with_servers") ?? false
-                return try context.read { rows in
+                let (host, view) = try context.read { rows in
                     let host = try find(call, rows)
-                    return Reply(
-                        200, ["hypervisor": try view(host, call, inDetail: true, withServers: withServers, rows)])
+                    return (host, try self.view(host, call, inDetail: true, withServers: withServers, rows))
                 }
+                return Reply(200, ["hypervisor": withUptime(view, of: host, call)])
             },
-            Route("GET", "/os-hypervisors/{id}/uptime", rule) { call in
+            Route("GET", "/os-hypervisors/{id}/uptime", rule, in: 1...87) { call in
                 let host = try context.read { try find(call, $0) }
                 let uptime = try context.ask(host.name, AgentCommand(.uptime, server: ""))
                 return Reply(200, ["hypervisor": summary(host, call) + ["uptime": uptime]])
@@ -210,7 +212,8 @@ struct HostHandlers: Sendable {
                 "host_ip": host.ipAddress.stored, "cpu_info": call.minor >= 28 ? cpu : cpu.text.stored,
                 "service": service,
             ]
-            view = view + details + object(try amounts(host, rows))
+            view = view + call.versioned(details, ["cpu_info": 1...87])
+            if call.minor < 88 { view = view + object(try amounts(host, rows)) }
         }
         guard withServers else { return view }
         let servers = try rows.rows(
@@ -221,12 +224,19 @@ struct HostHandlers: Sendable {
         return views.isEmpty && call.minor < 75 ? view : view + ["servers": .array(views)]
     }
 
+    /// Asks the host, and so must not run in a transaction.
+    private func withUptime(_ view: JSONValue, of host: Host, _ call: Call, asks: Bool = true) -> JSONValue {
+        guard call.minor >= 88 else { return view }
+        guard asks, host.isUp(at: context.world.now) else { return view + ["uptime": .null] }
+        return view + ["uptime": (try? context.ask(host.name, AgentCommand(.uptime, server: ""))) ?? JSONValue.null]
+    }
+
     private func listHypervisors(_ call: Call, inDetail: Bool) throws -> Reply {
         let withServers = try call.minor >= 53 && call.flag("with_servers") ?? false
         let pattern = call.minor >= 53 ? call.query("hypervisor_hostname_pattern") : nil
         let (marker, limit) = call.minor >= 33 ? (call.query("marker"), try call.number("limit")) : (nil, nil)
         guard pattern == nil || marker == nil && limit == nil else { throw Fault.invalid("A search cannot be paged.") }
-        return try context.read { rows in
+        let (found, next): ([(host: Host, view: JSONValue)], String?) = try context.read { rows in
             var hosts = try pattern.map { try matching($0, rows) } ?? all(rows)
             if let marker {
                 guard let index = hosts.firstIndex(where: { $0.id == marker || "\($0.number)" == marker }) else {
@@ -236,9 +246,12 @@ struct HostHandlers: Sendable {
             }
             let page = hosts.prefix(call.minor >= 33 ? min(limit ?? 1000, 1000) : hosts.count)
             let next = page.count < hosts.count ? page.last.map { call.minor >= 53 ? $0.id : "\($0.number)" } : nil
-            let views = try page.map { try view($0, call, inDetail: inDetail, withServers: withServers, rows) }
-            return call.list("hypervisors", views, next: next)
+            return (try page.map { ($0, try view($0, call, inDetail: inDetail, withServers: withServers, rows)) }, next)
         }
+        let views = found.map {
+            inDetail ? withUptime($0.view, of: $0.host, call, asks: found.count <= Self.maxUptimes) : $0.view
+        }
+        return call.list("hypervisors", views, next: next)
     }
 
     private func matching(_ pattern: String, _ rows: SQLConnection) throws -> [Host] {

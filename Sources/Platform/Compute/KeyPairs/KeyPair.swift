@@ -89,6 +89,9 @@ struct KeyPairHandlers: Sendable {
         guard Validation.isWord(try Validation.name(request.name), or: "_- .@") else {
             throw Fault.invalid("Keypair data is invalid: Keypair name contains unsafe characters")
         }
+        guard request.publicKey != nil || call.minor < 92 else {
+            throw Fault.invalid("keypair", "'public_key' is a required property.")
+        }
         let (user, kind) = (try owner(call, request.userID), request.type ?? .ssh)
         let text: String
         let privateKey: String?

@@ -162,7 +162,9 @@ struct MigrationActions: Sendable {
             let states: [Server.State] = [.active, .stopped, .error] + (call.isByService ? [.paused] : [])
             try server.require(states, to: "evacuate", call)
             let migration = try begin(.evacuation, &server, host: request.host, call, change)
-            return EvacuateServer(header: header, migrationID: migration, host: request.host)
+            return EvacuateServer(
+                header: header, migrationID: migration, host: request.host,
+                stops: call.minor >= 95 && !call.isByService ? true : nil)
         }
         return Reply(200)
     }

@@ -11,6 +11,8 @@ struct EvacuateServer: MoveOperation {
     let migrationID: String
     /// The host that an administrator has asked for.
     let host: String?
+    /// From microversion 2.95 on, the guest is not started.
+    var stops: Bool?
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let move = moving(common)
@@ -19,11 +21,15 @@ struct EvacuateServer: MoveOperation {
             try common.resources.dropStaleAttachments(of: server.disks)
             return { server, _ in server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil } }
         }
-        return [
+        let first = [
             move.schedule(on: host), common.endRescue, fence, move.switchOver(), common.connect, common.checkBindings(),
-            move.arrive, move.releaseSource, common.awaitPorts(else: .shutDown),
-            common.finish { try move.end(as: .done, &$0, $1) },
         ]
+        let finish = common.finish { server, change in
+            try move.end(as: .done, &server, change)
+            if stops == true { server.settle(as: .stopped) }
+        }
+        guard stops != true else { return first + [move.releaseSource, finish] }
+        return first + [move.arrive, move.releaseSource, common.awaitPorts(else: .shutDown), finish]
     }
 
     func fail(_ problem: String, _ server: inout Server, _ change: Change) throws {

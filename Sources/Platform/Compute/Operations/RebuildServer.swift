@@ -7,12 +7,14 @@ struct RebuildServer: ServerOperation {
     static let names = OperationNames.plain("rebuild", task: .rebuilding)
 
     var header: OperationHeader
-    /// The new volumes, and those that they replace. A server that boots from a volume has none.
+    /// The new volumes, and those that they replace.
     var staged: [String] = []
     var replaced: [String] = []
     /// What it goes back to if it fails while the server still has its old disk.
     var previousImageID: String?
     var previousImage: BootImage?
+    /// For a root volume, which keeps its id: a volume with the new image, with which it exchanges its disk.
+    var spare: String?
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         // Once the old disks are discarded, the new ones are all that the server has.
@@ -23,9 +25,13 @@ struct RebuildServer: ServerOperation {
         let restart = ServerStep(
             "restart", { try header.resumedState == .stopped ? nil : common.ordering(.start)($0) },
             undo: common.ordering(.powerOff))
-        return [
-            checkHost(common), createDisks, common.command(.shutDown), common.repair, swapDisks(common), restart,
-            common.completeAttachments(staged), common.awaitPorts(else: .shutDown), common.discardKeptDisks,
+        let first = [checkHost(common), createDisks]
+        let swapping =
+            spare.map { [createSpare($0, common), common.command(.shutDown), common.repair, exchange($0, common)] }
+            ?? [common.command(.shutDown), common.repair]
+        let discard = common.discardKeptDisks.then { server, _ in server.giveUp(staged: spare.map { [$0] } ?? []) }
+        return first + swapping + [
+            swapDisks(common), restart, common.completeAttachments(staged), common.awaitPorts(else: .shutDown), discard,
             common.releaseDisks, common.finish(as: header.resumedState),
         ]
     }
@@ -33,7 +39,11 @@ struct RebuildServer: ServerOperation {
     func fail(_ problem: String, _ server: inout Server, _ change: Change) {
         server.fail(with: problem, at: change.now)
         server.giveUp(staged: staged)
-        guard let previousImage, server.disks(among: replaced).contains(where: \.isInGuest) else { return }
+        let hasOldDisks =
+            spare.map { server.disks(among: [$0]).contains { $0.state == .staged } }
+            ?? server.disks(among: replaced).contains(where: \.isInGuest)
+        server.giveUp(staged: spare.map { [$0] } ?? [])
+        guard let previousImage, hasOldDisks else { return }
         server.imageID = previousImageID
         server.image = previousImage
     }
@@ -41,13 +51,41 @@ struct RebuildServer: ServerOperation {
     /// The server stays on its host, which must suit the new image.
     private func checkHost(_ common: ServerSteps) -> ServerStep {
         ServerStep("check host") { server in
-            guard previousImage != nil, previousImageID != server.imageID,
+            guard previousImage != nil, previousImageID != server.imageID || spare != nil,
                 let host = try common.context.read({ try Host.find(named: server.host, in: $0) })
             else { return nil }
             try Scheduler(context: common.context, placement: common.placement(), server: server, flavor: server.flavor)
                 .requireImageTraits(on: host)
             return nil
         }
+    }
+
+    private func createSpare(_ spare: String, _ common: ServerSteps) -> ServerStep {
+        ServerStep("create spare volume") { server in
+            try common.resources.create(server.disks(among: [spare]))
+            guard try common.resources.firstUnready(of: server.disks(among: [spare])) == nil else {
+                throw Wait(for: "volume \(spare)", until: Signal(.volume, spare))
+            }
+            return nil
+        }
+    }
+
+    /// The spare volume holds the old contents until the point of no return discards it.
+    private func exchange(_ spare: String, _ common: ServerSteps) -> ServerStep {
+        func setting(isExchanged: Bool) -> ServerStep.Work {
+            { server in
+                guard let root = server.rootDisk?.volumeID,
+                    server.disks(among: [spare]).contains(where: { $0.state == .staged })
+                else { return nil }
+                do {
+                    try common.volumes().apply(DiskExchange(spareID: spare, isExchanged: isExchanged), to: root)
+                } catch let fault as Fault where fault.code == DiskExchange.busy {
+                    throw Wait(for: "volume \(root)", until: Signal(.volume, root))
+                }
+                return nil
+            }
+        }
+        return ServerStep("exchange root disk", setting(isExchanged: true), undo: setting(isExchanged: false))
     }
 
     private func swapDisks(_ common: ServerSteps) -> ServerStep {

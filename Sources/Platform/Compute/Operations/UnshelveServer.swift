@@ -7,9 +7,11 @@ struct UnshelveServer: ServerOperation {
     static let names = OperationNames.plain("unshelve", task: .unshelving)
 
     var header: OperationHeader
+    /// The host that an administrator has asked for.
+    var host: String?
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
-        let schedule = common.schedule { server in
+        let schedule = common.schedule(on: host) { server in
             // The next host must not get the attachments of this one, which may only be cut off.
             try common.resources.dropStaleAttachments(of: server.disks)
             _ = try common.resources.bind(server.portIDs, to: nil)

@@ -111,3 +111,20 @@ func hexDigest(_ algorithm: String, of bytes: [UInt8], separator: String = "") -
     EVP_Q_digest(nil, algorithm, nil, bytes, bytes.count, &digest, &count)
     return digest.prefix(count).map { String(decoding: ByteText.hex([$0]), as: UTF8.self) }.joined(separator: separator)
 }
+
+extension Validation {
+    /// A DNS label, or several with dots between them.
+    static func hostname(_ text: String, allowsDomain: Bool) throws -> String {
+        let labels = text.split(separator: ".", omittingEmptySubsequences: false)
+        let areValid = labels.allSatisfy { label in
+            (1...63).contains(label.utf8.count) && label.first != "-" && label.last != "-"
+                && label.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") }
+        }
+        guard areValid, text.utf8.count <= 255, labels.count == 1 || allowsDomain else {
+            throw Fault.invalid(
+                "hostname", "It must have 1 to 63 letters, digits and inner hyphens. From 2.94 on it can have a domain."
+            )
+        }
+        return text
+    }
+}

@@ -49,13 +49,17 @@ struct DeviceHandlers: Sendable {
         return disk
     }
 
-    private func view(_ disk: ServerDisk, _ call: Call) -> JSONValue {
+    private func view(_ disk: ServerDisk, _ call: Call, isNew: Bool = false) -> JSONValue {
         let view: JSONValue = [
             "id": disk.volumeID.stored, "volumeId": disk.volumeID.stored, "serverId": call["id"].stored,
             "device": disk.device.stored, "tag": disk.tag.stored,
             "delete_on_termination": disk.deletesWithServer.stored,
+            "attachment_id": disk.attachmentID.stored, "bdm_uuid": disk.volumeID.stored,
         ]
-        return call.versioned(view, ["tag": 70...latest, "delete_on_termination": 79...latest])
+        var members: Call.Members = ["tag": 70...latest, "delete_on_termination": 79...latest]
+        // The response to an attach request did not change in 2.89.
+        for name in isNew || call.minor < 89 ? ["attachment_id", "bdm_uuid"] : ["id"] { members[name] = 0...0 }
+        return call.versioned(view, members)
     }
 
     private func attachVolume(_ call: Call) throws -> Reply {
@@ -86,7 +90,7 @@ struct DeviceHandlers: Sendable {
             disk.bus = Self.busOfNewVolume(in: server)
             return AttachVolume(header: header, staged: server.stage([disk], change))
         }
-        return Reply(200, ["volumeAttachment": view(disk, call)])
+        return Reply(200, ["volumeAttachment": view(disk, call, isNew: true)])
     }
 
     /// The server's own bus where that is possible: SATA and IDE take no disk while the guest runs.

@@ -23,20 +23,23 @@ struct ImageActions: Sendable {
         let members: Call.Members = ["key_name": 54...latest, "user_data": 57...latest]
         let body: Both<Request, Both<ServerFields, GuestFields>> = try call.request(
             "rebuild", members.merging(ServerFields.members) { $1 }.merging(GuestFields.members) { $1 })
-        let (plan, flavor) = (DiskPlan(context: context, call: call), try context.server(call).flavor)
+        let (plan, known) = (DiskPlan(context: context, call: call), try context.server(call))
         let image = try plan.find(image: body.first.imageRef)
-        let boot = try plan.bootImage(image.fields, flavor)
+        let boot = try plan.bootImage(image.fields, known.flavor)
+        let spare = known.imageID == nil && call.minor >= 93 ? try spareRoot(of: known, with: image, call) : nil
         var view = JSONValue.null
         try context.start(call) { server, header, change in
             try server.require([.active, .stopped, .error], to: "rebuild", call)
-            try body.second.first.apply(to: &server, given: call.body["rebuild"])
+            try body.second.first.apply(to: &server, given: call.body["rebuild"], call)
             let password = try body.second.second.apply(to: &server, given: call.body["rebuild"], call, change.rows)
             view = ["adminPass": password.stored]
             var operation = RebuildServer(header: header)
-            guard server.imageID != nil else {
+            guard server.imageID != nil || spare != nil else {
                 let original = server.image.properties["image_id"] ?? server.disks.first?.sourceID
                 guard original == image.id else {
-                    throw Fault.invalid("Unable to rebuild with a different image for a volume-backed server.")
+                    throw Fault.invalid(
+                        "Unable to rebuild with a different image for a volume-backed server. That needs microversion 2.93."
+                    )
                 }
                 return operation
             }
@@ -47,14 +50,18 @@ struct ImageActions: Sendable {
                 ServerDisk(role: $0.role, source: .blank, size: $0.size, device: $0.device, tag: $0.tag)
             }
             var boot = boot
+            if spare != nil { boot.properties["image_id"] = image.id }
             boot.use(diskBus: server.image.diskBus, cdromBus: server.image.cdromBus)
             let firmware = GuestProperties(image: boot.properties, flavor: server.flavor).firmwareDisks
-            let new = try plan.bootDisks(image, for: server) + blank + firmware
+            let new = try (spare == nil ? plan.bootDisks(image, for: server) : []) + blank + firmware
+            operation.spare = spare.flatMap { server.stage([$0], change).first }
             operation.staged = server.stage(new, change)
             operation.replaced = old.map(\.volumeID)
             operation.previousImageID = server.imageID
             operation.previousImage = server.image
-            (server.imageID, server.image, server.postedPassword, server.rescueImage) = (image.id, boot, nil, nil)
+            (server.imageID, server.image, server.postedPassword, server.rescueImage) = (
+                spare == nil ? image.id : nil, boot, nil, nil
+            )
             // A server can always be rebuilt with the properties that it runs with.
             if boot.properties != operation.previousImage?.properties { try server.accept(boot) }
             return operation
@@ -62,6 +69,20 @@ struct ImageActions: Sendable {
             view = try ServerViews.reply(call, for: .rebuild, in: rows, at: context.world.now) + view
         }
         return Reply(202, ["server": view], headers: [("Location", call.location("servers", call["id"]))])
+    }
+
+    /// A volume like the server's root volume, with another image.
+    private func spareRoot(of server: Server, with image: ImageClient.Image, _ call: Call) throws -> ServerDisk {
+        try DiskPlan.requireData(in: image)
+        guard let root = server.rootDisk, !root.isReadOnly, image.diskFormat != "iso" else {
+            throw Fault.invalid("Rebuilding needs a writable root volume, and an image that is not a CD.")
+        }
+        let volume = try context.volumes(as: .nova, call.id).show(VolumeView.self, root.volumeID)
+        guard DiskPlan.size(of: image) <= volume.size else {
+            throw Fault.invalid("The image needs \(DiskPlan.size(of: image)) GiB. Extend the root volume first.")
+        }
+        return ServerDisk(
+            role: .copy, source: .image, sourceID: image.id, size: volume.size, volumeType: volume.volumeTypeID)
     }
 
     private func rescue(_ call: Call) throws -> Reply {

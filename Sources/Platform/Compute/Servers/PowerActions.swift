@@ -51,13 +51,25 @@ struct PowerActions: Sendable {
     }
 
     private func unshelve(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let availabilityZone: String? }
-        let zone = call.minor >= 77 ? try (call.request("unshelve") as Request).availabilityZone : nil
+        struct Request: Decodable { let availabilityZone, host: String? }
+        let request: Request? = call.minor >= 77 ? try call.request("unshelve", ["host": 91...latest]) : nil
+        guard request?.host == nil || call.isAdmin else {
+            throw Fault.forbidden("os_compute_api:os-shelve:unshelve_to_host")
+        }
+        // A zone that is `null` lets the server leave the one that it was pinned to.
+        let setsZone =
+            request?.availabilityZone != nil
+            || call.minor >= 91 && call.body["unshelve"]?.has("availability_zone") == true
         try context.start(call) { server, header, change in
             try server.require([.shelved], to: "unshelve", call)
-            try zone.map(Zones(in: change.rows).require)
-            server.requestedZone = zone ?? server.requestedZone
-            return UnshelveServer(header: header)
+            let zones = try Zones(in: change.rows)
+            try request?.availabilityZone.map(zones.require)
+            if setsZone { server.requestedZone = request?.availabilityZone }
+            let host = try Host.requested(request?.host, in: change.rows)?.name
+            if let host, let zone = server.requestedZone, zones[host] != zone {
+                throw Fault.conflict("Host \(host) is not in the availability zone \(zone).")
+            }
+            return UnshelveServer(header: header, host: host)
         }
         return .accepted
     }

@@ -76,6 +76,14 @@ enum PropertyRules {
         }
     }
 
+    /// Also refuses a misspelt name in a namespace that is not the user's own.
+    static func check(newSpecs specs: [String: String]) throws {
+        for name in specs.keys.sorted() where ["hw:", "hw_rng:", "os:"].contains(where: name.hasPrefix) {
+            guard flavorRule(name) != nil else { throw Fault.invalid("There is no extra spec \(name.prefix(100)).") }
+        }
+        try check(flavor: specs)
+    }
+
     /// The same for the properties that count only when an image rescues a server. It becomes an ordinary disk.
     static func check(rescueImage properties: [String: String]) throws {
         let rules: [(name: String, rule: Rule)] = [

@@ -30,6 +30,9 @@ struct ServerCreation {
         guard let name = body.second.first.name else { throw Fault.invalid("server", "'name' is a required property.") }
         let least = try Validation.number(request.minCount ?? 1, "min_count", min: 1)
         let most = try Validation.number(request.maxCount ?? least, "max_count", min: least)
+        guard most == 1 || body.second.first.hostname == nil else {
+            throw Fault.invalid("Several servers cannot share a hostname.")
+        }
         var (server, password, host) = try context.read { rows in
             let flavor = try Flavor.referenced(by: request.flavorRef, call, in: rows)
             var server = Server(
@@ -38,7 +41,7 @@ struct ServerCreation {
             (server.hasConfigDrive, server.tags) = (
                 request.configDrive ?? false, try Validation.tags(request.tags ?? [])
             )
-            try body.second.first.apply(to: &server, given: call.body["server"])
+            try body.second.first.apply(to: &server, given: call.body["server"], call)
             let password = try body.second.second.apply(to: &server, given: call.body["server"], call, rows)
             let host = try place(&server, request, rows)
             return (server, password, host)
@@ -119,7 +122,7 @@ struct ServerCreation {
                 (server.id, server.number) = (change.newID(), try change.nextNumber(of: Server.table))
                 (server.launchIndex, server.createdAt) = (index, change.now + Int64(index))
                 if count > 1 { server.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(index + 1)" }
-                server.hostname = Self.hostname(of: server)
+                if server.hostname.isEmpty { server.hostname = Self.hostname(of: server) }
                 server.disks = []
                 let staged = server.stage(Array(template.disks), change)
                 try server.encryptPassword(with: change.passwords)

@@ -35,7 +35,7 @@ struct ServerHandlers: Sendable {
         return try context.write { change in
             var server = try call.server(in: change.rows)
             try server.requireUnlocked(call)
-            try request.apply(to: &server, given: call.body["server"])
+            try request.apply(to: &server, given: call.body["server"], call)
             try change.save(&server, event: "update")
             return Reply(200, ["server": try ServerViews.reply(call, for: .update, in: change.rows, at: change.now)])
         }
@@ -65,13 +65,15 @@ struct ServerFields: Decodable {
         case manual = "MANUAL"
     }
 
-    static let members: Call.Members = ["description": 19...latest]
+    static let members: Call.Members = ["description": 19...latest, "hostname": 90...latest]
 
-    let name, description, accessIPv4, accessIPv6: String?
+    let name, hostname, description, accessIPv4, accessIPv6: String?
     let diskConfig: DiskConfig?
 
     /// `given` is the object that this was decoded from: a description that is `null` there clears the server's.
-    func apply(to server: inout Server, given: JSONValue?) throws {
+    func apply(to server: inout Server, given: JSONValue?, _ call: Call) throws {
+        server.hostname =
+            try hostname.map { try Validation.hostname($0, allowsDomain: call.minor >= 94) } ?? server.hostname
         server.name = try name.map { try Validation.name($0) } ?? server.name
         server.accessV4 = try Validation.address(accessIPv4, "accessIPv4", version: 4) ?? server.accessV4
         server.accessV6 = try Validation.address(accessIPv6, "accessIPv6", version: 6) ?? server.accessV6

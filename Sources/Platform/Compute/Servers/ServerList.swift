@@ -100,7 +100,7 @@ struct ServerList {
         var filter = visible
         for (name, value) in call.query {
             let restricted =
-                (call.isAdmin ? Self.adminFilters[name] : nil)
+                (call.isAdmin || name == "hostname" && call.minor >= 90 ? Self.adminFilters[name] : nil)
                 ?? (hasExtendedFilters ? Self.extendedFilters[name] : nil)
             guard let column = Self.filters[name] ?? restricted else { continue }
             filter.add("\(column) = ?", [.text(value)])

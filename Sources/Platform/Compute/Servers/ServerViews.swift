@@ -117,13 +117,14 @@ final class ServerViews {
         let groups = try row.json("security_groups")
         if groups.array?.isEmpty == false { add("security_groups", groups) }
         try add("os-extended-volumes:volumes_attached", volumes(row))
+        copy("pinned_availability_zone", "requested_zone", since: 96)
+        let prefix = "OS-EXT-SRV-ATTR:"
+        copy(prefix + "hostname", "hostname", since: isAdmin ? 3 : 90)
         guard isAdmin else { return .object(members) }
         let image: BootFiles = try row.value("image")
-        let prefix = "OS-EXT-SRV-ATTR:"
         copy(prefix + "host", "host")
         copy(prefix + "hypervisor_hostname", "host")
         add(prefix + "instance_name", Server.instanceName(row.number("number")).stored)
-        copy(prefix + "hostname", "hostname", since: 3)
         copy(prefix + "reservation_id", "reservation_id", since: 3)
         if purpose != .rebuild { copy(prefix + "user_data", "user_data", since: 3) }
         add(prefix + "launch_index", since: 3, row.number("launch_index").stored)

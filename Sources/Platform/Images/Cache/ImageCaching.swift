@@ -108,7 +108,7 @@ struct ImageCaching: Sendable {
                 try draft.write(bytes)
             }
         }
-        guard hash.finish() == image.row.text("os_hash_value") else {
+        guard image.has(sha512: hash.finish()) else {
             throw Fault(500, "The bytes in the store are not those of the image.")
         }
         try cache.keep(draft, as: id, size: size)

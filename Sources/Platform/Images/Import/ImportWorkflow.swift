@@ -66,7 +66,7 @@ struct ImportWorkflow: Sendable {
             }
             return try data.take(whileWanted(counted, attempt), as: upload, format, expected: nil)
         }
-        let actual = sha256?.finish() ?? found.sha512
+        let actual = sha256?.finish() ?? found.sha512 ?? ""
         if let expected = origin.checksum, expected.hex != actual {
             throw Fault(
                 400,
@@ -101,7 +101,7 @@ struct ImportWorkflow: Sendable {
             try withUpload(in: target) { upload in
                 let bytes = whileWanted(blocks(of: source, size: image.row.integer("size") ?? 0), attempt)
                 let found = try data.take(bytes, as: upload, ImageData.Format(of: image), expected: nil)
-                guard found.sha512 == image.row.text("os_hash_value") else {
+                guard image.has(sha512: found.sha512) else {
                     throw Fault(500, "The bytes in the store are not those of the image.")
                 }
                 try attempt.complete { try data.keep(upload, .there, of: self.image($0).id, $0) }
