@@ -76,8 +76,8 @@ BUGS = [
         "a lost signal is never noticed",
         (RANDOM, ""),
         "Compute/Operations/ServerOperation.swift",
-        "{ try common.hasHappened($0) }",
-        "{ try !PLANTED && common.hasHappened($0) }",
+        "{ try common.hasHappened($0) ||",
+        "{ try !PLANTED && common.hasHappened($0) ||",
     ),
     (
         "a stack deletes a resource before it makes its replacement",
