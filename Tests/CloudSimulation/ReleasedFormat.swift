@@ -35,12 +35,12 @@ extension SimulatedNode {
         if let service = cloud.databases?.services[name] {
             services.append((service.context.database, Self.instanceMembers))
         }
-        let newer = Scenario.protection.map(\.kind) + Scenario.otherProtectionKinds
+        let newer = Scenario.protection.map(\.kind) + Scenario.otherProtectionKinds + ["reimage"]
         for (database, unused) in services {
             try database.write { rows in
                 for row in try rows.rows("SELECT id, input FROM workflow") {
                     let input: JSONValue = try row.value("input")
-                    guard !newer.contains(input.field("kind")) else { continue }
+                    guard !newer.contains(input.field("kind")), input["spare"]?.string == nil else { continue }
                     let members = (unused.members ?? []).map { JSONMember($0.name, input[$0.name] ?? $0.value) }
                     try rows.run(
                         "UPDATE workflow SET input = ?, signal = NULL, wake_at = NULL, timers = NULL WHERE id = ?",

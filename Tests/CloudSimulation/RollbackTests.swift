@@ -70,6 +70,28 @@ struct RollbackTests {
         #expect(try cloud.leakedObjects(deleting: tenant.image) == [])
     }
 
+    @Test func aRootVolumeGetsItsContentsBackAlthoughThatFailsAtFirst() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer(fromVolume: true)
+        try cloud.write(200, to: server)
+        var refusals = 0
+        cloud.inject = { point, _ in
+            guard !point.hasActed else { return }
+            if point.step == "restart", !point.isUndoing { throw Fault(500, "The guest does not start.") }
+            guard point.step == "exchange root disk", point.isUndoing, refusals < 2 else { return }
+            refusals += 1
+            throw Fault(500, "The exchange failed.")
+        }
+        try cloud.act(on: server, "rebuild", ["imageRef": tenant.image.stored], minor: 93)
+        try cloud.finishOperations()
+        try cloud.act(on: server, "reboot", ["type": "HARD"])
+        try cloud.finishOperations()
+        #expect(refusals == 2)
+        #expect(try cloud.firstBytes(of: server) == [200])
+    }
+
     private func prepare(_ source: Source, _ server: String, _ tenant: Tenant) throws -> JSONValue {
         let cloud = tenant.cloud
         switch source {

@@ -242,7 +242,7 @@ class ProtectionTests(ComputeTestCase):
         subprocess.run(["qemu-img", "check", "-q", file], check=True)
         reads = ("read -P 7 70000 3", "read -P 0 70003 1M", "read -P 8 511M 3M", f"read -P 9 {(5 << 30) - 1} 1")
         subprocess.run(["qemu-io", "-r", *(f"-c{one}" for one in reads), file], check=True, capture_output=True)
-        self.refused(403, "PUT", f"{path}/disk", {"disk": {"id": root["id"], "policy": 0}})
+        self.refused(404, "PUT", f"{path}/disk", {"disk": {"id": root["id"], "policy": 0}})
         volume = self.user.new_volume(imageRef=image["id"], size=5)
         self.user("DELETE", path)
         self.assertEqual(self.admin.read(volume, 70003)[-4:], bytes([0, 7, 7, 7]))

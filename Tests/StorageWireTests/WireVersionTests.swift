@@ -79,7 +79,7 @@ struct WireVersionTests {
     }
 
     @Test func peersWithoutACommonVersionDoNotComeTogether() async throws {
-        let future = WireVersion(rawValue: 8)...WireVersion(rawValue: 9)
+        let future = WireVersion(rawValue: 200)...WireVersion(rawValue: 201)
         let loopback = try await Loopback(serverLimits: limits(future))
         #expect(await loopback.node.ask(.status, on: loopback.loop).failure == .unreachable)
         #expect(loopback.handler.record.withLock { $0.requests } == 0)

@@ -15,7 +15,7 @@ extension ImageData {
             let id: String
             let policy: Int
         }
-        guard call.isByService, call.address == nil else { throw Fault.forbidden("upload_image") }
+        guard call.isByService, call.address == nil else { throw Fault(404, "The resource could not be found.") }
         let disk: Request = try call.decode("disk")
         let upload = Upload(store: disk.policy, name: try Upload.snapshotPrefix + Upload.make(in: disk.policy).name)
         let way = Way(during: "saving", after: "active", state: .there)

@@ -81,11 +81,15 @@ struct RebuildServer: ServerOperation {
                     try common.volumes().apply(DiskExchange(spareID: spare, isExchanged: isExchanged), to: root)
                 } catch let fault as Fault where fault.code == DiskExchange.busy {
                     throw Wait(for: "volume \(root)", until: Signal(.volume, root))
+                } catch let fault as Fault where fault.status == 404 && !isExchanged {
+                    // Without both volumes there is nothing to exchange back.
                 }
                 return nil
             }
         }
-        return ServerStep("exchange root disk", setting(isExchanged: true), undo: setting(isExchanged: false))
+        var step = ServerStep("exchange root disk", setting(isExchanged: true), undo: setting(isExchanged: false))
+        step.needsUndo = true
+        return step
     }
 
     private func swapDisks(_ common: ServerSteps) -> ServerStep {

@@ -10,6 +10,8 @@ struct ServerStep: Sendable {
     var act: Work
     var undo: Work
     var onFailure = Step.OnFailure.undo
+    /// The undo is retried until it succeeds, because going on without it would lose data.
+    var needsUndo = false
     /// What to record instead, if `act` fails after the point of no return.
     var recover: (@Sendable (Fault) -> Commit)?
 

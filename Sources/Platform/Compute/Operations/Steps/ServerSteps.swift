@@ -127,7 +127,7 @@ struct ServerSteps: Sendable {
             if !isCancelled(server) { try complete(attempt, with: step.undo(server)) }
         }
         bound.onFailure = step.onFailure
-        bound.skipsFailedUndo = true
+        bound.skipsFailedUndo = !step.needsUndo
         if step.onFailure == .skip { bound.outageLimit = Self.cleanupOutageLimit }
         return bound
     }
