@@ -210,4 +210,38 @@ struct RollbackTests {
         #expect(try cloud.inconsistencies() == [])
         #expect(try cloud.firstBytes(of: server) == [isFull ? 8 : 7])
     }
+
+    @Test func aYoungHistoryMakesRoomAtOnce() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer()
+        try cloud.setWindow(of: server, seconds: 86_400)
+        for byte in UInt8(1)...8 { try cloud.write(byte, to: server) }
+        let before = cloud.disks.storedBytes
+        cloud.freeShare = 0.09
+        cloud.time.run(upTo: .seconds(30))
+        #expect(cloud.disks.storedBytes < before)
+        #expect(try cloud.firstBytes(of: server) == [8])
+    }
+
+    @Test func aRollbackOnAFullStoreLeavesTheGuestRunning() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer()
+        let snapshot = try cloud.new(.snapshot, of: server)
+        try cloud.write(1, to: server)
+        var steps: Set<String?> = []
+        cloud.inject = { point, _ in steps.insert(point.step) }
+        cloud.disks.isFull = true
+        try cloud.send(
+            "compute", "POST", "v2.1/servers/\(server)/os-rollback", ["rollback": ["snapshot_id": snapshot.stored]])
+        cloud.time.run(upTo: .seconds(20))
+        cloud.disks.isFull = false
+        try cloud.finishOperations()
+        #expect(steps.contains("try present") && !steps.contains("shut down"))
+        #expect(try cloud.firstBytes(of: server) == [1])
+        #expect(try cloud.inconsistencies() == [])
+    }
 }

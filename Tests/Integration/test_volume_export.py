@@ -10,6 +10,7 @@ import time
 import unittest
 import unittest.mock
 
+from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_identity import Cloud
@@ -289,11 +290,7 @@ class FullStoreTests(Exporting, unittest.TestCase):
         store.arguments += ["--devices", "1", "--replicas", "1"]
         self.volumes = Volumes(store.start(), store.cloud_port)
 
-    def test_a_volume_opens_and_a_trim_makes_room(self):
-        export, objects = self.export(self.volumes.create()), self.volumes.node.client()
-        objects("PUT", "/other")
-        self.assertEqual(export.io(*(f"write -P 1 {offset}M 16M" for offset in range(0, 256, 16)), "flush"), "")
-
+    def fill_to_reserve(self, objects):
         def is_full():
             status = os.statvfs(self.disk.place)
             room = (status.f_bavail - status.f_blocks // 10) * status.f_frsize
@@ -304,6 +301,29 @@ class FullStoreTests(Exporting, unittest.TestCase):
             return room < 0 and objects("PUT", "/other/object", bytes(MIB)).status == 503
 
         eventually(is_full, "the store is full")
+
+    @full_only
+    def test_a_rewind_history_makes_room(self):
+        api, objects = VolumeAPI(self.volumes.node, self.volumes.node.cloud_port), self.volumes.node.client()
+        api("POST", "types", {"volume_type": {"name": "rewinds", "extra_specs": {"ringfort:rewind_window": "1h"}}})
+        volume = self.volumes.create(volume_type="rewinds")
+        export = self.export(volume)
+        eventually(
+            lambda: api("GET", f"volumes/{volume}/os-rewind-window")["rewind_window"]["earliest"], "history begins"
+        )
+        objects("PUT", "/other")
+        self.assertEqual(export.io(*(f"write -P 1 {offset}M 16M" for offset in range(0, 256, 16)), "flush"), "")
+        self.fill_to_reserve(objects)
+        self.assertEqual(export.io("discard 1M 255M", "flush"), "")
+        eventually(lambda: objects("PUT", "/other/object", bytes(MIB)).status == 201, "the store has room", 100)
+        self.assertEqual(export.io("read -P 1 0 1M"), "")
+
+    def test_a_volume_opens_and_a_trim_makes_room(self):
+        export, objects = self.export(self.volumes.create()), self.volumes.node.client()
+        objects("PUT", "/other")
+        self.assertEqual(export.io(*(f"write -P 1 {offset}M 16M" for offset in range(0, 256, 16)), "flush"), "")
+
+        self.fill_to_reserve(objects)
         export.kill()
         self.assertEqual(export.start().io("write -f -P 2 512M 8M", "read -P 1 0 1M"), "")
         self.assertIn("No space left", export.io(*(f"write -f -P 3 {offset}M 4M" for offset in range(600, 700, 4))))

@@ -121,10 +121,19 @@ struct Rewinding: Sendable {
             let lease = try context.leases.acquire("rewind")
         else { return }
         defer { lease.release() }
-        let starts = histories.compactMap { history in try? using(history.disk) { try $0.earliestTime(of: history.id) }
+        func oldestStart() -> Int64? {
+            histories.compactMap { history in try? using(history.disk) { try $0.earliestTime(of: history.id) } }.min()
         }
-        guard let oldest = starts.min() else { return }
-        let limit = oldest + (context.world.now - oldest) / 4
+        guard let oldest = oldestStart() else { return }
+        // A history loses whole intervals between its marks, and the first of them can be longer than a quarter.
+        let span = context.world.now - oldest
+        for limit in [oldest + span / 4, oldest + span / 2, .max] {
+            try shorten(histories, to: limit, lease)
+            guard let start = oldestStart(), start < oldest + span / 8 else { return }
+        }
+    }
+
+    private func shorten(_ histories: [RewindHistory], to limit: Int64, _ lease: Lease) throws {
         try each(histories) { history in
             do { try using(history.disk) { try $0.shortenHistory(of: history.id, to: limit) } } catch let fault as Fault
                 where fault.status == 507

@@ -22,7 +22,7 @@ struct RollBackServer: ServerOperation {
         let createDisks = common.createDisks(staged).undoing { server in
             try common.drop(server.disks(among: staged).filter { $0.state == .staged })
         }
-        let takePresent = ServerStep("take present") { _ in
+        let takePresent: ServerStep.Work = { _ in
             do { try common.volumes().perform(.take, on: presentID) } catch let fault as Fault where fault.status == 500
             {
                 throw Fault(
@@ -31,9 +31,12 @@ struct RollBackServer: ServerOperation {
             }
             return nil
         }
+        // The first snapshot only shows that there is room for one, before the guest is stopped. The second replaces it.
         return [
-            awaitSource(common), createDisks, common.completeAttachments(staged), common.shutDown, common.repair,
-            takePresent, common.keep(restorePoint: presentID), restore(common),
+            awaitSource(common), createDisks, common.completeAttachments(staged),
+            ServerStep("try present", takePresent),
+            common.shutDown, common.repair, ServerStep("take present", takePresent),
+            common.keep(restorePoint: presentID), restore(common),
             ServerStep("discard source", { try cleanUp($0, common) }).optional, restart(common),
         ]
     }

@@ -73,7 +73,7 @@ private struct ScheduleWork {
             for name in found.isEmpty && missing.isEmpty ? ["tag \(schedule.tag ?? "")"] : missing {
                 let run = newRun(name, name)
                 try run.insert(in: change.rows)
-                try end(run, problem: "The project has no such \(schedule.resource).", change)
+                try end(run, problem: "No \(schedule.resource) of the project has the schedule's name or tag.", change)
             }
             var next = schedule
             next.advance(past: change.now)
