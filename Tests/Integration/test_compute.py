@@ -561,6 +561,11 @@ class AdministrationTests(ComputeTestCase):
         self.run_client("aggregate add host rack one")
         server = self.user.boot(self.image, availability_zone="east")
         self.assertEqual(self.user.server(server)["OS-EXT-AZ:availability_zone"], "east")
+        volumes = "/volume/v3/volumes"
+        volume = self.user("POST", volumes, {"volume": {"size": 1, "availability_zone": "east"}})["volume"]
+        found = self.user("GET", f"{volumes}/detail?availability_zone=east")["volumes"]
+        self.assertEqual([(one["id"], one["availability_zone"]) for one in found], [(volume["id"], "east")])
+        self.assertEqual(self.user.status("POST", volumes, {"volume": {"size": 1, "availability_zone": "west"}}), 400)
         fault = self.user.settle(self.user.launch(self.image, availability_zone="nova"), "ERROR")["fault"]
         self.assertIn("availability zone nova", fault["message"])
         self.assertIn("must stay in their zone", self.openstack("aggregate", "remove", "host", "rack", "one", status=1))

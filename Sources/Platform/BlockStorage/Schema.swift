@@ -99,5 +99,6 @@ enum Schema {
             seconds INTEGER NOT NULL, bytes INTEGER NOT NULL);
         CREATE INDEX attachment_by_instance ON attachment (instance_id);
         """,
+        "ALTER TABLE volume ADD COLUMN zone TEXT DEFAULT '\(HostService.zone)';",
     ]
 }

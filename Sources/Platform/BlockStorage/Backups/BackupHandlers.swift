@@ -57,7 +57,7 @@ struct BackupHandlers: Sendable {
 
     func create(_ call: Call) throws -> Reply {
         let request: CreateRequest = try call.decode("backup")
-        try Validation.zone(request.availabilityZone)
+        try context.requireZone(request.availabilityZone, call)
         return try context.start { change in
             var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
             let snapshot = try request.snapshotID.nonEmpty.map { try call.find(Snapshot.self, $0, in: change.rows) }

@@ -24,14 +24,11 @@ struct HostHandlers: Sendable {
             Route("GET", "/os-hosts/{host}", .admin("volume_extension:hosts"), showHost),
             Route("GET", "/scheduler-stats/get_pools", .admin("scheduler_extension:scheduler_stats:get_pools"), pools),
             Route("GET", "/capabilities/{host}", .admin("volume_extension:capabilities"), capabilities),
-            Route("GET", "/os-availability-zone", .reader("volume_extension:availability_zones")) { _ in
-                Reply(
-                    200,
-                    [
-                        "availabilityZoneInfo": [
-                            ["zoneName": .string(HostService.zone), "zoneState": ["available": true]]
-                        ]
-                    ])
+            Route("GET", "/os-availability-zone", .reader("volume_extension:availability_zones")) { call in
+                let zones: [JSONValue] = try context.zones(call).map {
+                    ["zoneName": .string($0), "zoneState": ["available": true]]
+                }
+                return Reply(200, ["availabilityZoneInfo": .array(zones)])
             },
         ]
     }

@@ -48,11 +48,6 @@ enum Validation {
         return size
     }
 
-    static func zone(_ zone: String?) throws {
-        guard let zone = zone.nonEmpty, zone != HostService.zone else { return }
-        throw Fault.invalid("Availability zone '\(zone.prefix(100))' is invalid.")
-    }
-
     static func uuid(_ value: String, _ field: String) throws -> String {
         guard UUIDText.isOne(value) else {
             throw Fault.invalid("Invalid input for field/attribute \(field). It is not a UUID.")

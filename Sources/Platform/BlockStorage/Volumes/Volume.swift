@@ -33,6 +33,8 @@ struct Volume: Resource {
     var reservedTypeID: String?
     let createdAt: Int64
     var updatedAt: Int64?
+    /// A label for clients that place servers near their volumes. Every host reaches every volume.
+    var zone = HostService.zone
 
     var usage: JSONValue {
         [

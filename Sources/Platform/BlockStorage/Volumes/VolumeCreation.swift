@@ -17,7 +17,7 @@ struct CreateVolumeRequest: Decodable {
 
     var image: String? { imageRef.nonEmpty ?? imageID.nonEmpty }
 
-    func validate(_ call: Call) throws {
+    func validate(_ call: Call, _ context: Context) throws {
         guard [snapshotID.nonEmpty, sourceVolid.nonEmpty, image, backupID.nonEmpty].compactMap({ $0 }).count <= 1 else {
             throw Fault.invalid("Invalid input received: May specify only one of snapshot, image, volume or backup.")
         }
@@ -30,7 +30,7 @@ struct CreateVolumeRequest: Decodable {
             throw Fault.invalid("Restore a disk of a server with the compute API.")
         }
         guard multiattach != true else { throw Fault.invalid("Multiattach is not supported.") }
-        try Validation.zone(availabilityZone)
+        try context.requireZone(availabilityZone, call)
     }
 }
 
@@ -62,6 +62,11 @@ struct VolumeCreation {
             createdAt: change.now)
         let header = OperationHeader(for: volume, call, change)
         let source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
+        let origin =
+            try volume.sourceVolid ?? volume.snapshotID.flatMap { try Snapshot.find($0, in: change.rows)?.volumeID }
+        volume.zone =
+            try request.availabilityZone.nonEmpty ?? origin.flatMap { try Volume.find($0, in: change.rows)?.zone }
+            ?? volume.zone
         guard let size = request.size ?? source.defaultSize else {
             throw Fault.invalid("Invalid input received: 'size' is a required property.")
         }

@@ -17,7 +17,7 @@ struct VolumeHandlers: Sendable {
                 "user_id": .text(column: "user_id"), "volume_type_id": .text(column: "type_id"),
                 "snapshot_id": .text(column: "snapshot_id"), "source_volid": .text(column: "source_volid"),
                 "migration_status": .text(column: "migration_status"), "created_at": .time(column: "created_at"),
-                "updated_at": .time(column: "updated_at"), "availability_zone": .constant(HostService.zone),
+                "updated_at": .time(column: "updated_at"), "availability_zone": .text(column: "zone"),
                 "group_id": .constant(nil), "consumes_quota": .boolean(column: "1"),
             ])
     }
@@ -66,7 +66,7 @@ struct VolumeHandlers: Sendable {
     func create(_ call: Call) throws -> Reply {
         let request: CreateVolumeRequest = try call.decode(
             "volume", source: call.speaks(53) ? .request : .lenientRequest)
-        try request.validate(call)
+        try request.validate(call, context)
         let image = try request.image.flatMap { UUIDText.isOne($0) ? try context.images(for: call).find($0) : nil }
         return try context.start { change in
             let (volume, operation) = try VolumeCreation(context: context, call: call, change: change).prepare(

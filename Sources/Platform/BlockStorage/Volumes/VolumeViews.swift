@@ -20,7 +20,7 @@ struct VolumeViews {
         if let isReadonly = volume.isReadonly { metadata["readonly"] = isReadonly ? "True" : "False" }
         let view: JSONValue = [
             "description": JSONValue(volume.description), "size": .integer(volume.size), "status": volume.status.stored,
-            "availability_zone": .string(HostService.zone), "user_id": .string(volume.userID),
+            "availability_zone": .string(volume.zone), "user_id": .string(volume.userID),
             "created_at": Timestamp.view(volume.createdAt), "updated_at": Timestamp.view(volume.updatedAt),
             "volume_type": JSONValue(try VolumeType.find(volume.typeID, in: rows)?.name),
             "volume_type_id": .string(volume.typeID), "snapshot_id": JSONValue(volume.snapshotID),
