@@ -189,10 +189,17 @@ conformance-neutron: release
 	scripts/install-dependencies test
 	.venv/bin/python Tests/Conformance/neutron_plugin.py $(ARGS)
 
-# New ports on a real OVN, against ovn-nbctl and at two sizes, as root. `make bench-network ARGS="--ports 2000"`.
+# The API tests of Octavia's and Barbican's tempest plugins, as root. `make conformance-balancers ARGS=test_l7rule`.
+.PHONY: conformance-balancers
+conformance-balancers: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/balancers.py $(ARGS)
+
+# New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Network/network.py $(ARGS)
+	.venv/bin/python benchmarks/Network/balancers.py
 
 # tempest's compute tests, on simulated guests. `make conformance-compute ARGS=test_server_actions`.
 .PHONY: conformance-compute

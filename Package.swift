@@ -62,6 +62,9 @@ let package = Package(
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
         .target(name: "CNamespace", path: "Sources/CSystem/CNamespace"),
+        .target(
+            name: "CCertificates", path: "Sources/CSystem/CCertificates",
+            linkerSettings: [.linkedLibrary("ssl"), .linkedLibrary("crypto")]),
         // Optimized in debug builds too: every upload goes through it.
         .target(
             name: "CDigest", path: "Sources/CSystem/CDigest",
@@ -97,6 +100,9 @@ let package = Package(
         target("DiskImages", "Platform/DiskImages", ["JSON", "Encoding", "Daemon", "CCrypto"]),
 
         // Floor 2
+        target("HAProxy", "Platform/HAProxy", ["Addressing"]),
+        target(
+            "KeyManager", "Platform/KeyManager", ["JSON", "Encoding", "Cryptography", "SQL", "PlatformKit", nioCore]),
         target("HostNetwork", "Platform/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
             "VolumeBackups", "Platform/VolumeBackups",
@@ -181,14 +187,14 @@ let package = Package(
         target(
             "Networking", "Platform/Networking",
             [
-                "Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "ServiceAPI", "HostNetwork", nioCore,
-                logging,
+                "Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "ServiceAPI", "HostNetwork", "HAProxy",
+                "Cryptography", "Encoding", "Patterns", "CCertificates", nioCore, logging,
             ]),
         target(
             "NetworkAgent", "Platform/NetworkAgent",
             [
                 "Addressing", "JSON", "Cryptography", "Daemon", "DiskImages", "HTTPServer", "PlatformKit",
-                "HostNetwork", "CNamespace", nioCore, logging,
+                "HostNetwork", "HAProxy", "CNamespace", nioCore, logging,
             ]),
         target(
             "Identity", "Platform/Identity",
@@ -261,7 +267,7 @@ let package = Package(
                 "Membership",
                 "HTTPClient",
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
-                "Addressing", "HostNetwork", "Networking", "NetworkAgent",
+                "Addressing", "HostNetwork", "Networking", "NetworkAgent", "HAProxy", "KeyManager",
                 "Placement",
                 "Setup", "LocalNode", "OperatorTools", "VolumeExport",
                 "Compute",
@@ -313,8 +319,7 @@ let package = Package(
             "NetworkingTests",
             [
                 "Addressing", "NetworkAgent", "Networking", "OVSDB", "PlatformKit", "JSON", "TestDatabases",
-                "TestWorld",
-                logging,
+                "TestWorld", "HAProxy", "HostNetwork", logging,
             ]),
         tests("MeteringTests", ["Metering", "PlatformKit", "JSON", "SQL", "TestDatabases", "TestWorld"]),
         tests(

@@ -19,7 +19,22 @@ paths:
     put: {x-rule: "update_healthmonitor", x-roles: [member]}
     delete: {x-rule: "delete_healthmonitor", x-roles: [member]}
   "/v2/l7policies":
-    get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
+    get: {x-rule: "get_l7policy", x-roles: [reader, system-reader]}
+    post: {x-rule: "create_l7policy", x-roles: [member]}
+  "/v2/l7policies/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "get_l7policy", x-roles: [reader, system-reader]}
+    put: {x-rule: "update_l7policy", x-roles: [member]}
+    delete: {x-rule: "delete_l7policy", x-roles: [member]}
+  "/v2/l7policies/{parent}/rules":
+    parameters: [{$ref: "#/components/parameters/parent"}]
+    get: {x-rule: "get_l7rule", x-roles: [reader, system-reader]}
+    post: {x-rule: "create_l7rule", x-roles: [member]}
+  "/v2/l7policies/{parent}/rules/{id}":
+    parameters: [{$ref: "#/components/parameters/parent"}, {$ref: "#/components/parameters/id"}]
+    get: {x-rule: "get_l7rule", x-roles: [reader, system-reader]}
+    put: {x-rule: "update_l7rule", x-roles: [member]}
+    delete: {x-rule: "delete_l7rule", x-roles: [member]}
   "/v2/lbaas/availabilityzones":
     get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
   "/v2/lbaas/flavors":
@@ -33,7 +48,22 @@ paths:
     put: {x-rule: "update_healthmonitor", x-roles: [member]}
     delete: {x-rule: "delete_healthmonitor", x-roles: [member]}
   "/v2/lbaas/l7policies":
-    get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
+    get: {x-rule: "get_l7policy", x-roles: [reader, system-reader]}
+    post: {x-rule: "create_l7policy", x-roles: [member]}
+  "/v2/lbaas/l7policies/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "get_l7policy", x-roles: [reader, system-reader]}
+    put: {x-rule: "update_l7policy", x-roles: [member]}
+    delete: {x-rule: "delete_l7policy", x-roles: [member]}
+  "/v2/lbaas/l7policies/{parent}/rules":
+    parameters: [{$ref: "#/components/parameters/parent"}]
+    get: {x-rule: "get_l7rule", x-roles: [reader, system-reader]}
+    post: {x-rule: "create_l7rule", x-roles: [member]}
+  "/v2/lbaas/l7policies/{parent}/rules/{id}":
+    parameters: [{$ref: "#/components/parameters/parent"}, {$ref: "#/components/parameters/id"}]
+    get: {x-rule: "get_l7rule", x-roles: [reader, system-reader]}
+    put: {x-rule: "update_l7rule", x-roles: [member]}
+    delete: {x-rule: "delete_l7rule", x-roles: [member]}
   "/v2/lbaas/listeners":
     get: {x-rule: "get_listener", x-roles: [reader, system-reader]}
     post: {x-rule: "create_listener", x-roles: [member]}
@@ -44,7 +74,7 @@ paths:
     delete: {x-rule: "delete_listener", x-roles: [member]}
   "/v2/lbaas/listeners/{id}/stats":
     parameters: [{$ref: "#/components/parameters/id"}]
-    get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
+    get: {x-rule: "get_listener", x-roles: [reader, system-reader]}
   "/v2/lbaas/loadbalancers":
     get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
     post: {x-rule: "create_loadbalancer", x-roles: [member]}
@@ -110,7 +140,7 @@ paths:
     delete: {x-rule: "delete_listener", x-roles: [member]}
   "/v2/listeners/{id}/stats":
     parameters: [{$ref: "#/components/parameters/id"}]
-    get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
+    get: {x-rule: "get_listener", x-roles: [reader, system-reader]}
   "/v2/loadbalancers":
     get: {x-rule: "get_loadbalancer", x-roles: [reader, system-reader]}
     post: {x-rule: "create_loadbalancer", x-roles: [member]}

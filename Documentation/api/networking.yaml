@@ -43,6 +43,13 @@ paths:
     delete: {x-rule: "get_auto_allocated_topology", x-roles: [member]}
   "/v2.0/availability_zones":
     get: {x-rule: "get_availability_zone", x-roles: [reader, system-reader]}
+  "/v2.0/default-security-group-rules":
+    get: {x-rule: "get_default_security_group_rule", x-roles: [reader, system-reader]}
+    post: {x-rule: "create_default_security_group_rule", x-roles: [admin]}
+  "/v2.0/default-security-group-rules/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "get_default_security_group_rule", x-roles: [reader, system-reader]}
+    delete: {x-rule: "delete_default_security_group_rule", x-roles: [admin]}
   "/v2.0/extensions":
     get: {x-rule: "get_extensions", x-roles: [any]}
   "/v2.0/extensions/{alias}":

@@ -1,5 +1,6 @@
 """The networking and load balancer APIs over plain HTTP."""
 
+import base64
 import json
 import uuid
 
@@ -14,6 +15,7 @@ PATHS = {
     "address_scope": "address-scopes",
     "rbac_policy": "rbac-policies",
     "policy": "qos/policies",
+    "l7policy": "/load-balancer/v2/lbaas/l7policies",
     **{kind: f"/load-balancer/v2/lbaas/{kind}s" for kind in ("loadbalancer", "listener", "pool", "healthmonitor")},
 }
 
@@ -88,3 +90,9 @@ class NetworkAPI(VolumeAPI):
 
     def add_member(self, pool, **fields):
         return self("POST", f"{path_of('pool')}/{pool['id']}/members", {"member": fields})["member"]
+
+    def store_secret(self, payload):
+        """The address of a new secret with these bytes."""
+        encoding = {"payload_content_type": "application/octet-stream", "payload_content_encoding": "base64"}
+        body = {"payload": base64.b64encode(payload).decode(), **encoding}
+        return self("POST", "/key-manager/v1/secrets", body)["secret_ref"]

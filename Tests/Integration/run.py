@@ -23,7 +23,8 @@ FULL_ONLY = (
     "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
     "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
-    "test_guest_snapshots", "test_cloud_locks",
+    "test_guest_snapshots", "test_cloud_locks", "test_network_proxies", "test_network_proxy_hosts",
+    "test_tool_examples",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
@@ -42,6 +43,7 @@ LONG = (
 # The parts of `make test-all`. A file belongs to the first one with a name that its own begins with.
 PARTS = {
     "torture": ("test_torture",),
+    "tools": ("test_tool_examples",),
     "packages": ("test_systemd",),
     "failover": ("test_machine_faults",),
     "cloud-upgrade": ("test_machine_upgrade",),
@@ -49,12 +51,12 @@ PARTS = {
     "engines": ("test_guest_databases",),
     "guests": (
         "test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets",
-        "test_network_machine",
+        "test_network_machine", "test_network_prox",
     ),
     "cloud": (
         "test_alarms", "test_cloud", "test_compute", "test_dashboard", "test_database", "test_federation",
-        "test_identity", "test_image", "test_launch", "test_load_balancer", "test_messaging", "test_metering", "test_network",
-        "test_placement", "test_released", "test_server", "test_stack", "test_volume",
+        "test_identity", "test_image", "test_kubernetes", "test_launch", "test_messaging", "test_metering", "test_network",
+        "test_placement", "test_released", "test_secrets", "test_server", "test_stack", "test_volume",
     ),
     "s3": ("test_s3", "test_iam"),
     "cluster": (

@@ -6,6 +6,7 @@ import functools
 import io
 import unittest
 
+from balanced import Identity
 from compute_api import DEADLINE_SECONDS, SIMULATED_HOST
 from dashboard_client import MARKUP, Cloud, check_pages
 from mode import full_only
@@ -158,6 +159,16 @@ class ServerTests(unittest.TestCase):
         user.do(pool, "Add member", address="192.168.10.50")
         self.assertIn("Health checks Yes", user.do(pool, "Check health").text)
         user.do(user.get(pool.url).row("192.168.10.50"), "Remove")
+        site = Identity("site.test", Identity("authority"))
+        secrets = user.do(
+            user.get("secrets"), "Store certificate", name="site", payload=(site.pem + site.key_pem()).decode()
+        )
+        pool = user.do(user.get(balancer.url), "Add HTTPS listener", protocol_port="8443")
+        self.assertIn("Health checks Yes", user.do(pool, "Check health", url_path="/health").text)
+        link = user.click(user.get(balancer.url).table("listeners"), "TERMINATED_HTTPS 8443").url
+        user.do(user.get(link), "Add rule", value="/admin", action="Reject")
+        self.assertIn("Reject", user.get(link).row("/admin").text)
+        self.assertIsNone(user.do(secrets.row("site"), "Delete").row("certificate "))
         user.do(user.get(balancer.url).with_class("heading")[0], "Delete")
         eventually(lambda: "No load balancers" in user.get("load-balancers").text, "it is gone", DEADLINE_SECONDS)
 

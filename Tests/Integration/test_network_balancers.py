@@ -93,21 +93,52 @@ class BalancerAPITests(CloudTestCase):
         listener = self.put("listener", **cleared, timeout_member_connect=5000)
         self.assertEqual([listener[name] for name in cleared], [None, None, 50_000])
 
-    def test_what_ovn_would_not_do_is_refused(self):
+    def test_what_would_not_work_is_refused(self):
         for kind, fields in [
             ("loadbalancer", {"vip_qos_policy_id": self.subnet["id"]}),
-            ("listener", {"timeout_client_data": 1}),
-            ("listener", {"connection_limit": 5}),
-            ("listener", {"allowed_cidrs": ["10.0.0.0/8"]}),
+            ("listener", {"allowed_cidrs": ["fd00::/8"]}),
+            ("listener", {"insert_headers": {"X-Forwarded-For": "true"}}),
+            ("listener", {"insert_headers": {"X-Other": "true"}}),
             ("pool", {"session_persistence": {"type": "SOURCE_IP", "persistence_timeout": 60}}),
-            ("pool", {"tls_enabled": True}),
-            ("member", {"weight": 2}),
-            ("member", {"backup": True}),
-            ("member", {"monitor_port": 81}),
+            ("pool", {"session_persistence": {"type": "APP_COOKIE"}}),
+            ("pool", {"session_persistence": {"type": "APP_COOKIE", "cookie_name": "a) b"}}),
+            ("member", {"weight": 257}),
+            ("member", {"monitor_address": "127.0.0.1"}),
             ("healthmonitor", {"url_path": "/"}),
         ]:
             path = f"{self.collection(kind)}/{self.created[kind]['id']}"
             self.assertEqual(self.api.status("PUT", path, {kind: fields}), 400, fields)
+
+    def test_policies_keep_their_order_and_refuse_bad_rules(self):
+        listener = self.api.create("listener", loadbalancer_id=self.balancer["id"], protocol="HTTP", protocol_port=81)
+        policies = {
+            name: self.api.create("l7policy", listener_id=listener["id"], action="REJECT", name=name, position=place)
+            for name, place in (("a", None), ("b", 9), ("c", 1))
+        }
+
+        def order():
+            found = self.api("GET", f"{path_of('l7policy')}?sort=position:asc")["l7policies"]
+            return " ".join(f"{item['position']}{item['name']}" for item in found)
+
+        self.assertEqual(order(), "1c 2a 3b")
+        for name, place, expected in [("c", 9, "1a 2b 3c"), ("c", 9, "1a 2b 3c"), ("b", 1, "1b 2a 3c")]:
+            self.api.change("l7policy", policies[name], position=place)
+            self.assertEqual(order(), expected)
+        self.api.remove("l7policy", policies["b"])
+        self.assertEqual(order(), "1a 2c")
+        changed = self.api.change("l7policy", policies["a"], redirect_url="https://a.test/")
+        self.assertEqual((changed["action"], changed["redirect_http_code"]), ("REDIRECT_TO_URL", 302))
+        path = f"{path_of('l7policy')}/{changed['id']}"
+        for fields in (
+            {"redirect_url": "https://a.test/\nx"},
+            {"redirect_pool_id": self.pool["id"]},
+            {"action": "REDIRECT_PREFIX"},
+        ):
+            self.assertEqual(self.api.status("PUT", path, {"l7policy": fields}), 400, fields)
+        rule = {"type": "PATH", "compare_type": "REGEX", "value": "/"}
+        for fields in ({"value": "("}, {"value": "a\nb"}, {"type": "HEADER"}, {"type": "COOKIE", "key": "a),b"}):
+            self.assertEqual(self.api.status("POST", f"{path}/rules", {"rule": rule | fields}), 400, fields)
+        self.assertEqual(self.admin.new_user().status("POST", f"{path}/rules", {"rule": rule}), 404)
 
     def test_a_member_has_the_subnet_that_was_asked_for(self):
         def probed():

@@ -410,6 +410,45 @@ class RoutingTests(HostTestCase):
         self.assertEqual(self.host.reach(address, 8000)[0], guest.name)
         self.assertIsNone(self.host.ask(address, 80))
 
+    def test_a_floating_ip_forwards_ranges_within_a_bandwidth_limit(self):
+        subnet = self.api.subnet("10.1.0.0/24")
+        self.api.router(subnet, gateway=self.public)
+        guest = self.guest(subnet, security_groups=self.api.open_group())
+        floating = self.api.create("floatingip", floating_network_id=self.public)
+        address, path = floating["floating_ip_address"], f"floatingips/{floating['id']}/port_forwardings"
+
+        def forward(external, internal, protocol="tcp"):
+            target = {"internal_port_id": guest.port["id"], "internal_ip_address": guest.address, "protocol": protocol}
+            body = {"port_forwarding": target | {"external_port_range": external, "internal_port_range": internal}}
+            return self.api.status("POST", path, body)
+
+        self.assertEqual([forward("8078:8082", "78:82"), forward("9000:9001", "9", "udp")], [201, 201])
+        for ranges in [("8082:8083", "1:2"), ("1:2", "82:83"), ("1:3", "1:2"), ("2:1", "5"), ("10000:20000", "5")]:
+            self.assertEqual(forward(*ranges), 400, ranges)
+        self.assertEqual(self.host.reach(address, 8080)[0], guest.name)
+        self.assertIsNone(self.host.ask(address, 8081))
+
+        def delivered():
+            with guest.socket("", udp=True) as sink, self.host.socket("", udp=True) as source:
+                sink.bind(("", 9))
+                sink.settimeout(0.3)
+                for _ in range(50):
+                    source.sendto(bytes(1000), (address, 9001))
+                    time.sleep(0.002)
+                count = 0
+                with contextlib.suppress(TimeoutError):
+                    while sink.recv(2000):
+                        count += 1
+                return count
+
+        eventually(lambda: delivered() == 50, "all arrive without a limit")
+        policy = self.admin.create("policy", shared=True)
+        rule = {"bandwidth_limit_rule": {"max_kbps": 8, "max_burst_kbps": 80, "direction": "ingress"}}
+        self.admin("POST", f"qos/policies/{policy['id']}/bandwidth_limit_rules", rule)
+        self.api.change("floatingip", floating, qos_policy_id=policy["id"])
+        eventually(lambda: 0 < delivered() <= 15, "only a burst arrives")
+        self.assertEqual(self.admin.status("DELETE", f"qos/policies/{policy['id']}"), 409)
+
     def test_routed_guests_use_the_hosts_resolvers(self):
         self.enterContext(name_server.host_resolver())
         subnet = self.api.subnet("10.1.0.0/24")
@@ -493,10 +532,6 @@ class BalancerTests(HostTestCase):
         stop = second.serve(8080)
         self.addCleanup(stop)
         balancer = self.openstack(*"loadbalancer create --name web --vip-subnet-id backend".split())
-        refusal = self.openstack(
-            *"loadbalancer listener create --protocol HTTP --protocol-port 80 web".split(), status=1
-        )
-        self.assertIn("Use TCP for HTTP", refusal)
         self.openstack(*"loadbalancer listener create --name www --protocol TCP --protocol-port 80 web".split())
         self.openstack(
             *"loadbalancer pool create --name app --listener www --protocol TCP --lb-algorithm SOURCE_IP_PORT".split()

@@ -230,15 +230,13 @@ class RuleTests(NetworkTestCase):
         self.api.remove("subnet", six)
         self.assertEqual(self.api.get("port", port)["fixed_ips"], port["fixed_ips"])
 
-    def test_load_balancers_refuse_what_ovn_cannot_do(self):
+    def test_a_load_balancer_and_its_members(self):
         subnet = self.api.subnet("10.0.0.0/24")
         balancer = self.api.create("loadbalancer", vip_subnet_id=subnet["id"])
         self.assertEqual(balancer["provisioning_status"], "PENDING_CREATE")
         listener = {"loadbalancer_id": balancer["id"], "protocol": "TCP", "protocol_port": 80}
         pool = {"loadbalancer_id": balancer["id"], "protocol": "TCP", "lb_algorithm": "SOURCE_IP"}
-        self.assert_refused("listener", 400, None, **listener | {"protocol": "HTTP"})
-        self.assert_refused("listener", 400, None, **listener, allowed_cidrs=["10.0.0.0/8"])
-        self.assert_refused("pool", 400, None, **pool | {"lb_algorithm": "ROUND_ROBIN"})
+        self.assert_refused("listener", 400, None, **listener | {"protocol": "SCTP"})
         self.api.create("listener", **listener)
         self.assert_refused("listener", 409, None, **listener)
         members = f"{path_of('pool')}/{self.api.create('pool', **pool)['id']}/members"
@@ -255,6 +253,33 @@ class RuleTests(NetworkTestCase):
         path = f"{path_of('loadbalancer')}/{balancer['id']}"
         self.assertEqual([self.api.status("DELETE", path + query) for query in ("", "?cascade=true")], [400, 204])
         self.assertEqual(self.api("GET", "ports")["ports"], [])
+
+    def test_new_security_groups_get_the_default_rules(self):
+        path, rule = (
+            "default-security-group-rules",
+            {"direction": "ingress", "protocol": "tcp", "remote_group_id": "PARENT"},
+        )
+        body = {"default_security_group_rule": rule}
+        self.assertEqual(
+            (self.api.status("POST", path, body), len(self.api("GET", path)["default_security_group_rules"])), (403, 4)
+        )
+        before = self.api.create("security_group", name="before")
+        made = self.admin("POST", path, body)["default_security_group_rule"]
+        self.addCleanup(self.admin, "DELETE", f"{path}/{made['id']}")
+        self.assertEqual(self.admin.status("POST", path, body), 409)
+        after = self.api.create("security_group", name="after")
+        added = [
+            (r["protocol"], r["remote_group_id"]) for r in after["security_group_rules"] if r["direction"] == "ingress"
+        ]
+        self.assertEqual(added, [("tcp", after["id"])])
+        self.assertEqual(len(self.api.get("security_group", before)["security_group_rules"]), 2)
+
+    def test_users_see_the_subnets_of_external_networks_and_cannot_use_them(self):
+        network = self.admin.create("network", router__external=True)
+        self.addCleanup(self.admin.remove, "network", network)
+        subnet = self.admin.subnet("203.0.113.0/24", network["id"])
+        self.assertIs(self.api.get("subnet", subnet)["router:external"], True)
+        self.assert_refused("loadbalancer", 403, None, vip_subnet_id=subnet["id"])
 
     def test_a_project_gets_a_routed_network_on_request(self):
         path = f"auto-allocated-topology/{self.api.project}"

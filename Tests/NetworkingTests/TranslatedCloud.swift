@@ -13,7 +13,7 @@ import Testing
 final class TranslatedCloud {
     let time = SimulatedTime(seed: TestRun.seed)
     private let file = TestDatabase()
-    private let service: NetworkingService
+    let service: NetworkingService
     private let networking, balancing: LocalService
 
     init() throws {
@@ -95,8 +95,8 @@ final class TranslatedCloud {
             }
         }
         return try service.context.read { tx in
-            let translation = try BalancerTranslation(tx.get(LoadBalancers.self, balancer), tx)
-            let found = translation.statuses(health: Dictionary(uniqueKeysWithValues: probes))
+            let health = Dictionary(uniqueKeysWithValues: probes)
+            let found = try BalancerTranslation(tx.get(LoadBalancers.self, balancer), health: health, tx).statuses()
             return Dictionary(uniqueKeysWithValues: found.map { ($0.entity.id, $0.status) })
         }
     }

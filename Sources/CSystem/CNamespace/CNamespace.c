@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 struct creation {
-    int space, error;
+    int space, error, is_bare;
     struct namespace_sockets sockets;
 };
 
@@ -27,15 +27,16 @@ static int bind_new(int *descriptor, int type, uint16_t port) {
 static void *create(void *argument) {
     struct creation *job = argument;
     if (unshare(CLONE_NEWNET) != 0 || (job->space = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC)) < 0 ||
-        bind_new(&job->sockets.http, SOCK_STREAM, 80) != 0 || listen(job->sockets.http, 128) != 0 ||
-        bind_new(&job->sockets.dns_tcp, SOCK_STREAM, 53) != 0 || listen(job->sockets.dns_tcp, 128) != 0 ||
-        bind_new(&job->sockets.dns_udp, SOCK_DGRAM, 53) != 0)
+        (!job->is_bare &&
+         (bind_new(&job->sockets.http, SOCK_STREAM, 80) != 0 || listen(job->sockets.http, 128) != 0 ||
+          bind_new(&job->sockets.dns_tcp, SOCK_STREAM, 53) != 0 || listen(job->sockets.dns_tcp, 128) != 0 ||
+          bind_new(&job->sockets.dns_udp, SOCK_DGRAM, 53) != 0)))
         job->error = errno;
     return NULL;
 }
 
 int namespace_create(struct namespace_sockets *sockets) {
-    struct creation job = {.space = -1, .sockets = {-1, -1, -1}};
+    struct creation job = {.space = -1, .is_bare = sockets == NULL, .sockets = {-1, -1, -1}};
     pthread_t thread;
     int error = pthread_create(&thread, NULL, create, &job);
     if (error == 0) {
@@ -50,7 +51,7 @@ int namespace_create(struct namespace_sockets *sockets) {
         errno = error;
         return -1;
     }
-    *sockets = job.sockets;
+    if (sockets != NULL) *sockets = job.sockets;
     return job.space;
 }
 

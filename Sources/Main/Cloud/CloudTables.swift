@@ -4,6 +4,7 @@ import Compute
 import Databases
 import Identity
 import Images
+import KeyManager
 import Metering
 import Networking
 import Orchestration
@@ -46,6 +47,7 @@ struct CloudTables: Sendable {
             (PlacementAssembly.database, PlacementService.tables),
             (BlockStorageAssembly.database, BlockStorageService.tables(stores: disks)),
             (NetworkingAssembly.database, NetworkingService.tables),
+            (KeyManagerAssembly.database, KeyManagerService.tables),
             (MeteringAssembly.database, MeteringService.tables),
             (MeteringAssembly.relayDatabase, EventRelay.tables),
             ("images", ImagesService.tables),

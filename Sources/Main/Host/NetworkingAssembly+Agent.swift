@@ -29,11 +29,15 @@ extension NetworkingAssembly {
             try start(agent, networking, context)
             let task = try agent.startTask(logger: context.logger)
             cleanups.append(task.stop)
-            let copying = try (context.isShared ? [networking.directoryChore(for: context.host.name)] : [])
-                .start(logger: context.logger)
-            cleanups += copying.map { $0.stop }
-            context.health.watch([task] + copying)
-            let checks = try HostCommand.hostSwitch(of: context.directory).healthChecks + [agent.healthCheck]
+            let hostSwitch = try HostCommand.hostSwitch(of: context.directory)
+            let balancers = BalancerAgent(
+                host: context.host.name, hostSwitch, logger: context.logger, exchange: networking.exchange)
+            let chores =
+                [balancers.chore] + (context.isShared ? [networking.directoryChore(for: context.host.name)] : [])
+            let others = try chores.start(logger: context.logger)
+            cleanups += others.map { $0.stop }
+            context.health.watch([task] + others)
+            let checks = hostSwitch.healthChecks + [agent.healthCheck, balancers.healthCheck]
             try context.watch(checks, until: &cleanups)
             context.hostNetwork = agent
         }

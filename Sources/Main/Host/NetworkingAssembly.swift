@@ -35,7 +35,9 @@ final class NetworkingAssembly: ServiceAssembly {
         do {
             let networking = try NetworkingService(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
-                world: context.world, logger: context.logger)
+                world: context.world,
+                keyManager: (context.requireService("key-manager"), context.directory.open().accessKey),
+                logger: context.logger)
             let requests = WorkerPool(named: "network", threads: 4)
             cleanups += [networking.close, requests.close]
             try requests.start()
@@ -57,7 +59,10 @@ final class NetworkingAssembly: ServiceAssembly {
             let own = try networking.startTasks(
                 databases: { agent.value?.databases ?? context.host.siteDatabases }, publish: context.events.publish)
             cleanups.append { for task in own { task.stop() } }
-            tasks = own
+            let watch = try [networking.balancerHostsChore(silent: context.cluster.silentNodes)].start(
+                logger: context.logger)
+            cleanups += watch.map { $0.stop }
+            tasks = own + watch
             healthChecks = networking.healthChecks
             services = networking.services(caller: context.caller).map {
                 var service = $0

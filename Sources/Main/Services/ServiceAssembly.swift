@@ -6,6 +6,7 @@ import PlatformKit
 let serviceAssemblies: [any ServiceAssembly.Type] = [
     MeteringAssembly.self,
     BlockStorageAssembly.self,
+    KeyManagerAssembly.self,
     NetworkingAssembly.self,
     PlacementAssembly.self,
     ComputeAssembly.self,

@@ -113,6 +113,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/load-balancers.json", (const unsigned char[]){
 #embed "panels/load-balancers.json" suffix(,)
     0}},
+    {"panels/secrets.json", (const unsigned char[]){
+#embed "panels/secrets.json" suffix(,)
+    0}},
     {"panels/databases.json", (const unsigned char[]){
 #embed "panels/databases.json" suffix(,)
     0}},

@@ -32,6 +32,7 @@ package struct HostSwitch: Sendable {
     /// Removes the bridges, devices, firewall rules and processes of a node that is not running.
     package func clean() throws {
         try daemons.stop(["ovn-controller"] + Daemons.centralNames)
+        BalancerAgent.removeAll(of: self)
         let wasHypervisor = access(daemons.directory, F_OK) == 0
         try ExternalNetwork(self).remove()
         if wasHypervisor {

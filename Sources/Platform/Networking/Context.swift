@@ -7,13 +7,14 @@ import SQL
 final class Context: Sendable {
     let database: Database
     let world: World
+    let certificates: BalancerCertificates
     private let publisher: String
     /// A pipe that is readable after a change on this node.
     let changeSignal: Int32
     private let signalWriter: Int32
 
-    init(database path: String, hostName: String, world: World) throws {
-        self.world = world
+    init(database path: String, hostName: String, world: World, certificates: BalancerCertificates) throws {
+        (self.world, self.certificates) = (world, certificates)
         database = try Database(path: path, migrations: Schema.migrations)
         publisher = "network.\(hostName)"
         var ends: [Int32] = [0, 0]
@@ -45,7 +46,10 @@ final class Context: Sendable {
         _ call: Call? = nil, takesLocks: Bool = false, _ body: (Transaction) throws -> Result
     ) throws -> Result {
         func change(_ rows: SQLConnection) throws -> Result {
-            let result = try body(transaction(rows, call))
+            var tx = transaction(rows, call)
+            tx.certificates = call?.parameters ?? [:]
+            let result = try body(tx)
+            try tx.changedBalancers.finish(tx.elevated)
             try call?.endIfDryRun()
             return result
         }

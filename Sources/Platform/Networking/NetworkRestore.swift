@@ -7,7 +7,11 @@ extension NetworkingService {
     package static let tables = ServiceTables(migrations: Schema.migrations) { merge, restoration in
         var restore = try NetworkRestore(merge)
         try restore.run(restoration)
-        try merge.usePresent(["agent"])
+        try merge.usePresent(["agent", "balancer_process", "listener_traffic"])
+        // No host takes its plan for the restored one.
+        try merge.rows.run(
+            "UPDATE loadbalancer SET serial = 1 + max(serial, (SELECT ifnull(max(serial), 0) FROM present.loadbalancer))"
+        )
         try restoration.keepWork(in: merge)
         // The next reconciler compares everything.
         try merge.rows.run("DELETE FROM pending")
@@ -58,7 +62,10 @@ private struct NetworkRestore {
 
     init(_ merge: TableMerge) throws {
         self.merge = merge
-        let others = ["agent", "allocation", "link", "pending", "lease", "outbox", "quota"]
+        let others = [
+            "agent", "allocation", "link", "pending", "lease", "outbox", "quota", "balancer_process",
+            "listener_traffic",
+        ]
         let tables = try merge.tables().filter { !others.contains($0) }
         backup = try Graph("main", tables: tables, merge)
         present = try Graph("present", tables: tables, merge)

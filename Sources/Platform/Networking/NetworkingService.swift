@@ -1,4 +1,6 @@
 package import Addressing
+package import Cryptography
+package import HAProxy
 package import HostNetwork
 package import JSON
 package import Logging
@@ -15,9 +17,13 @@ package final class NetworkingService: Sendable {
 
     static let leaseName = "ovn"
 
-    /// `database` is a path or a URL; see `Database`.
-    package init(database: String, nodeID: String, hostName: String, world: World = .system(), logger: Logger) throws {
-        context = try Context(database: database, hostName: hostName, world: world)
+    /// `database` is a path or a URL; see `Database`. Without `keyManager`, load balancers cannot have certificates.
+    package init(
+        database: String, nodeID: String, hostName: String, world: World = .system(),
+        keyManager: (service: LocalService, clusterKey: ClusterKey)? = nil, logger: Logger
+    ) throws {
+        context = try Context(
+            database: database, hostName: hostName, world: world, certificates: BalancerCertificates(keyManager))
         leases = try Leases(database: context.database, node: nodeID, world: world)
         progress = ReconcilerProgress(clock: world.monotonic)
         self.logger = logger
@@ -85,6 +91,17 @@ package final class NetworkingService: Sendable {
     package func receive(_ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }) throws -> HostPlan
     {
         try Agents.receive(report, context, isInCluster: isInCluster)
+    }
+
+    /// Records what a host's HAProxy processes do, and returns the load balancers that it should run.
+    package func exchange(_ report: BalancerReport) throws -> BalancerAssignments {
+        try BalancerProcess.receive(report, context)
+    }
+
+    /// Takes lost hosts out of load balancers, and replaces them. `silent` returns those of some nodes that do not respond.
+    package func balancerHostsChore(silent: @escaping @Sendable ([String]) -> Set<String>) -> Chore {
+        let watch = ProxyHostWatch(context: context, silent: silent)
+        return Chore("network-balancer-hosts", everySeconds: 2) { try watch.run(goesOn: $0) }
     }
 
     /// The port that has sent a request to the metadata service.

@@ -22,7 +22,8 @@ struct Routes: Sendable {
         security-group security-groups-normalized-cidr security-groups-remote-address-group \
         security-groups-shared-filtering service-type sort-key-validation sorting standard-attr-description \
         standard-attr-revisions standard-attr-tag standard-attr-timestamp stateful-security-group \
-        subnet-service-types subnet_allocation subnetpool-prefix-ops tag-creation trunk trunk-details
+        subnet-service-types subnet_allocation subnetpool-prefix-ops tag-creation trunk trunk-details \
+        floating-ip-port-forwarding-port-ranges qos-fip security-groups-default-rules subnet-external-network
         """.split(separator: " ").map(String.init)
 
     var networking: [Route] {
@@ -39,6 +40,8 @@ struct Routes: Sendable {
         ]
         var all =
             tagged.flatMap { $0.all + $0.tags } + groups.all + [rules.list, rules.create, rules.show, rules.delete]
+        let templates = resource(DefaultSecurityGroupRules.self, "/default-security-group-rules", admin: true)
+        all += [templates.list, templates.create, templates.show, templates.delete]
         all += [agents.list, agents.show, agents.update, agents.delete]
         all += resource(AddressScopes.self, "/address-scopes").all + resource(RBACPolicies.self, "/rbac-policies").all
         all +=

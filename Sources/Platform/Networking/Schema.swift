@@ -4,6 +4,7 @@ import PlatformKit
 enum Schema {
     static let migrations = [
         Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs, ovnCluster,
+        proxies, rangesAndTemplates,
     ]
 
     private static let inferredSubnets = "ALTER TABLE member ADD COLUMN is_subnet_inferred INTEGER;"
@@ -147,6 +148,83 @@ enum Schema {
         ALTER TABLE agent ADD COLUMN ovn_servers TEXT;
         ALTER TABLE agent ADD COLUMN is_in_maintenance INTEGER;
         """
+
+    /// Load balancers on HAProxy.
+    private static let proxies = [
+        columns("agent", "has_haproxy INTEGER, unreachable_at INTEGER"),
+        columns("loadbalancer", "serial INTEGER DEFAULT 1"),
+        columns(
+            "listener",
+            """
+            is_proxied INTEGER, connection_limit INTEGER DEFAULT -1, insert_headers TEXT DEFAULT '{}', allowed_cidrs TEXT,
+            timeout_client_data INTEGER DEFAULT 50000, timeout_member_connect INTEGER DEFAULT 5000,
+            timeout_member_data INTEGER DEFAULT 50000, timeout_tcp_inspect INTEGER DEFAULT 0,
+            default_tls_container_ref TEXT, sni_container_refs TEXT DEFAULT '[]', client_ca_tls_container_ref TEXT,
+            client_crl_container_ref TEXT, client_authentication TEXT DEFAULT 'NONE', hsts_max_age INTEGER,
+            hsts_include_subdomains INTEGER DEFAULT 0, hsts_preload INTEGER DEFAULT 0, \(tls)
+            """),
+        columns(
+            "pool",
+            "tls_enabled INTEGER DEFAULT 0, tls_container_ref TEXT, ca_tls_container_ref TEXT, crl_container_ref TEXT, \(tls)"
+        ),
+        columns("member", "backup INTEGER DEFAULT 0, monitor_address TEXT, monitor_port INTEGER"),
+        columns(
+            "healthmonitor", "http_method TEXT, url_path TEXT, expected_codes TEXT, http_version TEXT, domain_name TEXT"
+        ),
+        table(
+            "l7policy",
+            """
+            \(balancing), loadbalancer_id TEXT, listener_id TEXT, action TEXT, position INTEGER, redirect_pool_id TEXT,
+            redirect_url TEXT, redirect_prefix TEXT, redirect_http_code INTEGER
+            """, indexes: ["loadbalancer_id", "listener_id", "redirect_pool_id"]),
+        table(
+            "l7rule",
+            """
+            \(balancing), loadbalancer_id TEXT, l7policy_id TEXT, type TEXT, compare_type TEXT, key TEXT, value TEXT,
+            invert INTEGER
+            """, indexes: ["loadbalancer_id", "l7policy_id"]),
+        """
+        CREATE TABLE balancer_process (
+            id TEXT PRIMARY KEY, loadbalancer_id TEXT NOT NULL, host TEXT NOT NULL, serial INTEGER NOT NULL,
+            has_failed INTEGER NOT NULL, listeners TEXT NOT NULL, health TEXT NOT NULL, open_connections TEXT NOT NULL);
+        CREATE INDEX balancer_process_balancer ON balancer_process (loadbalancer_id);
+        CREATE INDEX balancer_process_host ON balancer_process (host);
+        CREATE TABLE listener_traffic (
+            id TEXT PRIMARY KEY, bytes_in INTEGER NOT NULL, bytes_out INTEGER NOT NULL,
+            total_connections INTEGER NOT NULL, request_errors INTEGER NOT NULL);
+        """,
+    ].joined(separator: "\n")
+
+    /// Port ranges, limits on floating IPs, and the rules that new security groups have had all along.
+    private static let rangesAndTemplates = [
+        columns("port_forwarding", "external_last INTEGER, internal_last INTEGER"),
+        columns("floatingip", "qos_policy_id TEXT"), "CREATE INDEX floatingip_policy ON floatingip (qos_policy_id);",
+        table(
+            "default_security_group_rule",
+            """
+            direction TEXT, ethertype TEXT, protocol TEXT, port_range_min INTEGER, port_range_max INTEGER,
+            remote_ip_prefix TEXT, remote_group_id TEXT, used_in_default_sg INTEGER, used_in_non_default_sg INTEGER
+            """),
+        """
+        INSERT INTO default_security_group_rule (
+            id, project_id, description, tags, created_at, updated_at, revision_number, direction, ethertype,
+            remote_group_id, used_in_default_sg, used_in_non_default_sg)
+        VALUES \(template(1, "'egress', 'IPv4', NULL, 1, 1")), \(template(2, "'ingress', 'IPv4', 'PARENT', 1, 0")),
+            \(template(3, "'egress', 'IPv6', NULL, 1, 1")), \(template(4, "'ingress', 'IPv6', 'PARENT', 1, 0"));
+        """,
+    ].joined(separator: "\n")
+
+    private static func template(_ number: Int, _ values: String) -> String {
+        let time = "'1970-01-01T00:00:00Z'"
+        return "('00000000-0000-4000-8000-00000000000\(number)', '', '', '[]', \(time), \(time), 1, \(values))"
+    }
+
+    private static let tls = "tls_ciphers TEXT, tls_versions TEXT, alpn_protocols TEXT, certificates TEXT"
+
+    private static func columns(_ table: String, _ definitions: String) -> String {
+        definitions.split(separator: ",").map { "ALTER TABLE \(table) ADD COLUMN \($0.drop(while: \.isWhitespace));" }
+            .joined(separator: "\n")
+    }
 
     private static let balancing = "name TEXT, admin_state_up INTEGER, provisioning_status TEXT, operating_status TEXT"
 

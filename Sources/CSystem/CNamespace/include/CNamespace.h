@@ -8,7 +8,7 @@ struct namespace_sockets {
 };
 
 /// Creates a network namespace with those sockets in it, and returns a descriptor of it. The namespace ends when all four
-/// are closed.
+/// are closed. With NULL it has no sockets.
 int namespace_create(struct namespace_sockets *sockets);
 
 /// Accepts a connection as a non-blocking socket, and writes the peer's IPv4 address in host order.

@@ -19,7 +19,7 @@ struct Scope {
 struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
-        case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer
+        case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer, segment
         // These leave the value alone and say how it is shown, or put into a URL.
         case status, time, code, link, meter, unit, prose, path
     }
@@ -92,6 +92,7 @@ struct Expression: Sendable {
         case .words: return .array(value.plain.split { $0 == "," || $0.isWhitespace }.map { .string(String($0)) })
         case .encoded: return .string(RequestTarget.encoded(value.plain).replacing("%2F", with: "/"))
         case .pointer: return .string(value.plain.replacing("~", with: "~0").replacing("/", with: "~1"))
+        case .segment: return JSONValue(value.plain.split(separator: "/").last.map(String.init))
         case .where:
             let name = argument.prefix { $0 != "=" }
             let wanted = String(argument.dropFirst(name.count + 1))

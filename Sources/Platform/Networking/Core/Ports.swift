@@ -11,13 +11,15 @@ enum DeviceOwner {
     /// Holds the source address of health checks.
     static let healthMonitor = "ovn-lb-hm:distributed"
     static let loadBalancer = "Octavia"
+    /// Of a load balancer's HAProxy on one host.
+    static let proxy = "Octavia:proxy"
     static let subport = "trunk:subport"
 
     static func isRouter(_ port: Entity) -> Bool { [interface, gateway].contains(port.text("device_owner")) }
 
     /// Only the service creates, changes and deletes these.
     static func isManaged(_ port: Entity) -> Bool {
-        isRouter(port) || [floatingIP, healthMonitor].contains(port.text("device_owner"))
+        isRouter(port) || [floatingIP, healthMonitor, proxy].contains(port.text("device_owner"))
     }
 
     static func getsAutomaticAddresses(_ port: Entity) -> Bool { !isManaged(port) }

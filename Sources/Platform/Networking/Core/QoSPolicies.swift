@@ -18,7 +18,7 @@ enum QoSPolicies: Resource {
     }
 
     static func delete(_ policy: Entity, _ tx: Transaction) throws {
-        for type in [Networks.self, Ports.self] as [any Resource.Type] {
+        for type in [Networks.self, Ports.self, FloatingIPs.self] as [any Resource.Type] {
             guard let user = try tx.first(type, "qos_policy_id = ?", policy.id) else { continue }
             throw kind.inUse(policy.id, by: "\(type.kind.member) \(user.id)")
         }
@@ -34,7 +34,7 @@ enum QoSPolicies: Resource {
             })
     }
 
-    /// Throws unless the caller sees the policy that a request gives to a network or port.
+    /// Throws unless the caller sees the policy that a request gives to a network, port or floating IP.
     static func checkReference(of entity: Entity, _ tx: Transaction) throws {
         guard entity.given.contains("qos_policy_id"), let id = entity["qos_policy_id"].string else { return }
         _ = try tx.visible(Self.self, id)
@@ -96,6 +96,7 @@ extension QoSRule {
             tx.texts(
                 "SELECT id FROM port WHERE qos_policy_id = ? OR network_id IN (SELECT id FROM network WHERE qos_policy_id = ?)",
                 policy, policy))
+        try tx.markPending(.floatingIP, tx.texts("SELECT id FROM floatingip WHERE qos_policy_id = ?", policy))
     }
 
     private static func check(_ rule: Entity, _ tx: Transaction) throws {

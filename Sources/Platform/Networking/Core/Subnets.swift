@@ -129,10 +129,16 @@ enum Subnets: Resource {
 
     static func visibility(to project: String) -> Condition? {
         let shared = RBACPolicies.grants("subnet.network_id", to: project, action: .shared)
+        let external = RBACPolicies.grants("subnet.network_id", to: project, action: .external)
         return (
-            "(\(shared.sql) OR network_id IN (SELECT id FROM network WHERE project_id = ?))",
-            shared.values + [.text(project)]
+            "(\(shared.sql) OR \(external.sql) OR network_id IN (SELECT id FROM network WHERE project_id = ?))",
+            shared.values + external.values + [.text(project)]
         )
+    }
+
+    static func complete(_ view: inout [String: JSONValue], of subnet: Entity, _ tx: Transaction) throws {
+        view["router:external"] = .bool(
+            try tx.count("network", "id = ? AND router_external = 1", subnet.text("network_id")) > 0)
     }
 
     static func filter(_ name: String, _ values: [String], _ tx: Transaction) throws -> Condition? {

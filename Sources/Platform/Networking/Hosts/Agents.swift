@@ -21,6 +21,9 @@ enum Agents: Resource {
             Attribute("is_central", .bool, .hidden, default: false),
             Attribute("ovn_servers", .name, .hidden, default: .null),
             Attribute("is_in_maintenance", .bool, .hidden, default: false),
+            Attribute("has_haproxy", .bool, .hidden),
+            // When a node has last found it silent. Load balancers do not use it meanwhile.
+            Attribute("unreachable_at", .integer(0...Int.max), .hidden),
             Attribute("heartbeat", .integer(0...Int.max), .hidden),
         ])
     static let zone = "nova"
@@ -63,6 +66,11 @@ enum Agents: Resource {
     /// Gateways are spread over the enabled hosts.
     static func invalidate(_ agent: Entity, _ tx: Transaction) throws {
         try tx.markPending(.router, tx.texts("SELECT id FROM router WHERE gateway_port_id IS NOT NULL"))
+    }
+
+    /// Orders hosts differently for each resource, so that few resources move when a host comes or goes.
+    static func rank(of host: String, for resource: String) -> UInt64 {
+        (host + resource).utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
     }
 
     /// Whether a host has a bridge for a network.
@@ -133,9 +141,9 @@ enum Agents: Resource {
         let local = try tx.rows.rows(
             """
             SELECT id, mtu FROM network WHERE
-            EXISTS (SELECT 1 FROM port WHERE binding_host_id = ?1 AND network_id = network.id)
+            EXISTS (SELECT 1 FROM port WHERE binding_host_id = ?1 AND network_id = network.id AND device_owner <> ?2)
             OR id IN (SELECT network_id FROM port WHERE inactive_host = ?1)
-            """, [.text(host)])
+            """, [.text(host), .text(DeviceOwner.proxy)])
         var plan = HostPlan(
             centralNode: central?.text("node_id") ?? "", centralAddress: central?.text("address") ?? "",
             peers: agents.filter { $0.text("host") != host }.map { $0.text("tunnel_address") },

@@ -10,13 +10,13 @@ extension Attribute {
         Attribute("operating_status", .name, .readOnly, default: "OFFLINE"),
     ]
 
-    /// An attribute of Octavia's for a feature that OVN's load balancers lack. It accepts null and its default.
+    /// An attribute of Octavia's for a feature that is left out. It accepts null and its default.
     static func unsupported(_ name: String, _ initial: JSONValue = .null) -> Attribute {
         Attribute(name, .only(initial), .transient, default: initial)
     }
 }
 
-/// A listener, pool, member or health monitor.
+/// A listener, pool, member, health monitor, L7 policy or rule.
 protocol LoadBalancerPart: Resource {}
 
 extension LoadBalancerPart {
@@ -32,6 +32,7 @@ extension LoadBalancerPart {
             switch (kind.table, name) {
             case (_, "loadbalancer_id"), (_, "load_balancer_id"): "loadbalancer_id IN (\(list))"
             case ("pool", "listener_id"): "id IN (SELECT default_pool_id FROM listener WHERE id IN (\(list)))"
+            case ("l7rule", "l7policy_id"): "l7policy_id IN (\(list))"
             case ("pool", "healthmonitor_id"): "id IN (SELECT pool_id FROM healthmonitor WHERE id IN (\(list)))"
             default: nil
             }
@@ -40,12 +41,13 @@ extension LoadBalancerPart {
     }
 }
 
-/// Virtual addresses whose connections OVN spreads over members, on every host and without a guest.
+/// Virtual addresses whose connections OVN spreads over members or over HAProxy processes, without a guest.
 enum LoadBalancers: Resource {
     static let kind = Kind(
         "loadbalancer", "loadbalancers", title: "LoadBalancer", hasWritableTags: true,
         Attribute.balancing + [
-            Attribute("provider", .nullable(.choice(["ovn"])), .fixed), Attribute("owns_port", .bool, .hidden),
+            Attribute("provider", .nullable(.choice(["ovn"] + proxyProviders)), .fixed),
+            Attribute("owns_port", .bool, .hidden), Attribute("serial", .integer(0...Int.max), .hidden, default: 1),
             Attribute("vip_address", .nullable(.address), .fixed), Attribute("vip_port_id", .nullable(.id), .fixed),
             Attribute("vip_subnet_id", .nullable(.id), .fixed), Attribute("vip_network_id", .nullable(.id), .fixed),
             Attribute("listeners", .list(.nested, maxCount: maxListeners), [.fixed, .transient]),
@@ -54,6 +56,8 @@ enum LoadBalancers: Resource {
             .unsupported("additional_vips", []), .unsupported("vip_sg_ids", []),
         ])
     static let quota: String? = "loadbalancer"
+    /// With these names, all TCP listeners go through HAProxy, as their users expect.
+    static let proxyProviders = ["amphora", "amphorav2", "octavia"]
     /// Of one load balancer; also the limit for its pools.
     static let maxListeners = 100
 
@@ -76,7 +80,8 @@ enum LoadBalancers: Resource {
                 "The VIP's network, subnet, address and port do not belong together, or have no address.")
         }
         let values: [String: JSONValue] = [
-            "owns_port": .bool(balancer["vip_port_id"] == .null), "vip_port_id": port["id"], "provider": "ovn",
+            "owns_port": .bool(balancer["vip_port_id"] == .null), "vip_port_id": port["id"],
+            "provider": .string(balancer["provider"].string ?? "ovn"),
             "vip_network_id": port["network_id"], "vip_subnet_id": .string(fixed.subnet),
             "vip_address": JSONValue(fixed.address),
         ]
@@ -126,9 +131,11 @@ enum LoadBalancers: Resource {
         try tx.markPending(.loadBalancer, ids)
     }
 
-    /// It is `ACTIVE` again once OVN has the change.
+    /// It is `ACTIVE` again once OVN and its HAProxy processes have the change.
     static func markChanged(_ id: String, _ tx: Transaction) throws {
+        guard tx.changedBalancers.insert(id) else { return }
         try tx.markPending(.loadBalancer, [id])
+        try tx.rows.run("UPDATE loadbalancer SET serial = serial + 1 WHERE id = ?", [.text(id)])
         try tx.rows.run(
             """
             UPDATE loadbalancer SET provisioning_status = 'PENDING_UPDATE'
@@ -139,7 +146,7 @@ enum LoadBalancers: Resource {
     /// They take the id of a load balancer that OVN refuses, and end the wait for it and for its new parts.
     static let failureStatements =
         ["UPDATE loadbalancer SET provisioning_status = 'ERROR' WHERE id = ? AND provisioning_status <> 'ERROR'"]
-        + ["listener", "pool", "member", "healthmonitor"].map {
+        + ["listener", "pool", "member", "healthmonitor", "l7policy", "l7rule"].map {
             "UPDATE \($0) SET provisioning_status = 'ERROR' WHERE loadbalancer_id = ? AND provisioning_status = 'PENDING_CREATE'"
         }
 
@@ -157,44 +164,6 @@ enum LoadBalancers: Resource {
             try tx.texts("SELECT id FROM \(table) WHERE \(column) = ? ORDER BY created_at, id", value).map {
                 ["id": .string($0)]
             })
-    }
-
-    /// The view in the response to a creation, in which parts are whole instead of references.
-    static func fullView(of balancer: Entity, _ tx: Transaction) throws -> JSONValue {
-        func views(_ type: any Resource.Type, _ column: String, _ parent: Entity) throws -> [JSONValue] {
-            try tx.all(type, "\(column) = ?", parent.id).map { try tx.view(type, $0) }
-        }
-        let pools = try tx.all(Pools.self, "loadbalancer_id = ?", balancer.id).map { pool in
-            let members = JSONMember("members", .array(try views(Members.self, "pool_id", pool)))
-            let monitors = try views(HealthMonitors.self, "pool_id", pool).map { JSONMember("healthmonitor", $0) }
-            return try tx.view(Pools.self, pool).with([members] + monitors)
-        }
-        return try tx.view(Self.self, balancer).with([
-            JSONMember("listeners", .array(try views(Listeners.self, "loadbalancer_id", balancer))),
-            JSONMember("pools", .array(pools)),
-        ])
-    }
-
-    /// `GET /lbaas/loadbalancers/{id}/status`
-    static func statusTree(of balancer: Entity, _ tx: Transaction) throws -> JSONValue {
-        func node(_ entity: Entity, _ more: [String] = [], _ children: [JSONMember] = []) -> JSONValue {
-            .object(
-                (["id", "name", "provisioning_status", "operating_status"] + more).map { JSONMember($0, entity[$0]) }
-                    + children)
-        }
-        let listeners = try tx.all(Listeners.self, "loadbalancer_id = ?", balancer.id).map { listener in
-            let pools = try tx.all(Pools.self, "id = ?", listener.text("default_pool_id")).map { pool in
-                let members = try tx.all(Members.self, "pool_id = ?", pool.id).map {
-                    node($0, ["address", "protocol_port"])
-                }
-                let monitors = try tx.all(HealthMonitors.self, "pool_id = ?", pool.id).map {
-                    JSONMember("health_monitor", node($0, ["type"]))
-                }
-                return node(pool, [], [JSONMember("members", .array(members))] + monitors)
-            }
-            return node(listener, [], [JSONMember("pools", .array(pools))])
-        }
-        return ["statuses": ["loadbalancer": node(balancer, [], [JSONMember("listeners", .array(listeners))])]]
     }
 
     private static func createPort(for balancer: Entity, _ tx: Transaction) throws -> Entity {

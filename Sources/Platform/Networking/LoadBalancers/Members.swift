@@ -14,19 +14,28 @@ enum Members: LoadBalancerPart {
             Attribute("subnet_id", .nullable(.id), .fixed),
             // The request has named no subnet, so responses name none: clients would take that for a change.
             Attribute("is_subnet_inferred", .bool, .hidden),
-            // 0 takes no new connections. OVN has no other weights.
-            Attribute("weight", .integer(0...1), default: 1), .unsupported("backup", false),
-            .unsupported("monitor_address"), .unsupported("monitor_port"), .unsupported("request_sriov", false),
+            // 0 takes no new connections.
+            Attribute("weight", .integer(0...256), default: 1), Attribute("backup", .bool, default: false),
+            Attribute("monitor_address", .unsetBy("", .address)), Attribute("monitor_port", .unsetBy(0, .port)),
+            .unsupported("request_sriov", false),
         ])
     static let maxPerPool = 1000
-    private static let linkLocal = ["169.254.0.0/16", "fe80::/10"].compactMap { IPPrefix($0) }
+    /// Unspecified, loopback, link-local and multicast addresses.
+    private static let unusable = [
+        "0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::/127", "fe80::/10", "ff00::/8",
+    ].compactMap { IPPrefix($0) }
+
+    static func hasOwnProbeTarget(_ member: Entity) -> Bool {
+        member["monitor_address"] != .null || member["monitor_port"] != .null
+    }
 
     static func prepare(_ member: inout Entity, _ tx: Transaction) throws {
         let pool = try tx.get(Pools.self, member.text("pool_id"))
         let balancer = try LoadBalancers.adopt(&member, by: pool.text("loadbalancer_id"), tx)
-        guard let address = member.address("address"), address.version == balancer.address("vip_address")?.version,
-            !linkLocal.contains(where: { $0.contains(address) })
-        else { throw Fault.invalid("A member's address must have the VIP's IP version and cannot be link-local.") }
+        try checkAddresses(of: member)
+        guard let address = member.address("address"),
+            pool["protocol"] != "UDP" || address.version == balancer.address("vip_address")?.version
+        else { throw Fault.invalid("A member of a UDP pool must have the IP version of the load balancer's address.") }
         try settleSubnet(of: &member, near: balancer, tx)
         guard try tx.count("member", "pool_id = ?", pool.id) < maxPerPool else {
             throw Fault.conflict("A pool has at most \(maxPerPool) members.")
@@ -37,6 +46,17 @@ enum Members: LoadBalancerPart {
         }
         let listeners = try tx.count("listener", "loadbalancer_id = ? AND default_pool_id = ?", balancer.id, pool.id)
         try SizeLimits.requireRoom(forBackends: listeners, in: balancer.id, tx)
+    }
+
+    static func update(_ member: inout Entity, from old: Entity, _ tx: Transaction) throws {
+        if member.changes("monitor_address", from: old) { try checkAddresses(of: member) }
+    }
+
+    private static func checkAddresses(of member: Entity) throws {
+        for address in ["address", "monitor_address"].compactMap(member.address)
+        where unusable.contains(where: { $0.contains(address) }) {
+            throw Fault.invalid("A member's address cannot be link-local, loopback, multicast or unspecified.")
+        }
     }
 
     static func created(_ member: Entity, _ tx: Transaction) throws {
@@ -86,10 +106,12 @@ enum Members: LoadBalancerPart {
         }
     }
 
-    /// As in Octavia, a batch resets the weight and the state that it leaves out, and can change the subnet.
+    /// As in Octavia, a batch resets the settings that it leaves out, and can change the subnet.
     private static func overwrite(_ old: Entity, with body: JSONValue, _ tx: Transaction) throws {
         let changes = (body.members ?? []).filter { kind[$0.name]?.options.contains(.fixed) != true }
-        let defaults: JSONValue = ["weight": 1, "admin_state_up": true]
+        let defaults: JSONValue = [
+            "weight": 1, "admin_state_up": true, "backup": false, "monitor_address": .null, "monitor_port": .null,
+        ]
         let updated = try tx.update(Self.self, old, defaults.with(changes))
         guard let named = body["subnet_id"] else { return }
         var member = updated

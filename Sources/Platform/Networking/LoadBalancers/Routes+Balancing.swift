@@ -8,7 +8,16 @@ extension Routes {
         var all = [balancers.list, createBalancer(balancers.create), balancers.show, balancers.update] + pools.all
         all += resource(Listeners.self, "/listeners").all + resource(HealthMonitors.self, "/healthmonitors").all
         all += resource(Members.self, "/pools/{parent}/members", in: (Pools.self, "pool_id")).all
+        all += resource(L7Policies.self, "/l7policies").all
+        all += resource(L7Rules.self, "/l7policies/{parent}/rules", in: (L7Policies.self, "l7policy_id")).all
         all += [
+            balancers.read("/stats") { balancer, _, tx in
+                try ListenerTraffic.reply(for: tx.all(Listeners.self, "loadbalancer_id = ?", balancer.id), tx)
+            },
+            resource(Listeners.self, "/listeners").read("/stats") { try ListenerTraffic.reply(for: [$0], $2) },
+            Route("PUT", "/loadbalancers/{id}/failover", .reader("get_loadbalancer")) { _ in
+                throw Fault(501, "There is no failover to ask for: a load balancer leaves a lost host by itself.")
+            },
             balancers.change("DELETE", "", "delete") { balancer, call, tx in
                 let parts = try ["listener", "pool"].map { try tx.count($0, "loadbalancer_id = ?", balancer.id) }
                 guard parts == [0, 0] || call.isWanted("cascade") else {
@@ -22,23 +31,18 @@ extension Routes {
                 return Reply(202)
             },
             Route("GET", "/providers", .anybody("get_provider")) { _ in
-                Reply(200, ["providers": [["name": "ovn", "description": "Layer-4 load balancing in OVN"]]])
+                let own: JSONValue = ["name": "ovn", "description": "OVN where it suffices, and HAProxy elsewhere"]
+                let others: [JSONValue] = LoadBalancers.proxyProviders.map {
+                    ["name": .string($0), "description": "HAProxy for all TCP listeners"]
+                }
+                return Reply(200, ["providers": .array([own] + others)])
             },
         ]
         all += ["/status", "/statuses"].map {
-            balancers.read($0) { Reply(200, try LoadBalancers.statusTree(of: $0, $2)) }
-        }
-        let missing = [
-            ("GET", "/loadbalancers/{id}/stats"), ("GET", "/listeners/{id}/stats"),
-            ("PUT", "/loadbalancers/{id}/failover"),
-        ]
-        all += missing.map { method, path in
-            Route(method, path, .reader("get_loadbalancer")) { _ in
-                throw Fault(501, "The ovn provider has no statistics and no failover.")
-            }
+            balancers.read($0) { Reply(200, try BalancerTree($0, $2).statusView) }
         }
         // Clients list these before they create or clean up a load balancer. There are none.
-        let empty = ["l7policies": "l7policies", "flavors": "flavors", "availabilityzones": "availability_zones"]
+        let empty = ["flavors": "flavors", "availabilityzones": "availability_zones"]
         all += empty.map { path, collection in
             Route("GET", "/" + path, .reader("get_loadbalancer")) { _ in
                 Reply(200, .object([JSONMember(collection, .array([]))]))
@@ -48,11 +52,13 @@ extension Routes {
         // Octavia serves everything under both prefixes; gophercloud asks for quotas under the short one.
         let prefixed = ["/v2/lbaas", "/v2"].flatMap { prefix in
             all.map { route in
-                route.prefixed(prefix) { call in try route.handler(call.with(body: OctaviaValues.normalized(call.body)))
+                route.prefixed(prefix) { [context] call in
+                    try route.handler(
+                        context.certificates.fetching(for: call.with(body: OctaviaValues.normalized(call.body))))
                 }
             }
         }
-        return [versions((0...5).map { "v2.\($0)" }, at: "v2")] + prefixed
+        return [versions((0...27).map { "v2.\($0)" }, at: "v2")] + prefixed
     }
 
     /// Responds with the whole tree, as Octavia does.
@@ -60,7 +66,7 @@ extension Routes {
         create.prefixed("") { [context] call in
             guard let body = call.body["loadbalancer"] else { return try create.handler(call) }
             return try context.write(call) { tx in
-                Reply(201, ["loadbalancer": try LoadBalancers.fullView(of: tx.create(LoadBalancers.self, body), tx)])
+                Reply(201, ["loadbalancer": try BalancerTree(tx.create(LoadBalancers.self, body), tx).fullView(tx)])
             }
         }
     }

@@ -1,8 +1,9 @@
 import Addressing
 import JSON
 import OVSDB
+import PlatformKit
 
-/// A load balancer as rows of OVN's, and its operating status from OVN's health checks.
+/// A load balancer as rows of OVN's, and its status from the health checks of OVN and HAProxy.
 struct BalancerTranslation {
     /// What OVN's southbound database knows a health check by.
     struct Probe: Hashable, Sendable {
@@ -12,22 +13,23 @@ struct BalancerTranslation {
         let transport: String
     }
 
-    private let balancer: Entity
-    private let listeners, pools, members, monitors: [Entity]
+    /// OVN has no weights, so a member is listed up to this many times.
+    private static let maxShares = 16
+
+    private let tree: BalancerTree
+    private let proxies: ProxyState
+    private let health: [Probe: String]
     /// By the id of the member.
     private var probes: [String: (probe: Probe, source: IPAddress)] = [:]
     private let tx: Transaction
 
-    init(_ balancer: Entity, _ tx: Transaction) throws {
-        (self.balancer, self.tx) = (balancer, tx)
-        listeners = try tx.all(Listeners.self, "loadbalancer_id = ?", balancer.id)
-        pools = try tx.all(Pools.self, "loadbalancer_id = ?", balancer.id)
-        members = try tx.all(Members.self, "loadbalancer_id = ?", balancer.id)
-        monitors = try tx.all(HealthMonitors.self, "loadbalancer_id = ?", balancer.id)
-        for pool in pools where monitor(of: pool) != nil {
-            for member in members where member.text("pool_id") == pool.id {
-                probes[member.id] = try probe(of: member, in: pool)
-            }
+    private var balancer: Entity { tree.balancer }
+
+    init(_ balancer: Entity, health: [Probe: String], _ tx: Transaction) throws {
+        (self.health, self.tx) = (health, tx)
+        (tree, proxies) = (try BalancerTree(balancer, tx), try ProxyState(of: balancer.id, tx))
+        for pool in tree.pools where tree.monitor(of: pool)?.text("type").hasPrefix(pool.text("protocol")) == true {
+            for member in tree.members(of: pool) { probes[member.id] = try probe(of: member, in: pool) }
         }
     }
 
@@ -42,16 +44,19 @@ struct BalancerTranslation {
             guard let address = floating.address("floating_ip_address") else { continue }
             fronts.append((address, try parents([floating.text("router_id")])))
         }
-        for listener in listeners where listener.flag("admin_state_up") {
+        for listener in tree.listeners where listener.flag("admin_state_up") {
             for front in fronts { rows += self.rows(of: listener, at: front.address, in: front.parents) }
         }
         return rows
     }
 
+    /// `nil` while a change is still on its way to HAProxy.
+    var provisioningStatus: String? { tree.hasProxiedParts ? proxies.provisioningStatus(of: balancer) : "ACTIVE" }
+
     /// The operating status of the load balancer and of each part.
-    func statuses(health: [Probe: String]) -> [(entity: Entity, status: String)] {
+    func statuses() -> [(entity: Entity, status: String)] {
         var result: [(entity: Entity, status: String)] = []
-        func add(_ entity: Entity, _ status: String) -> String {
+        @discardableResult func add(_ entity: Entity, _ status: String) -> String {
             result.append((entity, entity.flag("admin_state_up") ? status : "OFFLINE"))
             return entity.flag("admin_state_up") ? status : "OFFLINE"
         }
@@ -60,59 +65,117 @@ struct BalancerTranslation {
             guard serving.contains("ERROR") || serving.contains("DEGRADED") else { return "ONLINE" }
             return serving.allSatisfy { $0 == "ERROR" } ? "ERROR" : "DEGRADED"
         }
+        let (proxied, used) = (tree.proxiedPools.map(\.id), Set(tree.listeners.flatMap(tree.pools(of:)).map(\.id)))
         var ofPools: [String: String] = [:]
-        for pool in pools {
-            let parts = members.filter { $0.text("pool_id") == pool.id }.map { member in
+        for pool in tree.pools {
+            let isProxied = proxied.contains(pool.id)
+            let parts = tree.members(of: pool).map { member in
                 guard member.number("weight") > 0 else { return add(member, "DRAINING") }
-                guard let target = probes[member.id] else {
+                guard isProxied ? tree.monitor(of: pool) != nil : probes[member.id] != nil else {
                     return add(member, "NO_MONITOR")
                 }
-                return add(
-                    member,
-                    ["online": "ONLINE", "offline": "ERROR", "error": "ERROR"][health[target.probe] ?? ""] ?? "OFFLINE")
+                let isHealthy = isProxied ? proxies.isHealthy(member) : respondsToOVN(member)
+                return add(member, isHealthy.map { $0 ? "ONLINE" : "ERROR" } ?? "OFFLINE")
             }
-            ofPools[pool.id] = add(pool, combine(parts))
+            ofPools[pool.id] = add(pool, used.contains(pool.id) ? combine(parts) : "OFFLINE")
         }
-        for monitor in monitors { _ = add(monitor, "ONLINE") }
-        let parts = listeners.map { add($0, combine([ofPools[$0.text("default_pool_id")] ?? "ONLINE"])) }
-        _ = add(balancer, combine(parts))
+        let policies = tree.listeners.flatMap(tree.policies(of:))
+        for part in tree.monitors.values + policies + policies.flatMap(tree.rules(of:)) { add(part, "ONLINE") }
+        let parts = tree.listeners.map { listener in
+            guard !listener.flag("is_proxied") || !proxyAddresses(of: listener).isEmpty else {
+                return add(listener, "OFFLINE")
+            }
+            return add(listener, combine(tree.pools(of: listener).compactMap { ofPools[$0.id] }))
+        }
+        add(balancer, combine(parts))
         return result
     }
 
-    private func rows(of listener: Entity, at address: IPAddress, in parents: [RowKey]) -> [DesiredRow] {
-        let pool = pools.first { $0.id == listener.text("default_pool_id") && $0.flag("admin_state_up") }
-        let active = members.filter {
-            $0.text("pool_id") == pool?.id && $0.flag("admin_state_up") && $0.number("weight") > 0
+    private func proxyAddresses(of listener: Entity) -> [IPAddress] {
+        proxies.addresses(serving: listener, on: balancer.text("vip_subnet_id"))
+    }
+
+    private func respondsToOVN(_ member: Entity) -> Bool? {
+        probes[member.id].flatMap { health[$0.probe] }.flatMap {
+            ["online": true, "offline": false, "error": false][$0]
         }
-        let front = address.with(port: listener.number("protocol_port"))
-        let backends = active.compactMap { $0.address("address")?.with(port: $0.number("protocol_port")) }
-        let isSticky =
-            pool.map { $0.text("lb_algorithm") == "SOURCE_IP" || $0["session_persistence"] != .null } ?? false
-        var row = DesiredRow(
-            RowKey(.loadBalancer, "\(listener.id)-\(address)"),
-            [
-                "protocol": Datum(listener.text("protocol").lowercased()),
-                "vips": Datum([front: backends.joined(separator: ",")]),
-                "selection_fields": Datum(isSticky ? ["ip_src"] : ["ip_src", "ip_dst", "tp_src", "tp_dst"]),
-                "options": Datum(["reject": "true"]),
-            ], in: parents.map { ($0, "load_balancer") })
-        guard let pool, let monitor = monitor(of: pool) else { return [row] }
+    }
+
+    private func rows(of listener: Entity, at address: IPAddress, in parents: [RowKey]) -> [DesiredRow] {
+        let port = listener.number("protocol_port")
+        func row(_ backends: [String], isSticky: Bool) -> DesiredRow {
+            DesiredRow(
+                RowKey(.loadBalancer, "\(listener.id)-\(address)"),
+                [
+                    "protocol": Datum(listener["protocol"] == "UDP" ? "udp" : "tcp"),
+                    "vips": Datum([address.with(port: port): backends.joined(separator: ",")]),
+                    "selection_fields": Datum(isSticky ? ["ip_src"] : ["ip_src", "ip_dst", "tp_src", "tp_dst"]),
+                    "options": Datum(["reject": "true"]),
+                ], in: parents.map { ($0, "load_balancer") })
+        }
+        if listener.flag("is_proxied"), !isMovingToProxy(listener) {
+            // Each process has its own stick tables. Only its own cookie is understood by all.
+            let isSticky = tree.pools(of: listener).contains { pool in
+                let type = pool["session_persistence"].text("type")
+                return !type.isEmpty && (type != "HTTP_COOKIE" || pool["protocol"] != "HTTP")
+            }
+            return [row(proxyAddresses(of: listener).map { $0.with(port: port) }, isSticky: isSticky)]
+        }
+        guard let pool = tree.defaultPool(of: listener), pool.flag("admin_state_up") else {
+            return [row([], isSticky: false)]
+        }
+        let active = activeMembers(of: pool)
+        var direct = row(
+            Self.backends(active), isSticky: pool["lb_algorithm"] == "SOURCE_IP" || pool["session_persistence"] != .null
+        )
+        guard let monitor = tree.monitor(of: pool), monitor.text("type").hasPrefix(pool.text("protocol")) else {
+            return [direct]
+        }
+        func text(_ address: String) -> String { address.contains(":") ? "[\(address)]" : address }
         let targets = active.compactMap { probes[$0.id] }
-        row.columns["ip_port_mappings"] = Datum(
-            Dictionary(targets.map { ($0.probe.address, "\($0.probe.port):\($0.source)") }) { $1 })
+        direct.columns["ip_port_mappings"] = Datum(
+            Dictionary(targets.map { (text($0.probe.address), "\($0.probe.port):\(text("\($0.source)"))") }) { $1 })
         let settings = [
             "interval": "delay", "timeout": "timeout", "success_count": "max_retries",
             "failure_count": "max_retries_down",
         ]
         let check = DesiredRow(
-            RowKey(.healthCheck, row.key.name),
-            ["vip": Datum(front), "options": Datum(settings.mapValues { "\(monitor.number($0))" })],
-            in: [(row.key, "health_check")])
-        return [row, check]
+            RowKey(.healthCheck, direct.key.name),
+            ["vip": Datum(address.with(port: port)), "options": Datum(settings.mapValues { "\(monitor.number($0))" })],
+            in: [(direct.key, "health_check")])
+        return [direct, check]
     }
 
-    private func monitor(of pool: Entity) -> Entity? {
-        monitors.first { $0.text("pool_id") == pool.id && $0.flag("admin_state_up") }
+    /// OVN goes on serving a listener until HAProxy does, where that admits nobody and sends nothing that it should not.
+    private func isMovingToProxy(_ listener: Entity) -> Bool {
+        guard let pool = tree.defaultPool(of: listener) else { return false }
+        return proxyAddresses(of: listener).isEmpty && listener["provisioning_status"] == "ACTIVE"
+            && listener["protocol"] == "TCP" && pool["protocol"] == "TCP" && !pool.flag("tls_enabled")
+            && Listeners.allowedClients(of: listener).isEmpty
+    }
+
+    /// OVN leaves out the members that fail its own probes. It knows neither HAProxy's probes nor backup members.
+    private func activeMembers(of pool: Entity) -> [Entity] {
+        let version = balancer.address("vip_address")?.version
+        let enabled = tree.members(of: pool).filter { member in
+            member.flag("admin_state_up") && member.number("weight") > 0
+                && member.address("address")?.version == version
+                && (!tree.isCheckedByProxy(udpPool: pool) || proxies.isHealthy(member) != false)
+        }
+        let regular = enabled.filter { !$0.flag("backup") }
+        return regular.contains { respondsToOVN($0) != false } ? regular : enabled
+    }
+
+    private static func backends(_ members: [Entity]) -> [String] {
+        let weights = members.map { $0.number("weight") }
+        let (least, most) = (weights.min() ?? 1, weights.max() ?? 1)
+        let divisor = (1...least).last { divisor in weights.allSatisfy { $0 % divisor == 0 } } ?? 1
+        return members.flatMap { member -> [String] in
+            guard let target = member.address("address")?.with(port: member.number("protocol_port")) else { return [] }
+            let weight = member.number("weight")
+            let shares = most / divisor <= maxShares ? weight / divisor : (weight * maxShares + most / 2) / most
+            return Array(repeating: target, count: max(1, shares))
+        }
     }
 
     /// Probes pass security groups, so they go only to ports of the load balancer's own project.
@@ -131,7 +194,7 @@ struct BalancerTranslation {
 
     /// The routers with an interface on the VIP's subnet, or with a gateway there and a member behind them.
     private func routers() throws -> [String] {
-        let behind = Set(members.map { $0.text("subnet_id") })
+        let behind = Set(tree.pools.flatMap(tree.members(of:)).map { $0.text("subnet_id") })
         return try Routers.ports(on: balancer.text("vip_network_id"), tx).filter { port in
             guard port.fixedIPs.contains(where: { $0.subnet == balancer.text("vip_subnet_id") }) else { return false }
             return try port.text("device_owner") == DeviceOwner.interface

@@ -193,7 +193,8 @@ final class Reconciler {
             var batch: [Translation] = []
             var left = budget
             for owner in owners where left > 0 {
-                let translation = Translation(owner: owner, rows: try Self.isolate { try Self.rows(of: owner, tx) })
+                let translation = Translation(
+                    owner: owner, rows: try Self.isolate { try Self.rows(of: owner, health: hosts.health, tx) })
                 batch.append(translation)
                 left -= translation.cost
             }
@@ -269,7 +270,9 @@ final class Reconciler {
     }
 
     /// None if the resource is gone.
-    static func rows(of owner: Owner, _ tx: Transaction) throws -> [DesiredRow] {
+    static func rows(of owner: Owner, health: [BalancerTranslation.Probe: String] = [:], _ tx: Transaction) throws
+        -> [DesiredRow]
+    {
         guard let type = types[owner.unit] else { return owner == .defaults ? SecurityTranslation.defaults : [] }
         guard let entity = try tx.find(type, owner.id) else { return [] }
         switch owner.unit {
@@ -282,7 +285,7 @@ final class Reconciler {
         case .router: return try RouterTranslation.rows(ofRouter: entity, tx)
         case .port: return try SwitchTranslation.rows(ofPort: entity, tx)
         case .floatingIP: return try RouterTranslation.rows(ofFloatingIP: entity, tx)
-        case .loadBalancer: return try BalancerTranslation(entity, tx).rows()
+        case .loadBalancer: return try BalancerTranslation(entity, health: health, tx).rows()
         }
     }
 
@@ -298,8 +301,13 @@ final class Reconciler {
             ]
         }
         if owner.unit == .loadBalancer {
-            return try BalancerTranslation(entity, tx).statuses(health: hosts.health).flatMap {
-                set("operating_status", of: $0, to: $1) + set("provisioning_status", of: $0, to: "ACTIVE")
+            let translation = try BalancerTranslation(entity, health: hosts.health, tx)
+            let outcome = translation.provisioningStatus
+            return translation.statuses().flatMap { part, status in
+                // A failure concerns the load balancer and the parts that have never worked.
+                let isConcerned = outcome == "ACTIVE" || part.id == entity.id || part["provisioning_status"] != "ACTIVE"
+                let provisioning = outcome.flatMap { isConcerned ? set("provisioning_status", of: part, to: $0) : nil }
+                return set("operating_status", of: part, to: status) + (provisioning ?? [])
             }
         }
         let isActive = owner.unit == .port ? isUp(entity) : entity["router_id"] != .null

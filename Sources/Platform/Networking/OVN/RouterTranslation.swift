@@ -50,6 +50,24 @@ enum RouterTranslation {
         guard let router = floating["router_id"].string, let external = floating.address("floating_ip_address") else {
             return []
         }
+        return try translations(of: floating, at: external, in: router, tx) + limits(of: floating, in: router, tx)
+    }
+
+    /// On the external network, at the router's port, on the host that has the gateway.
+    private static func limits(of floating: Entity, in router: String, _ tx: Transaction) throws -> [DesiredRow] {
+        guard let policy = floating["qos_policy_id"].string,
+            let gateway = try tx.get(Routers.self, router)["gateway_port_id"].string
+        else { return [] }
+        let rest = " == \(floating.text("floating_ip_address")) && is_chassis_resident(\"cr-\(portKey(gateway).name)\")"
+        return try QoSTranslation.rows(
+            of: policy, for: floating, on: floating.text("floating_network_id"),
+            egress: "inport == \"\(gateway)\" && ip4.src" + rest,
+            ingress: "outport == \"\(gateway)\" && ip4.dst" + rest, tx)
+    }
+
+    private static func translations(of floating: Entity, at external: IPAddress, in router: String, _ tx: Transaction)
+        throws -> [DesiredRow]
+    {
         if let port = floating["port_id"].string {
             // A load balancer takes the floating IP of its VIP as a second VIP.
             let fixed = floating.text("fixed_ip_address")
@@ -62,11 +80,10 @@ enum RouterTranslation {
             $0.text("protocol")
         }
         return rules.map { name, rules in
-            let targets = rules.map {
-                (
-                    external.with(port: $0.number("external_port")),
-                    "\($0.text("internal_ip_address")):\($0.number("internal_port"))"
-                )
+            let targets = rules.flatMap { rule in
+                PortForwardings.pairs(of: rule).map {
+                    (external.with(port: $0), "\(rule.text("internal_ip_address")):\($1)")
+                }
             }
             return DesiredRow(
                 RowKey(.loadBalancer, "pf-\(floating.id)-\(name)"),
@@ -102,16 +119,14 @@ enum RouterTranslation {
         return DesiredRow(portKey(port.id), columns, in: [(router, "ports")])
     }
 
-    /// OVN uses the live host with the highest priority. Ranking by a hash spreads routers over the hosts, and moves
-    /// few of them when a host comes or goes.
+    /// OVN uses the live host with the highest priority.
     private static func gatewayHosts(of gateway: Entity, _ tx: Transaction) throws -> [DesiredRow] {
         let network = try tx.get(Networks.self, gateway.text("network_id"))
-        func rank(_ chassis: String) -> UInt64 {
-            (chassis + gateway.id).utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
-        }
         let hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
         let resting = Set(hosts.filter { $0.flag("is_in_maintenance") }.map { $0.text("chassis") })
-        func order(_ chassis: String) -> (Int, UInt64) { (resting.contains(chassis) ? 1 : 0, rank(chassis)) }
+        func order(_ chassis: String) -> (Int, UInt64) {
+            (resting.contains(chassis) ? 1 : 0, Agents.rank(of: chassis, for: gateway.id))
+        }
         return Set(hosts.map { $0.text("chassis") }).sorted { order($0) < order($1) }.prefix(maxGatewayHosts)
             .enumerated()
             .map {

@@ -47,9 +47,11 @@ enum SizeLimits {
             "listener JOIN member ON member.pool_id = listener.default_pool_id", "listener.loadbalancer_id = ?",
             balancer)
         guard stored + added > maxBackends else { return }
-        throw Fault.conflict(
-            "A load balancer has at most \(maxBackends) members, counted once for each listener that uses their pool.")
+        throw tooManyBackends
     }
+
+    static let tooManyBackends = Fault.conflict(
+        "A load balancer has at most \(maxBackends) members, counted once for each listener that uses their pool.")
 
     private static func requireRoom(forRuleAddresses added: Int, in project: String, _ tx: Transaction) throws {
         guard added > 0 else { return }

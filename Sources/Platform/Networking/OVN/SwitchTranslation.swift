@@ -8,7 +8,6 @@ enum SwitchTranslation {
     /// Of the DHCP server and the metadata service, on every network.
     static let serviceMAC = HostPlan.metadataMAC
     private static let leaseSeconds = 43_200
-    private static let qosPriority = 2002
 
     static func rows(ofNetwork network: Entity) -> [DesiredRow] {
         let key = RowKey.network(network.id)
@@ -65,11 +64,13 @@ enum SwitchTranslation {
             let range = text.contains("/") ? IPPrefix(text)?.description : nil
             allowed[pair.text("mac_address"), default: []].append(range ?? text)
         }
-        let isSecured = port.flag("port_security_enabled")
+        let isProxy = port.text("device_owner") == DeviceOwner.proxy
+        let isSecured = port.flag("port_security_enabled") || isProxy
         let others = !isSecured || allowed.count > 1 ? ["unknown"] : []
         row.columns["addresses"] = Datum([([mac] + own).joined(separator: " ")] + others)
         guard isSecured else { return }
         row.columns["port_security"] = Datum(allowed.map { ([$0] + $1).joined(separator: " ") })
+        guard !isProxy else { return }
         row.parents +=
             ([SecurityTranslation.dropGroup] + port.texts("security_groups").map(SecurityTranslation.portGroup))
             .map { ($0, "ports") }
@@ -161,22 +162,8 @@ enum SwitchTranslation {
 
     private static func qosRows(of port: Entity, on network: Entity, _ tx: Transaction) throws -> [DesiredRow] {
         guard let policy = port["qos_policy_id"].string ?? network["qos_policy_id"].string else { return [] }
-        let limits = try tx.all(BandwidthLimitRules.self, "qos_policy_id = ?", policy)
-        let mark = try tx.first(DSCPMarkingRules.self, "qos_policy_id = ?", policy)
-        return [("egress", "from-lport", "inport"), ("ingress", "to-lport", "outport")].compactMap {
-            name, direction, field in
-            var columns: [String: Datum] = [:]
-            if let limit = limits.first(where: { $0.text("direction") == name }) {
-                let values = ["rate": limit.number("max_kbps"), "burst": limit.number("max_burst_kbps")]
-                columns["bandwidth"] = Datum(numbers: values.filter { $0.value > 0 })
-            }
-            if let mark, name == "egress" { columns["action"] = Datum(numbers: ["dscp": mark.number("dscp_mark")]) }
-            guard !columns.isEmpty else { return nil }
-            columns.merge([
-                "priority": Datum(qosPriority), "direction": Datum(direction),
-                "match": Datum("\(field) == \"\(port.id)\""),
-            ]) { $1 }
-            return DesiredRow(RowKey(.qos, "\(port.id)-\(name)"), columns, in: [(.network(network.id), "qos_rules")])
-        }
+        return try QoSTranslation.rows(
+            of: policy, for: port, on: network.id, egress: "inport == \"\(port.id)\"",
+            ingress: "outport == \"\(port.id)\"", tx)
     }
 }

@@ -70,7 +70,9 @@ final class Kind: Sendable {
                 Attribute("id", .id, .readOnly), Attribute("project_id", .hostName, .fixed),
                 Attribute("description", .name, default: ""),
             ] + own + [
-                Attribute("tags", .list(.name, maxCount: 50), hasWritableTags ? .linked : [.readOnly, .linked]),
+                Attribute(
+                    "tags", .list(.name, maxCount: hasWritableTags ? 100 : 50),
+                    hasWritableTags ? .linked : [.readOnly, .linked]),
                 Attribute("created_at", .name, .readOnly), Attribute("updated_at", .name, .readOnly),
                 Attribute("revision_number", .integer(0...Int.max), .readOnly, default: 1),
             ]

@@ -129,7 +129,10 @@ struct Listing {
         guard directions.isEmpty || directions.count == keys.count, keys.count <= 8,
             directions.allSatisfy(["asc", "desc"].contains)
         else { throw Fault.invalidInput("give up to 8 sort keys, each with the direction asc or desc") }
-        return try (keys + ["id"]).enumerated().map { index, key in
+        // Octavia lists the oldest first.
+        let fallback =
+            keys.isEmpty && (type is any LoadBalancerPart.Type || type is LoadBalancers.Type) ? ["created_at"] : []
+        return try (keys + fallback + ["id"]).enumerated().map { index, key in
             guard let attribute = column(key) else {
                 throw Fault.named(400, "HTTPBadRequest", "[\(key.prefix(80))] is invalid attribute for sort_keys")
             }

@@ -15,8 +15,6 @@ struct NetworkQuotas: Sendable {
         "loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100, "l7policy": -1,
         "l7rule": -1,
     ]
-    /// Clients set and read these quotas, but there are no such resources.
-    private static let withoutTables = ["l7policy", "l7rule"]
     /// Octavia's older names, which its clients still use.
     private static let aliases = ["load_balancer": "loadbalancer", "health_monitor": "healthmonitor"]
 
@@ -75,7 +73,7 @@ struct NetworkQuotas: Sendable {
     private func details(_ call: Call) throws -> Reply {
         try context.read(call) { tx in
             let members = try limits(of: call["project"], tx).sorted { $0.key < $1.key }.map { name, limit in
-                let used = try Self.withoutTables.contains(name) ? 0 : tx.count(name, "project_id = ?", call["project"])
+                let used = try tx.count(name, "project_id = ?", call["project"])
                 return JSONMember(name, ["limit": .integer(limit), "used": .integer(used), "reserved": 0])
             }
             return Reply(200, ["quota": .object(members)])

@@ -16,6 +16,9 @@ struct Transaction {
     let world: World
     var checksQuotas = true
     let workload = Workload()
+    let changedBalancers = BalancerChanges()
+    /// What `BalancerCertificates` has fetched for the request.
+    var certificates: [String: String] = [:]
 
     /// The same transaction, for what the service does itself once the caller's request has been authorized.
     var elevated: Transaction {

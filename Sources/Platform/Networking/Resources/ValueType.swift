@@ -35,6 +35,8 @@ indirect enum ValueType: Sendable {
     static let name = text(maxLength: 255)
     static let port = integer(1...65_535)
     static let hostName = word(maxLength: 255, also: ".-_")
+    /// The name of a header or cookie.
+    static let token = word(maxLength: 255, also: "-_.!*+~")
     static let routes = list(.object([("destination", .exactPrefix), ("nexthop", .address)]), maxCount: 30)
     /// Host bits are cleared, so that a route can be removed as it was spelled when they were accepted.
     static let routesToRemove = list(.object([("destination", .prefix), ("nexthop", .address)]), maxCount: 30)
@@ -109,7 +111,7 @@ indirect enum ValueType: Sendable {
                 text.flatMap(MACAddress.init).flatMap { $0.isUnicast ? JSONValue($0) : nil }, "a unicast MAC address")
         case .nested: return try require(value.members == nil ? nil : value, "an object")
         case .only(let allowed):
-            guard value == .null || value == allowed else { throw refusal("the ovn provider does not support it") }
+            guard value == .null || value == allowed else { throw refusal("it is not supported") }
             return allowed
         case .document:
             let isValid = value.members != nil && value.encoded.count <= Self.maxDocumentBytes

@@ -8,7 +8,7 @@ enum FloatingIPs: Resource {
     static let kind = Kind(
         "floatingip", "floatingips", title: "FloatingIP",
         [
-            .status("DOWN"), Attribute("floating_network_id", .id, [.required, .fixed]),
+            .status("DOWN"), .qosPolicy, Attribute("floating_network_id", .id, [.required, .fixed]),
             Attribute("floating_ip_address", .nullable(.address), [.fixed, .admin]),
             Attribute("subnet_id", .nullable(.id), [.fixed, .transient]),
             Attribute("port_id", .nullable(.id)), Attribute("fixed_ip_address", .nullable(.address)),
@@ -22,6 +22,7 @@ enum FloatingIPs: Resource {
     static func prepare(_ floating: inout Entity, _ tx: Transaction) throws {
         let network = floating.text("floating_network_id")
         try Routers.requireExternal(network, tx)
+        try QoSPolicies.checkReference(of: floating, tx)
         let subnets = try tx.all(Subnets.self, "network_id = ? AND ip_version = 4", network)
         let (subnet, address) = (floating["subnet_id"].string, floating.address("floating_ip_address"))
         guard !subnets.isEmpty, subnet == nil || subnets.contains(where: { $0.id == subnet }),
@@ -45,6 +46,7 @@ enum FloatingIPs: Resource {
     }
 
     static func update(_ floating: inout Entity, from old: Entity, _ tx: Transaction) throws {
+        try QoSPolicies.checkReference(of: floating, tx)
         // Older clients disassociate with an empty update, which Neutron still supports.
         if floating.given.isEmpty { floating["port_id"] = .null }
         guard floating.changes("port_id", "fixed_ip_address", from: old) else { return }
@@ -149,66 +151,5 @@ enum FloatingIPs: Resource {
                 "Address \(address) of port \(port) already has a floating IP or port forwardings.")
         }
         (floating["fixed_ip_address"], floating["router_id"]) = (JSONValue(address), .string(router))
-    }
-}
-
-/// Single TCP and UDP ports of a floating IP that lead to ports of internal addresses.
-enum PortForwardings: Resource {
-    static let kind = Kind(
-        "port_forwarding", "port_forwardings", title: "PortForwarding",
-        [
-            Attribute("floatingip_id", .id, .hidden), Attribute("protocol", .choice(["tcp", "udp"]), default: "tcp"),
-            Attribute("external_port", .port, .required), Attribute("internal_port", .port, .required),
-            Attribute("internal_port_id", .id, .required), Attribute("internal_ip_address", .address, .required),
-        ])
-    /// From one floating IP, and to one port.
-    private static let maxCount = 1000
-
-    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws { try check(rule, from: Entity(kind), tx) }
-
-    static func update(_ rule: inout Entity, from old: Entity, _ tx: Transaction) throws {
-        try check(rule, from: old, tx)
-    }
-
-    static func delete(_ rule: Entity, _ tx: Transaction) throws {
-        guard try tx.count("port_forwarding", "floatingip_id = ?", rule.text("floatingip_id")) == 1 else { return }
-        try tx.set(
-            FloatingIPs.self, tx.get(FloatingIPs.self, rule.text("floatingip_id")),
-            ["router_id": .null, "status": "DOWN"])
-    }
-
-    static func invalidate(_ rule: Entity, _ tx: Transaction) throws {
-        try tx.markPending(.floatingIP, [rule.text("floatingip_id")])
-    }
-
-    private static func check(_ rule: Entity, from old: Entity, _ tx: Transaction) throws {
-        let floating = try tx.get(FloatingIPs.self, rule.text("floatingip_id"))
-        let (port, address) = (rule.text("internal_port_id"), rule.text("internal_ip_address"))
-        guard floating["port_id"] == .null,
-            try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", port, address) == 0
-        else {
-            throw Fault.named(
-                409, "FloatingIPPortAlreadyAssociated", "The floating IP or the port is already associated.")
-        }
-        let router = try FloatingIPs.path(from: floating, to: port, at: IPAddress(address), tx).router
-        let others = try tx.count(kind.table, "floatingip_id = ? AND id <> ?", floating.id, rule.id)
-        guard others == 0 || floating.text("router_id") == router else {
-            throw Fault.badRequest("All port forwardings of a floating IP must go through the same router.")
-        }
-        guard others < maxCount,
-            try !rule.changes("internal_port_id", from: old)
-                || tx.count(kind.table, "internal_port_id = ?", port) < maxCount
-        else { throw Fault.badRequest("A floating IP or a port has at most \(maxCount) port forwardings.") }
-        let name = rule.text("protocol")
-        let sameSource =
-            "floatingip_id = ? AND external_port = \(rule.number("external_port")) AND protocol = ? AND id <> ?"
-        let sameTarget =
-            "internal_port_id = ? AND internal_ip_address = ? AND internal_port = \(rule.number("internal_port")) AND protocol = ?"
-        let hasNewTarget = rule.changes(
-            "internal_port_id", "internal_ip_address", "internal_port", "protocol", from: old)
-        guard try tx.count(kind.table, sameSource, floating.id, name, rule.id) == 0,
-            try !hasNewTarget || tx.count(kind.table, sameTarget, port, address, name) == 0
-        else { throw Fault.badRequest("A duplicate port forwarding entry with same attributes already exists.") }
-        try tx.set(FloatingIPs.self, floating, ["router_id": .string(router)])
     }
 }

@@ -42,16 +42,7 @@ enum SecurityGroups: Resource {
     }
 
     static func created(_ group: Entity, _ tx: Transaction) throws {
-        for type: JSONValue in ["IPv4", "IPv6"] {
-            let rule: JSONValue = [
-                "security_group_id": group["id"], "ethertype": type, "project_id": group["project_id"],
-            ]
-            try tx.create(SecurityGroupRules.self, rule.with([JSONMember("direction", "egress")]))
-            guard group.text("name") == defaultName else { continue }
-            try tx.create(
-                SecurityGroupRules.self,
-                rule.with([JSONMember("direction", "ingress"), JSONMember("remote_group_id", group["id"])]))
-        }
+        for rule in try DefaultSecurityGroupRules.rules(for: group, tx) { try tx.create(SecurityGroupRules.self, rule) }
     }
 
     static func update(_ group: inout Entity, from old: Entity, _ tx: Transaction) throws {
@@ -132,27 +123,9 @@ enum SecurityGroupRules: Resource {
     static func prepare(_ rule: inout Entity, _ tx: Transaction) throws {
         let group = try tx.owned(SecurityGroups.self, rule.text("security_group_id"))
         rule["project_id"] = group["project_id"]
-        let name = rule.text("protocol").lowercased()
-        rule["protocol"] = name.isEmpty || name == "any" ? .null : .string(name)
-        try checkProtocol(rule)
-        let remotes = ["remote_ip_prefix", "remote_group_id", "remote_address_group_id"].compactMap { rule[$0].string }
-        guard remotes.count <= 1 else {
-            throw Fault.named(
-                400, "SecurityGroupMultipleRemoteEntites",
-                "Only one of remote_ip_prefix, remote_group_id and remote_address_group_id may be provided.")
-        }
+        try settleMatch(&rule)
         if let id = rule["remote_group_id"].string { _ = try tx.visible(SecurityGroups.self, id) }
         if let id = rule["remote_address_group_id"].string { _ = try tx.visible(AddressGroups.self, id) }
-        let prefix = IPPrefix(rule.text("remote_ip_prefix"))
-        if let prefix {
-            guard "IPv\(prefix.version)" == rule.text("ethertype") else {
-                throw Fault.named(
-                    400, "SecurityGroupRuleParameterConflict",
-                    "Conflicting value ethertype \(rule.text("ethertype")) for CIDR \(prefix)")
-            }
-            rule["normalized_cidr"] = JSONValue(prefix)
-            if !rule.text("remote_ip_prefix").contains("/") { rule["remote_ip_prefix"] = JSONValue(prefix) }
-        }
         let signature = SecurityTranslation.match(of: rule)
         rule["signature"] = .string(signature)
         if let same = try tx.first(Self.self, "security_group_id = ? AND signature = ?", group.id, signature) {
@@ -169,6 +142,27 @@ enum SecurityGroupRules: Resource {
     static func invalidate(_ rule: Entity, _ tx: Transaction) throws {
         try tx.touch(SecurityGroups.self, rule.text("security_group_id"))
         try tx.markPending(.rule, [rule.id])
+    }
+
+    /// Checks which packets a rule describes, and writes that in its usual form.
+    static func settleMatch(_ rule: inout Entity) throws {
+        let name = rule.text("protocol").lowercased()
+        rule["protocol"] = name.isEmpty || name == "any" ? .null : .string(name)
+        try checkProtocol(rule)
+        let remotes = ["remote_ip_prefix", "remote_group_id", "remote_address_group_id"].compactMap { rule[$0].string }
+        guard remotes.count <= 1 else {
+            throw Fault.named(
+                400, "SecurityGroupMultipleRemoteEntites",
+                "Only one of remote_ip_prefix, remote_group_id and remote_address_group_id may be provided.")
+        }
+        guard let prefix = IPPrefix(rule.text("remote_ip_prefix")) else { return }
+        guard "IPv\(prefix.version)" == rule.text("ethertype") else {
+            throw Fault.named(
+                400, "SecurityGroupRuleParameterConflict",
+                "Conflicting value ethertype \(rule.text("ethertype")) for CIDR \(prefix)")
+        }
+        rule["normalized_cidr"] = JSONValue(prefix)
+        if !rule.text("remote_ip_prefix").contains("/") { rule["remote_ip_prefix"] = JSONValue(prefix) }
     }
 
     private static func checkProtocol(_ rule: Entity) throws {

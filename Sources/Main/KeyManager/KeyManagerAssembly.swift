@@ -1,0 +1,25 @@
+import Daemon
+import KeyManager
+import PlatformKit
+
+/// The key manager with its own request threads.
+final class KeyManagerAssembly: ServiceAssembly {
+    static let database = "secrets"
+
+    let services: [Service]
+    let catalog = [CatalogEntry(type: "key-manager", name: "barbican", path: "/key-manager")]
+    let tasks: [PeriodicTask] = []
+    private let requests = WorkerPool(named: "secrets", threads: 2)
+
+    init(_ context: ServiceContext) throws {
+        var service = try KeyManagerService(
+            database: context.database(Self.database), clusterKey: context.directory.open().accessKey,
+            world: context.world, caller: context.caller
+        ).service
+        try requests.start()
+        service.workers = requests
+        services = [service]
+    }
+
+    func close() { requests.close() }
+}

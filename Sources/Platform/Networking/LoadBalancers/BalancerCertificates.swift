@@ -1,0 +1,162 @@
+import CCertificates
+import Cryptography
+import Encoding
+import Glibc
+import HAProxy
+import JSON
+import NIOCore
+import PlatformKit
+
+extension Attribute {
+    /// What the TLS of listeners and pools has in common.
+    static let tls: [Attribute] = [
+        Attribute("tls_ciphers", .nullable(.word(maxLength: 2048, also: ":+-_!@=,"))),
+        Attribute("tls_versions", .nullable(.list(.choice(HAProxyConfiguration.tlsVersions), maxCount: 4))),
+        Attribute("alpn_protocols", .nullable(.list(.choice(["h2", "http/1.1", "http/1.0"]), maxCount: 3))),
+        // The copies that `BalancerCertificates` makes.
+        Attribute("certificates", .document, .hidden),
+    ]
+}
+
+/// Reads the certificates that a request names from the key manager, with the caller's rights.
+///
+/// A listener or pool keeps encrypted copies, so it depends neither on the secrets nor on that user afterwards.
+struct BalancerCertificates: Sendable {
+    enum Use: String {
+        case identity, authorities, revocations
+    }
+
+    private struct Container: Decodable {
+        struct Entry: Decodable {
+            let name: String?
+            let secretRef: String
+        }
+
+        let secretRefs: [Entry]
+    }
+
+    /// By the name of the attribute.
+    private static let uses: [String: Use] = [
+        "default_tls_container_ref": .identity, "sni_container_refs": .identity, "tls_container_ref": .identity,
+        "client_ca_tls_container_ref": .authorities, "ca_tls_container_ref": .authorities,
+        "client_crl_container_ref": .revocations, "crl_container_ref": .revocations,
+    ]
+    private static let maxPerRequest = 100
+
+    private let keyManager: (service: LocalService, box: SealedBox)?
+
+    init(_ keyManager: (service: LocalService, clusterKey: ClusterKey)?) {
+        self.keyManager = keyManager.map {
+            ($0.service, SealedBox(key: $0.clusterKey.derive("load balancer certificates")))
+        }
+    }
+
+    /// The call with a parameter for each certificate in its body. Parsing them can take long, so it holds no lock.
+    func fetching(for call: Call) throws -> Call {
+        let wanted = Dictionary(Self.references(in: call.body).map { (Self.key($0.use, $0.url), $0) }) { $1 }
+        guard !wanted.isEmpty, let box = keyManager?.box else { return call }
+        guard wanted.count <= Self.maxPerRequest else {
+            throw Fault.invalid("A request names at most \(Self.maxPerRequest) certificates.")
+        }
+        var parameters = call.parameters
+        for (key, reference) in wanted {
+            do {
+                let sealed = try box.seal(fetch(reference.use, reference.url, call), context: Array(key.utf8))
+                parameters[key] = String(decoding: ByteText.base64(sealed), as: UTF8.self)
+            } catch let fault as Fault where fault.status < 500 {
+                throw Fault.invalid("Could not retrieve certificate \(reference.url.prefix(255)): \(fault.message)")
+            }
+        }
+        return call.with(parameters: parameters)
+    }
+
+    /// Checks the TLS settings of a listener or pool, and gives it the copies that its references need.
+    static func settle(_ part: inout Entity, _ tx: Transaction) throws {
+        if let ciphers = part["tls_ciphers"].string, !certificate_has_ciphers(ciphers) {
+            throw Fault.invalid("tls_ciphers names no cipher for TLS 1.2 that OpenSSL knows.")
+        }
+        let places = Set(part.texts("tls_versions").compactMap(HAProxyConfiguration.tlsVersions.firstIndex))
+        guard (places.max() ?? 0) - (places.min() ?? 0) < max(places.count, 1) else {
+            throw Fault.invalid("tls_versions cannot leave out a version between two others.")
+        }
+        let keys = Set(references(in: .object(uses.keys.map { JSONMember($0, part[$0]) })).map { key($0.use, $0.url) })
+        let copies = try keys.sorted().map { key in
+            guard let copy = tx.certificates[key] ?? part["certificates"][key]?.string else {
+                throw Fault(503, "The key manager is not running.")
+            }
+            return JSONMember(key, .string(copy))
+        }
+        part["certificates"] = copies.isEmpty ? .null : .object(copies)
+    }
+
+    /// In PEM, in the order of the attributes.
+    func open(_ attributes: String..., of part: Entity) throws -> [String] {
+        try Self.references(in: .object(attributes.map { JSONMember($0, part[$0]) })).map { use, url in
+            let key = Self.key(use, url)
+            guard let box = keyManager?.box, let sealed = ByteText.bytes(base64: part["certificates"].text(key).utf8)
+            else {
+                throw Fault(500, "A certificate is not readable.")
+            }
+            return String(decoding: try box.open(sealed, context: Array(key.utf8)), as: UTF8.self)
+        }
+    }
+
+    private static func key(_ use: Use, _ url: String) -> String { "\(use.rawValue) \(url)" }
+
+    private static func references(in value: JSONValue) -> [(use: Use, url: String)] {
+        (value.array ?? []).flatMap(references)
+            + (value.members ?? []).flatMap { member in
+                guard let use = uses[member.name] else { return references(in: member.value) }
+                return (member.value.array ?? [member.value]).compactMap(\.string).map { (use, $0) }
+            }
+    }
+
+    /// Only the id in the URL counts: nothing is fetched from another server.
+    private func fetch(_ use: Use, _ url: String, _ call: Call) throws -> [UInt8] {
+        var problem: UnsafePointer<CChar>?
+        let converted: UnsafeMutablePointer<CChar>?
+        if use == .identity, let container = try container(url, call) {
+            func text(_ name: String) throws -> String {
+                let entry = container.secretRefs.first { $0.name == name }
+                return String(decoding: try entry.map { try payload($0.secretRef, call) } ?? [], as: UTF8.self)
+            }
+            let chain = try text("certificate") + "\n" + text("intermediates")
+            converted = certificate_identity_from_pem(
+                chain, try text("private_key"), try text("private_key_passphrase"), &problem)
+        } else {
+            let bytes = try payload(url, call)
+            let text = String(decoding: bytes, as: UTF8.self)
+            converted =
+                switch use {
+                case .identity where text.contains("-----BEGIN "):
+                    certificate_identity_from_pem(text, text, "", &problem)
+                case .identity: certificate_identity_from_pkcs12(bytes, Int32(bytes.count), &problem)
+                case .authorities: certificate_authorities(text, &problem)
+                case .revocations: certificate_revocations(text, &problem)
+                }
+        }
+        guard let converted else { throw Fault.invalid(problem.map { String(cString: $0) + "." } ?? "") }
+        defer { free(converted) }
+        return Array(String(cString: converted).utf8)
+    }
+
+    private func container(_ url: String, _ call: Call) throws -> Container? {
+        do { return try get(["containers", Self.id(in: url)], call).read() } catch let fault as Fault
+            where fault.status == 404
+        { return nil }
+    }
+
+    private func payload(_ url: String, _ call: Call) throws -> [UInt8] {
+        final class Sink { var bytes: [UInt8] = [] }
+        let sink = Sink()
+        try get(["secrets", Self.id(in: url), "payload"], call).stream?.produce { sink.bytes += $0.readableBytesView }
+        return sink.bytes
+    }
+
+    private static func id(in url: String) -> String { String(url.split(separator: "/").last ?? "-") }
+
+    private func get(_ path: [String], _ call: Call) throws -> Reply {
+        guard let keyManager, let caller = call.caller else { throw Fault.unauthorized }
+        return try keyManager.service.send("GET", ["v1"] + path, as: caller, requestID: call.id, isByService: false)
+    }
+}

@@ -1,0 +1,120 @@
+import HAProxy
+import JSON
+import PlatformKit
+import SQL
+
+/// What a host has last reported about its HAProxy for one load balancer.
+struct BalancerProcess: Record, Equatable {
+    static let table = "balancer_process"
+
+    let id, loadbalancerID, host: String
+    let serial: Int
+    let hasFailed: Bool
+    let listeners: [String]
+    let health: [String: Bool]
+    /// By listener.
+    var openConnections: [String: Int]
+
+    static func all(of balancer: String, _ tx: Transaction) throws -> [BalancerProcess] {
+        try all(where: "loadbalancer_id = ? ORDER BY host", [.text(balancer)], in: tx.rows)
+    }
+
+    /// The load balancers that a host should run.
+    static func serials(on host: String, _ tx: Transaction) throws -> [String: Int] {
+        let rows = try tx.select(
+            """
+            SELECT loadbalancer.id AS id, serial FROM port JOIN loadbalancer ON loadbalancer.id = device_id
+            WHERE binding_host_id = ? AND device_owner = ?
+            """, [.text(host), .text(DeviceOwner.proxy)])
+        return Dictionary(rows.map { ($0.text("id") ?? "", Int($0.integer("serial") ?? 0)) }) { $1 }
+    }
+
+    /// Writes only if the report has news.
+    static func receive(_ report: BalancerReport, _ context: Context) throws -> BalancerAssignments {
+        let (assignments, hasNews) = try context.read { tx in
+            let serials = try serials(on: report.host, tx)
+            var assignments = serials.mapValues { _ in BalancerAssignment.unchanged }
+            for (id, serial) in serials where report.knownSerials[id] != serial {
+                // One load balancer whose rows cannot be read must not hold up the host's others.
+                do {
+                    let tree = try BalancerTree(tx.get(LoadBalancers.self, id), tx)
+                    assignments[id] = .plan(try ProxyTranslation(tree, context.certificates, tx).plan(on: report.host))
+                } catch  where !(error is SQLFailure) {}
+            }
+            let outdated = "host = ? AND (has_haproxy IS NULL OR has_haproxy <> \(report.hasHAProxy ? 1 : 0))"
+            let hasNews =
+                try tx.count("agent", outdated, report.host) > 0 || !changes(in: report, among: serials, tx).isEmpty
+                || report.processes.values.contains { $0.traffic.values.contains(where: \.hasCounts) }
+            return (assignments, hasNews)
+        }
+        if hasNews { try context.write { try store(report, $0) } }
+        return assignments
+    }
+
+    private static func store(_ report: BalancerReport, _ tx: Transaction) throws {
+        try tx.rows.run(
+            "UPDATE agent SET has_haproxy = ? WHERE host = ?", [SQLValue(report.hasHAProxy), .text(report.host)])
+        for (new, old) in try changes(in: report, among: serials(on: report.host, tx), tx) {
+            try old == nil ? new.insert(in: tx.rows) : new.update(in: tx.rows)
+            var same = new
+            same.openConnections = old?.openConnections ?? [:]
+            if same != old { try tx.markPending(.loadBalancer, [new.loadbalancerID]) }
+        }
+        for process in report.processes.values {
+            for (listener, traffic) in process.traffic where traffic.hasCounts {
+                try ListenerTraffic.add(traffic, to: listener, tx)
+            }
+        }
+    }
+
+    private static func changes(in report: BalancerReport, among assigned: [String: Int], _ tx: Transaction) throws
+        -> [(new: BalancerProcess, old: BalancerProcess?)]
+    {
+        guard !report.processes.isEmpty else { return [] }
+        let rows = try all(where: "host = ?", [.text(report.host)], in: tx.rows)
+        let stored = Dictionary(rows.map { ($0.loadbalancerID, $0) }) { $1 }
+        return report.processes.filter { assigned[$0.key] != nil }.compactMap { id, process in
+            let open = process.traffic.mapValues(\.openConnections).filter { $0.value > 0 }
+            let new = BalancerProcess(
+                id: "\(id) \(report.host)", loadbalancerID: id, host: report.host, serial: process.serial,
+                hasFailed: process.hasFailed, listeners: process.listeners.sorted(), health: process.health,
+                openConnections: process.traffic.isEmpty ? stored[id]?.openConnections ?? [:] : open)
+            return new == stored[id] ? nil : (new, stored[id])
+        }
+    }
+}
+
+/// What HAProxy has counted for a listener, on all hosts and since its creation.
+struct ListenerTraffic: Record {
+    static let table = "listener_traffic"
+
+    let id: String
+    var bytesIn = 0, bytesOut = 0, totalConnections = 0, requestErrors = 0
+
+    static func add(_ traffic: Traffic, to listener: String, _ tx: Transaction) throws {
+        guard try tx.count("listener", "id = ?", listener) > 0 else { return }
+        let old = try find(listener, in: tx.rows)
+        var sum = old ?? ListenerTraffic(id: listener)
+        sum.bytesIn += traffic.bytesIn
+        sum.bytesOut += traffic.bytesOut
+        sum.totalConnections += traffic.connections
+        sum.requestErrors += traffic.errors
+        try old == nil ? sum.insert(in: tx.rows) : sum.update(in: tx.rows)
+    }
+
+    /// The statistics of some listeners of one load balancer together.
+    static func reply(for listeners: [Entity], _ tx: Transaction) throws -> Reply {
+        guard listeners.isEmpty || listeners.contains(where: { $0.flag("is_proxied") }) else {
+            throw Fault(501, "OVN serves this by itself, and counts nothing.")
+        }
+        let counts = try listeners.compactMap { try find($0.id, in: tx.rows) }
+        let processes = try ProxyState(of: listeners.first?.text("loadbalancer_id") ?? "", tx).processes
+        let open = processes.flatMap { process in listeners.compactMap { process.openConnections[$0.id] } }
+        func sum(_ value: (ListenerTraffic) -> Int) -> JSONValue { .integer(counts.map(value).reduce(0, +)) }
+        let statistics: JSONValue = [
+            "active_connections": .integer(open.reduce(0, +)), "bytes_in": sum(\.bytesIn), "bytes_out": sum(\.bytesOut),
+            "request_errors": sum(\.requestErrors), "total_connections": sum(\.totalConnections),
+        ]
+        return Reply(200, ["stats": statistics])
+    }
+}

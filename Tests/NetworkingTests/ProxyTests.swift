@@ -1,0 +1,122 @@
+import Addressing
+import HAProxy
+import HostNetwork
+import JSON
+import PlatformKit
+import TestWorld
+import Testing
+
+@testable import Networking
+
+/// Which hosts run a load balancer's HAProxy, and what they are told.
+struct ProxyTests {
+    private let cloud: TranslatedCloud
+    private let subnet: String
+
+    init() throws {
+        cloud = try TranslatedCloud()
+        subnet = try cloud.network("10.0.0.0/24").subnet
+    }
+
+    /// A host reports, and carries out what it is told. Returns its plans.
+    @discardableResult
+    private func visit(_ host: String, hasHAProxy: Bool = true, isResting: Bool = false) throws -> [BalancerPlan] {
+        var heartbeat = HostReport(
+            host: host, nodeID: host, chassis: host, address: "192.0.2.1", tunnelAddress: "192.0.2.1",
+            physicalNetworks: [], underlayMTU: nil, usesSiteDatabases: true, startedAt: 0)
+        heartbeat.isInMaintenance = isResting
+        _ = try cloud.service.receive(heartbeat)
+        var report = BalancerReport(host: host, hasHAProxy: hasHAProxy)
+        var plans: [BalancerPlan] = []
+        for case (let id, .plan(let plan)) in try cloud.service.exchange(report) {
+            var process = BalancerReport.Process()
+            (process.serial, process.listeners) = (plan.serial, Set(plan.listeners.map(\.id)))
+            report.processes[id] = process
+            plans.append(plan)
+        }
+        _ = try cloud.service.exchange(report)
+        return plans
+    }
+
+    private func create(_ listener: JSONValue) throws -> String {
+        try cloud.create("lbaas/loadbalancers", ["vip_subnet_id": .string(subnet), "listeners": [listener]])
+    }
+
+    private func hosts(of balancer: String) throws -> Set<String> {
+        Set(try cloud.service.context.read { try ProxyPorts.all(of: balancer, $0) }.map { $0.text("binding:host_id") })
+    }
+
+    private func serving(_ balancer: String) throws -> Set<String> {
+        Set(try cloud.service.context.read { try ProxyState(of: balancer, $0).processes.map(\.host) })
+    }
+
+    @Test func aLostHostIsLeftAtOnceAndReplacedLater() throws {
+        let all: Set = ["a", "b", "c"]
+        for host in all { try visit(host) }
+        let balancer = try create(["protocol": "HTTP", "protocol_port": 80])
+        let first = try hosts(of: balancer)
+        let lost = try #require(first.min())
+        let watch = cloud.service.balancerHostsChore { _ in [lost] }
+        for host in all { try visit(host) }
+        #expect(try first.count == 2 && serving(balancer) == first)
+        try watch.run { true }
+        #expect(try serving(balancer) == first.subtracting([lost]))
+        for _ in 0..<8 {
+            cloud.time.run(upTo: .seconds(10))
+            for host in all.subtracting([lost]) { try visit(host) }
+            try watch.run { true }
+        }
+        #expect(try [hosts(of: balancer), serving(balancer)].allSatisfy { $0 == all.subtracting([lost]) })
+    }
+
+    @Test func aHostInMaintenanceServesUntilItsReplacementDoes() throws {
+        for host in ["a", "b"] { try visit(host) }
+        let balancer = try create(["protocol": "HTTP", "protocol_port": 80])
+        let watch = cloud.service.balancerHostsChore { _ in [] }
+        try visit("a")
+        try visit("b", isResting: true)
+        try visit("c")
+        try watch.run { true }
+        #expect(try hosts(of: balancer) == ["a", "b", "c"])
+        try visit("c")
+        try watch.run { true }
+        #expect(try hosts(of: balancer) == ["a", "c"])
+    }
+
+    @Test func withoutHAProxyOnlyWhatOVNServesIsAccepted() throws {
+        try visit("a", hasHAProxy: false)
+        #expect(try hosts(of: create(["protocol": "TCP", "protocol_port": 80])).isEmpty)
+        let fault = #expect(throws: Fault.self) { try create(["protocol": "HTTP", "protocol_port": 80]) }
+        #expect(fault?.status == 409)
+    }
+
+    @Test func aRulesValueStaysOneWord() throws {
+        try visit("a")
+        let value = (0x20..<0x7F).map { String(UnicodeScalar(UInt8($0))) }.joined() + "é\u{2028}"
+        let rule: JSONValue = ["type": "PATH", "compare_type": "EQUAL_TO", "value": .string(value)]
+        _ = try create([
+            "protocol": "HTTP", "protocol_port": 80, "l7policies": [["action": "REJECT", "rules": [rule]]],
+        ])
+        let plan = try #require(visit("a").first)
+        let text = try #require(HAProxyConfiguration(plan, directory: "/d").files[HAProxyConfiguration.mainFile])
+        let line = try #require(text.split(separator: "\n").first { $0.contains("acl ") })
+        #expect(line.split(separator: " ").dropLast() == ["acl", "rule0.0", "path", "-m", "str", "--"])
+        #expect(line.allSatisfy { $0.isASCII && !"\"'#${}%".contains($0) })
+    }
+
+    @Test func statisticsAreReadByTheNamesOfTheirColumns() {
+        let statistics = HAProxyStatistics(
+            csv: """
+                # pxname,svname,scur,stot,bin,bout,ereq,status,check_status,
+                web,FRONTEND,1,2,3,4,5,OPEN,,
+                pool.1,a.1f,0,0,0,0,,UP 1/3,L4CON,
+                pool.1,b.1f,0,0,0,0,,DOWN 1/2,L7OK,
+                pool.2,b.1f,0,0,0,0,,UP,* L7OK,
+                pool.1,c.1f,0,0,0,0,,UP 1/3,* INI,
+                pool.1,d.1f,0,0,0,0,,no check,,
+                """)
+        #expect(statistics.health == ["a": true, "b": false])
+        #expect(
+            statistics.traffic.mapValues { [$0.openConnections, $0.connections, $0.errors] } == ["web": [1, 2, 5]])
+    }
+}
