@@ -99,7 +99,7 @@ struct Parameter: Sendable {
         var compiled: Compiled = [:]
         for (rule, argument, _) in constraints where rule == "allowed_pattern" {
             do {
-                compiled[argument] = try RegularExpression(argument.plainText, budget: &patterns)
+                compiled[argument] = try RegularExpression(Self.fromPython(argument.plainText), budget: &patterns)
             } catch let error as RegularExpression.InvalidPattern {
                 throw Fault.invalid("constraints: allowed_pattern: The pattern is invalid: \(error)")
             } catch {
@@ -201,6 +201,19 @@ struct Parameter: Sendable {
             }
             return nil
         }
+    }
+
+    /// Python writes a character as `\uXXXX` or `\UXXXXXXXX`, and PCRE2 as `\x{XXXX}`.
+    private static func fromPython(_ pattern: String) -> String {
+        var (rest, result) = (pattern.unicodeScalars[...], "".unicodeScalars)
+        while let scalar = rest.popFirst() {
+            result.append(scalar)
+            guard scalar == "\\", let escaped = rest.popFirst() else { continue }
+            let digits = rest.prefix(escaped == "u" ? 4 : escaped == "U" ? 8 : 0)
+            rest = rest.dropFirst(digits.count)
+            result += digits.isEmpty ? String(escaped).unicodeScalars : "x{\(String(digits))}".unicodeScalars
+        }
+        return String(result)
     }
 
     /// Of checking one item against a custom constraint.

@@ -48,7 +48,13 @@ struct APICollection: Sendable {
     static let pools = APICollection("load-balancer", "v2/lbaas/pools", "pool")
     static let members = APICollection("load-balancer", "v2/lbaas/pools/{parent}/members", "member")
     static let healthMonitors = APICollection("load-balancer", "v2/lbaas/healthmonitors", "healthmonitor")
+    static let l7Policies = APICollection("load-balancer", "v2/lbaas/l7policies", "l7policy", plural: "l7policies")
+    static let l7Rules = APICollection("load-balancer", "v2/lbaas/l7policies/{parent}/rules", "rule")
 
+    static let secrets = APICollection("key-manager", "v1/secrets", "secret")
+    static let secretContainers = APICollection("key-manager", "v1/containers", "container")
+
+    static let aggregates = APICollection("compute", "v2.1/os-aggregates", "aggregate", filters: false)
     static let servers = APICollection("compute", "v2.1/servers", "server", filters: false)
     static let flavors = APICollection("compute", "v2.1/flavors", "flavor", filters: false)
     static let keyPairs = APICollection("compute", "v2.1/os-keypairs", "keypair", filters: false, idField: "name")
@@ -65,6 +71,9 @@ struct APICollection: Sendable {
     static let users = APICollection("identity", "v3/users", "user")
     static let groups = APICollection("identity", "v3/groups", "group")
     static let roles = APICollection("identity", "v3/roles", "role")
+    static let regions = APICollection("identity", "v3/regions", "region", filters: false)
+    static let services = APICollection("identity", "v3/services", "service")
+    static let endpoints = APICollection("identity", "v3/endpoints", "endpoint", filters: false)
     static let trusts = APICollection("identity", "v3/OS-TRUST/trusts", "trust")
     static let identityRoot = APICollection("identity", "v3", "")
 
@@ -76,6 +85,7 @@ struct APICollection: Sendable {
         "neutron.qos_policy": qosPolicies, "octavia.loadbalancer": loadBalancers, "octavia.listener": listeners,
         "octavia.pool": pools, "nova.server": servers, "nova.flavor": flavors, "nova.keypair": keyPairs,
         "keystone.domain": domains, "keystone.project": projects, "keystone.user": users, "keystone.group": groups,
-        "keystone.role": roles,
+        "keystone.role": roles, "keystone.region": regions, "keystone.service": services,
+        "octavia.l7policy": l7Policies,
     ]
 }

@@ -8,14 +8,11 @@ extension ResourceType {
     static let configs = [
         config(
             "OS::Heat::SoftwareConfig", "A script or other text for a server.",
-            [
-                .string("config"), group, .map("options"),
-                .list("inputs", of: variable + [Property("default", .any)]),
-                .list("outputs", of: variable + [.boolean("error_output").or(false)]),
-            ]
+            [.string("config"), group] + interface
         ) {
             $0.string("config") ?? ""
         },
+        structuredConfig, component,
         config("OS::Heat::CloudConfig", "A cloud-config document for cloud-init.", [.map("cloud_config").or([:])]) {
             "#cloud-config\n" + (try YAML.write($0["cloud_config"] ?? [:]))
         },
@@ -34,6 +31,35 @@ extension ResourceType {
         ) { try multipart($0["parts"]?.elements ?? [], of: $0) },
     ]
 
+    private static let structuredConfig = ResourceType(
+        "OS::Heat::StructuredConfig", "Settings for a server, which may have `get_input` in place of values.",
+        [.map("config"), group] + interface, attributes: "config"
+    ).storingConfig { ["config": $0["config"] ?? [:]] }
+
+    private static let component = ResourceType(
+        "OS::Heat::SoftwareComponent", "A config for each action of a deployment.",
+        [.list("configs", of: [.list("actions").required, .string("config"), .string("tool").required]).required]
+            + interface,
+        attributes: "config configs"
+    ).storingConfig { component in
+        let configs = component["configs"] ?? []
+        return ["group": "component", "configs": configs, "config": ["configs": configs]]
+    }.with { type in
+        type.validate = { properties in
+            let actions = (properties["configs"]?.elements ?? []).flatMap { $0["actions"]?.elements ?? [] }.filter {
+                $0 != .unknown
+            }
+            guard Set(actions).count == actions.count, actions.allSatisfy(Deployment.actions.contains) else {
+                throw Fault.invalid(
+                    "configs: Each of CREATE, UPDATE, DELETE, SUSPEND and RESUME has at most one config.")
+            }
+        }
+    }
+
+    private static let interface: [Property] = [
+        .map("options"), .list("inputs", of: variable + [Property("default", .any)]),
+        .list("outputs", of: variable + [.boolean("error_output").or(false)]),
+    ]
     private static let group = Property.string("group").implying("Heat::Ungrouped")
     private static let variable: [Property] = [
         .string("name").required, .string("description"),
@@ -44,9 +70,15 @@ extension ResourceType {
         _ name: String, _ description: String, _ properties: [Property],
         _ render: @escaping @Sendable (Resource) throws -> String
     ) -> ResourceType {
-        ResourceType(name, description, properties, attributes: "config").with {
-            $0.create = { resource in
-                let data: JSONValue = ["config": .string(try render(resource))]
+        ResourceType(name, description, properties, attributes: "config").storingConfig {
+            ["config": .string(try render($0))]
+        }
+    }
+
+    private func storingConfig(_ make: @escaping @Sendable (Resource) throws -> JSONValue) -> ResourceType {
+        with { type in
+            type.create = { resource in
+                let data = try make(resource)
                 try resource.session.spend(data.size())
                 resource.data = data
                 return resource.row.id
@@ -100,7 +132,9 @@ extension StackContext {
 
     /// The text of the config with this id, or else the string itself.
     func config(_ idOrText: String) throws -> String {
-        try row(withID: idOrText, among: ResourceType.configs).flatMap { try Resource($0, self).data["config"]?.string }
+        try row(withID: idOrText, among: ResourceType.configs).flatMap {
+            try Resource($0, self).data["config"]?.plainText
+        }
             ?? idOrText
     }
 }

@@ -9,7 +9,7 @@ extension ResourceType {
         [
             .string("name"), .string("X-Container-Read").updatable, .string("X-Container-Write").updatable,
             .map("X-Container-Meta").updatable, .boolean("PurgeOnDelete").or(false).updatable,
-        ], attributes: "ObjectCount BytesUsed HeadContainer"
+        ], attributes: "ObjectCount BytesUsed HeadContainer DomainName RootURL WebsiteURL"
     ).with { type in
         (type.service, type.hasNaturalKey) = ("object-store", true)
         type.claims = { [$0.key(values: [.string($0.row.physicalID ?? $0.name)])] }
@@ -60,6 +60,7 @@ extension ResourceType {
             }
         }
         type.attribute = { container, name, path in
+            if ["DomainName", "RootURL", "WebsiteURL"].contains(name) { return try container.address(name) }
             let header = ["ObjectCount": "x-container-object-count", "BytesUsed": "x-container-bytes-used"][name]
             // The stack's trust sees headers that the store withholds from a reader.
             let withheld = [
@@ -72,6 +73,26 @@ extension ResourceType {
 }
 
 extension Resource {
+    /// A part of the container's public URL, from the service catalog.
+    fileprivate func address(_ attribute: String) throws -> JSONValue {
+        let catalog = try session.send("GET", .identityRoot, ["auth", "catalog"])["catalog"]?.elements ?? []
+        let endpoints = catalog.first { $0["type"] == "object-store" }?["endpoints"]?.elements ?? []
+        guard let listed = endpoints.first(where: { $0["interface"] == "public" })?["url"]?.string else { return .null }
+        func host(of url: String) -> Substring {
+            let authority = url.split(separator: "/").dropFirst().first ?? ""
+            return authority.hasSuffix("]")
+                ? authority : authority[..<(authority.lastIndex(of: ":") ?? authority.endIndex)]
+        }
+        // A node that listens on every address lists the one that its client has used, which here is a local one.
+        let account = listed.replacing("://127.0.0.1:", with: "://\(host(of: cloudURL)):")
+        let values = [
+            "DomainName": String(host(of: account)),
+            "RootURL": account.split(separator: "/").prefix(2).joined(separator: "//"),
+            "WebsiteURL": "\(account)/\(RequestTarget.encoded(id))",
+        ]
+        return JSONValue(values[attribute])
+    }
+
     /// A request about the container, or `nil` for a 404.
     @discardableResult
     fileprivate func callStore(_ method: String, _ suffix: String = "", headers: [String: String] = [:]) throws

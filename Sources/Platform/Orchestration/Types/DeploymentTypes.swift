@@ -4,22 +4,21 @@ import PlatformKit
 import SQL
 
 extension ResourceType {
-    static let deployments = [
-        Deployment.type, deploymentGroup("OS::Heat::SoftwareDeploymentGroup"),
-        deploymentGroup("OS::Heat::SoftwareDeployments"),
-    ]
+    static let deployments = [Deployment.type, Deployment.structuredType].flatMap { single in
+        [single] + ["Group", "s"].map { deploymentGroup(single.name + $0, of: single) }
+    }
 
-    private static func deploymentGroup(_ name: String) -> ResourceType {
+    private static func deploymentGroup(_ name: String, of single: ResourceType) -> ResourceType {
         ResourceType(
             name, "Applies a config to several servers.",
-            [.map("servers").required.updatable] + Deployment.properties.map(\.updatable),
+            [.map("servers").required.updatable] + single.properties.dropFirst().map(\.updatable),
             attributes: "deploy_stdouts deploy_stderrs deploy_status_codes"
         ).owningStack { group, _ in
             let servers = group["servers"]?.dictionary ?? [:]
             return try Definition(members: servers.keys.sorted(), batches: .none) { name in
                 var properties = group.properties
                 (properties[given: "servers"], properties[given: "server"]) = (.none, servers[name])
-                return ["type": .string(Deployment.type.name), "properties": properties]
+                return ["type": .string(single.name), "properties": properties]
             }
         }.with { type in
             type.forwardsAttribute = { _ in true }
@@ -34,21 +33,33 @@ extension ResourceType {
 /// `OS::Heat::SoftwareDeployment`. The agent in a server polls the server's deployments, runs each new one, and posts
 /// the result to the deployment's signed URL. A server's deployments are stored as signals of its resource.
 enum Deployment {
-    static let properties: [Property] = [
+    static let actions: [JSONValue] = ["CREATE", "UPDATE", "DELETE", "SUSPEND", "RESUME"]
+    private static let properties: [Property] = [
         .string("config").required.updatable, .map("input_values").or([:]).updatable, .string("name").updatable,
         .list("actions").or(["CREATE", "UPDATE"]).updatable,
         .string("signal_transport").oneOf("CFN_SIGNAL", "HEAT_SIGNAL", "TEMP_URL_SIGNAL", "NO_SIGNAL").implying(
             "CFN_SIGNAL"),
     ]
 
+    private static let attributes = "deploy_stdout deploy_stderr deploy_status_code"
+
     static let type = ResourceType(
         "OS::Heat::SoftwareDeployment", "Applies a config to a running server.",
-        [.string("server").required] + properties, attributes: "deploy_stdout deploy_stderr deploy_status_code"
-    ).with { type in
+        [.string("server").required] + properties, attributes: attributes
+    ).with(addBehavior)
+
+    static let structuredType = ResourceType(
+        "OS::Heat::StructuredDeployment", "Applies a structured config, with its inputs filled in.",
+        type.properties + [
+            .string("input_key").or("get_input"), .string("input_values_validate").oneOf("LAX", "STRICT").or("LAX"),
+        ], attributes: attributes
+    ).with(addBehavior)
+
+    private static func addBehavior(to type: inout ResourceType) {
         (type.converge, type.delete, type.pause) = (run, run, { deployment, _ in try run(deployment) })
         (type.takesResults, type.forwardsAttribute) = (true, { _ in true })
         type.validate = { properties in
-            let known: [JSONValue] = ["CREATE", "UPDATE", "DELETE", "SUSPEND", "RESUME", .unknown]
+            let known: [JSONValue] = actions + [.unknown]
             guard properties["actions"]?.elements.allSatisfy(known.contains) ?? true else {
                 throw Fault.invalid("actions: Allowed are CREATE, UPDATE, DELETE, SUSPEND and RESUME.")
             }
@@ -128,7 +139,7 @@ enum Deployment {
 
     private static func run(_ deployment: Resource) throws -> Bool {
         let (row, context) = (deployment.row, deployment.context)
-        guard deployment["actions"]?.strings.contains(row.action.rawValue) == true else { return true }
+        guard try runs(on: row.action.rawValue, deployment) else { return true }
         guard let server = try server(of: deployment),
             try Resource(server, context)["user_data_format"] == "SOFTWARE_CONFIG"
         else {
@@ -164,7 +175,32 @@ enum Deployment {
         return true
     }
 
-    private static func entry(for deployment: Resource) -> JSONValue {
+    /// A component says itself which actions it has a config for.
+    private static func runs(on action: String, _ deployment: Resource) throws -> Bool {
+        let row = try deployment.context.row(withID: deployment.string("config") ?? "", among: ResourceType.configs)
+        let config = try row.map { try Resource($0, deployment.context).data } ?? deployment.data["config"]
+        let parts = config?["configs"]?.elements ?? [deployment.properties]
+        return parts.contains { $0["actions"]?.strings.contains(action) == true }
+    }
+
+    /// Puts the inputs in place of each `{get_input: NAME}`. One that is missing is null, unless that is refused.
+    private static func filling(_ value: JSONValue, with inputs: [String: JSONValue], _ deployment: Resource) throws
+        -> JSONValue
+    {
+        if let items = value.array { return .array(try items.map { try filling($0, with: inputs, deployment) }) }
+        guard let members = value.members else { return value }
+        guard members.count == 1, members[0].name == deployment.string("input_key"), let name = members[0].value.string
+        else {
+            return .object(try members.map { JSONMember($0.name, try filling($0.value, with: inputs, deployment)) })
+        }
+        guard inputs[name] != .none || deployment["input_values_validate"] == "LAX" else {
+            throw Fault.invalid("The input \(name.prefix(100)) has no value.")
+        }
+        try deployment.session.spend(inputs[name]?.size() ?? 0)
+        return inputs[name] ?? .null
+    }
+
+    private static func entry(for deployment: Resource) throws -> JSONValue {
         let (row, stack, config) = (deployment.row, deployment.context.stack, deployment.data["config"] ?? [:])
         var given: JSONValue = [
             "deploy_server_id": deployment["server"] ?? "", "deploy_action": .string(row.action.rawValue),
@@ -185,10 +221,15 @@ enum Deployment {
         let inputs = (declared + others).map { input in
             input.with([JSONMember("value", byName[input["name"]?.plainText ?? ""] ?? input["default"] ?? .null)])
         }
+        var content = config["config"] ?? ""
+        if deployment["input_key"] != .none {
+            let filled = Dictionary(inputs.map { ($0["name"]?.plainText ?? "", $0["value"] ?? .null) }) { $1 }
+            content = try filling(content, with: filled, deployment)
+        }
         // An agent runs each id once.
         return [
             "id": .string("\(row.id)-\(row.generation)"), "name": .string(deployment.name),
-            "group": config["group"] ?? "Heat::Ungrouped", "config": config["config"] ?? "",
+            "group": config["group"] ?? "Heat::Ungrouped", "config": content,
             "options": config["options"] ?? [:], "inputs": .array(inputs), "outputs": config["outputs"] ?? [],
             "creation_time": .time(row.startedAt),
         ]

@@ -19,6 +19,7 @@ extension ResourceType {
                 .string("protocol").required,
                 .integer("protocol_port").within(1...65535).required, .reference("default_pool", .pools).updatable,
                 .integer("connection_limit").implying(-1).updatable, .list("allowed_cidrs").updatable,
+                .string("default_tls_container_ref").updatable, .list("sni_container_refs").updatable,
             ], attributes: "loadbalancers default_pool_id"),
         balancing(.pools).type(
             "OS::Octavia::Pool", "The members among which a load balancer chooses.",
@@ -27,6 +28,7 @@ extension ResourceType {
                 .reference("loadbalancer", .loadBalancers),
                 .string("protocol").required, .string("lb_algorithm").required.updatable,
                 .map("session_persistence", [.string("type").required, .string("cookie_name")]).updatable,
+                .boolean("tls_enabled").implying(false).updatable,
             ], attributes: "healthmonitor_id listeners members"),
         balancing(.members, parent: ("pool", .pools)).type(
             "OS::Octavia::PoolMember", "An address and port in a pool.",
@@ -45,10 +47,25 @@ extension ResourceType {
             balancerCommon + [
                 .reference("pool", .pools).required, .string("type").required, .integer("delay").required.updatable,
                 .integer("timeout").required.updatable, .integer("max_retries").required.updatable,
-                .string("http_method").updatable,
+                .integer("max_retries_down").implying(3).updatable, .string("http_method").updatable,
                 .string("url_path").updatable, .string("expected_codes").updatable,
             ]
         ).unique(by: "pool"),
+        balancing(.l7Policies).type(
+            "OS::Octavia::L7Policy", "Rejects or redirects the requests that match its rules.",
+            balancerCommon + [
+                .string("description").updatable, .reference("listener", .listeners).required,
+                .string("action").oneOf("REJECT", "REDIRECT_TO_POOL", "REDIRECT_TO_URL").required.updatable,
+                .reference("redirect_pool", .pools).updatable, .string("redirect_url").updatable,
+                .integer("position").within(1...Int(Int32.max)).chosen().updatable,
+            ], attributes: "rules"),
+        balancing(.l7Rules, parent: ("l7policy", .l7Policies)).type(
+            "OS::Octavia::L7Rule", "One test of a request.",
+            balancerCommon + [
+                .reference("l7policy", .l7Policies).required.unsent, .string("type").required.updatable,
+                .string("compare_type").required.updatable, .boolean("invert").or(false).updatable,
+                .string("key").updatable, .string("value").required.updatable,
+            ]),
     ]
 
     private static let balancerCommon: [Property] = [

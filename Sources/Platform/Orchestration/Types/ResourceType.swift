@@ -27,7 +27,7 @@ struct ResourceType: Sendable {
         let families = [
             [databaseInstance],
             basics, configs, signals, groups, volumes, networks, loadBalancers, servers, identity, alarms, [container],
-            networkPolicies, deployments, quotas, [webImage],
+            networkPolicies, deployments, quotas, [webImage, hostAggregate], secrets, catalog,
         ]
         return Dictionary(families.joined().map { ($0.name, $0) }) { $1 }
     }()

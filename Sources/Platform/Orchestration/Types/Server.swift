@@ -49,7 +49,7 @@ enum Server {
 
     static let type = api.type(
         "OS::Nova::Server", "A server.", properties,
-        attributes: "name addresses networks first_address instance_name accessIPv4 accessIPv6 tags"
+        attributes: "name addresses networks first_address instance_name accessIPv4 accessIPv6 tags console_urls"
     ).with { type in
         type.create = create
         type.converge = converge
@@ -233,6 +233,7 @@ enum Server {
 
     private static func attribute(_ server: Resource, _ name: String, _ path: [JSONValue]) throws -> JSONValue? {
         if name == "instance_name" { return try server.show()["OS-EXT-SRV-ATTR:instance_name"] }
+        if name == "console_urls" { return consoleURLs(of: server).following(path) ?? .null }
         guard ["addresses", "networks", "first_address"].contains(name) else { return .none }
         let networks = try server.show()["addresses"]?.entries ?? []
         if name == "first_address" { return networks.first?.value.elements.first?["addr"] ?? "" }
@@ -251,5 +252,11 @@ enum Server {
             for key in [network.name, id ?? network.name] { result[given: key] = .array(addresses) }
         }
         return result.following(path) ?? .null
+    }
+
+    /// The dashboard's pages. A console's own URL needs no sign-in, and the stack's readers must not get one.
+    private static func consoleURLs(of server: Resource) -> JSONValue {
+        let page = "\(server.cloudURL)/dashboard/console?id=\(server.id)"
+        return ["novnc": .string(page), "serial": .string(page + "&serial=1")]
     }
 }

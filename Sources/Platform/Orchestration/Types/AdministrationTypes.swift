@@ -1,0 +1,78 @@
+import JSON
+import PlatformKit
+
+extension ResourceType {
+    static let catalog = [region, catalogService, endpoint]
+
+    /// A region is known by its id, which the template may choose. Keystone ignores `enabled`.
+    private static let region: ResourceType = {
+        let api = RESTResource(collection: .regions, identity: .marker("description"))
+        return api.type(
+            "OS::Keystone::Region", "A region of the service catalog.",
+            [
+                .string("id"), .string("description").updatable, .reference("parent_region", .regions).updatable,
+                .boolean("enabled").or(true).unsent.updatable,
+            ]
+        ).with { type in
+            type.claims = { region in region["id"].map { [region.key(values: [$0])] } ?? [] }
+        }
+    }()
+
+    private static let catalogService = RESTResource(collection: .services).type(
+        "OS::Keystone::Service", "A service in the catalog.",
+        [
+            .string("name").updatable, .string("description").updatable, .string("type").required.updatable,
+            .boolean("enabled").or(true).updatable,
+        ])
+
+    private static let endpoint = RESTResource(collection: .endpoints).type(
+        "OS::Keystone::Endpoint", "An address of a service in the catalog.",
+        [
+            .string("name").updatable, .reference("region", .regions).updatable,
+            .reference("service", .services).required.updatable, .string("url").required.updatable,
+            .string("interface").oneOf("public", "internal", "admin").required.updatable,
+            .boolean("enabled").or(true).updatable,
+        ])
+
+    static let hostAggregate: ResourceType = {
+        let api = RESTResource(collection: .aggregates, special: ["hosts", "metadata"]) { _, _ in
+        } extra: { aggregate in
+            try setMetadata(of: aggregate)
+            try setHosts(aggregate["hosts"]?.strings ?? [], of: aggregate)
+            return true
+        }
+        return api.type(
+            "OS::Nova::HostAggregate", "A group of hosts.",
+            [
+                .string("name").updatable, .string("availability_zone").updatable, .list("hosts").unsent.updatable,
+                .map("metadata").unsent.updatable,
+            ]
+        ).with { type in
+            type.delete = { aggregate in
+                try setHosts([], of: aggregate)
+                return try api.delete(aggregate)
+            }
+        }
+    }()
+
+    private static func setHosts(_ wanted: [String], of aggregate: Resource) throws {
+        guard let present = try aggregate.session.show(aggregate.id, in: .aggregates)?["hosts"]?.strings else { return }
+        let changes =
+            wanted.filter { !present.contains($0) }.map { ("add_host", $0) }
+            + present.filter { !wanted.contains($0) }.map { ("remove_host", $0) }
+        for (action, host) in changes {
+            try aggregate.session.send(
+                "POST", .aggregates, [aggregate.id, "action"],
+                body: JSONValue(pairs: [(action, ["host": .string(host)])]))
+        }
+    }
+
+    private static func setMetadata(of aggregate: Resource) throws {
+        let present = try aggregate.session.show(aggregate.id, in: .aggregates)?["metadata"]?.entries ?? []
+        let removed = present.filter { $0.name != "availability_zone" }.map { JSONMember($0.name, .null) }
+        let metadata = JSONValue.object(removed).with(aggregate["metadata"]?.withStringValues.entries ?? [])
+        guard metadata != [:] else { return }
+        try aggregate.session.send(
+            "POST", .aggregates, [aggregate.id, "action"], body: ["set_metadata": ["metadata": metadata]])
+    }
+}

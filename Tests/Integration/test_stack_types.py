@@ -1,0 +1,126 @@
+"""Stacks with the types of Heat's public examples: secrets, L7 policies, structured configs and the catalog."""
+
+import unittest
+
+import isolation
+from balanced import Identity
+from stack_api import Stack, ref, resource, template
+from test_stack_servers import NETWORK, ServerStackTestCase
+
+
+def setUpModule():
+    isolation.enter()
+
+
+def attribute(*path):
+    return {"get_attr": list(path)}
+
+
+class TypeTests(ServerStackTestCase):
+    def test_an_https_load_balancer_with_its_certificate(self):
+        site = Identity("site.test", Identity("authority"))
+
+        def secret(payload):
+            return resource("Barbican::Secret", payload=payload.decode(), payload_content_type="text/plain")
+
+        def document(path):
+            resources = NETWORK | {
+                "pem": secret(site.pem),
+                "key": secret(site.key_pem()),
+                "both": resource(
+                    "Barbican::CertificateContainer", certificate_ref=ref("pem"), private_key_ref=ref("key")
+                ),
+                "bag": resource("Barbican::GenericContainer", name="bag", secrets=[{"name": "a", "ref": ref("pem")}]),
+                "balancer": resource("Octavia::LoadBalancer", vip_subnet=ref("subnet")),
+                "listener": resource(
+                    "Octavia::Listener",
+                    loadbalancer=ref("balancer"),
+                    protocol="TERMINATED_HTTPS",
+                    protocol_port=443,
+                    default_tls_container_ref=ref("both"),
+                ),
+                "pool": resource(
+                    "Octavia::Pool", listener=ref("listener"), protocol="HTTP", lb_algorithm="ROUND_ROBIN"
+                ),
+                "monitor": resource(
+                    "Octavia::HealthMonitor", pool=ref("pool"), type="PING", delay=5, timeout=3, max_retries=2
+                ),
+                "policy": resource(
+                    "Octavia::L7Policy", listener=ref("listener"), action="REDIRECT_TO_POOL", redirect_pool=ref("pool")
+                ),
+                "rule": resource(
+                    "Octavia::L7Rule", l7policy=ref("policy"), type="PATH", compare_type="STARTS_WITH", value=path
+                ),
+            }
+            return template(resources, {"pem": ref("pem"), "inside": attribute("bag", "secret_refs", 0, "secret_ref")})
+
+        stack = Stack(self.api).create(document("/a")).update(document("/b"))
+        ids, outputs = stack.resources(), stack.outputs()
+        self.assertEqual({*outputs.values()}, {f"http://127.0.0.1:{self.api.port}/key-manager/v1/secrets/{ids['pem']}"})
+        (rule,) = self.api("GET", f"/load-balancer/v2/lbaas/l7policies/{ids['policy']}/rules")["rules"]
+        self.assertEqual((rule["id"], rule["value"]), (ids["rule"], "/b"))
+        stack.delete()
+        self.assert_nothing_left()
+        self.assertEqual(
+            [self.api("GET", f"/key-manager/v1/{kind}")["total"] for kind in ("secrets", "containers")], [0, 0]
+        )
+
+    def test_structured_configs_and_components(self):
+        server = resource(
+            "Nova::Server", image="guest", flavor="m1.tiny", networks=[], user_data_format="SOFTWARE_CONFIG"
+        )
+        quiet = {"server": ref("server"), "signal_transport": "NO_SIGNAL"}
+        parts = [{"actions": ["CREATE"], "config": "echo", "tool": "script"}]
+        resources = {
+            "server": server,
+            "config": resource("StructuredConfig", config={"a": [{"get_input": "port"}], "b": {"get_input": "none"}}),
+            "one": resource("StructuredDeployment", name="1", config=ref("config"), input_values={"port": 80}, **quiet),
+            "component": resource("SoftwareComponent", configs=parts),
+            "two": resource("SoftwareDeployment", name="2", config=ref("component"), actions=["DELETE"], **quiet),
+            "site": resource("Swift::Container", name="site"),
+        }
+        outputs = {"console": attribute("server", "console_urls", "novnc"), "site": attribute("site", "WebsiteURL")}
+        stack = Stack(self.api).create(template(resources, outputs))
+        deployments = stack.get("/resources/server/metadata")["metadata"]["deployments"]
+        expected = [("Heat::Ungrouped", {"a": [80], "b": None}), ("component", {"configs": parts})]
+        self.assertEqual([(one["group"], one["config"]) for one in deployments], expected)
+        self.assertTrue(stack.outputs()["console"].endswith(f"/dashboard/console?id={stack.resources()['server']}"))
+        self.assertRegex(stack.outputs()["site"], f"^http://127.0.0.1:[0-9]+/v1/AUTH_{self.api.project}/site$")
+        strict = resource("StructuredDeployment", config=ref("config"), input_values_validate="STRICT", **quiet)
+        self.assertIn("has no value", stack.update(template(resources | {"three": strict}), "UPDATE_FAILED").reason)
+        stack.delete()
+
+    def test_the_catalog_and_aggregates(self):
+        def document(hosts, metadata):
+            resources = {
+                "region": resource("Keystone::Region", id="north", description="far"),
+                "part": resource("Keystone::Region", parent_region=ref("region")),
+                "service": resource("Keystone::Service", name="extra", type="extra"),
+                "endpoint": resource(
+                    "Keystone::Endpoint",
+                    service=ref("service"),
+                    region=ref("part"),
+                    interface="public",
+                    url="http://a.test",
+                ),
+                "rack": resource("Nova::HostAggregate", name="rack", hosts=hosts, metadata=metadata),
+            }
+            pattern = {"allowed_pattern": r"[a-z\u00e0-\u00ff]+"}
+            return template(resources, parameters={"p": {"type": "string", "default": "é", "constraints": [pattern]}})
+
+        def aggregates():
+            return [
+                (one["name"], one["hosts"], one["metadata"]) for one in self.admin("GET", "os-aggregates")["aggregates"]
+            ]
+
+        stack = Stack(self.admin).create(document([], {"a": 1}))
+        self.assertEqual(self.admin("GET", "/identity/v3/regions/north")["region"]["description"], "far")
+        self.assertEqual(aggregates(), [("rack", [], {"a": "1"})])
+        stack.update(document(["one"], {"b": "2"}))
+        self.assertEqual(aggregates(), [("rack", ["one"], {"b": "2"})])
+        stack.delete()
+        self.assertEqual((aggregates(), self.admin.status("GET", "/identity/v3/regions/north")), ([], 404))
+
+
+if __name__ == "__main__":
+    unittest.main()
