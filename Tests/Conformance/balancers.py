@@ -29,7 +29,7 @@ LOG = VENV.parent / "balancers.log"
 PLUGIN_CONFIGURATION = """
 [load_balancer]
 provider = amphora
-enabled_provider_drivers = amphora:HAProxy
+enabled_provider_drivers = amphora:HAProxy for all TCP listeners
 RBAC_test_type = none
 member_role = member
 admin_role = admin

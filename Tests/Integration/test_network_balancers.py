@@ -162,6 +162,12 @@ class BalancerAPITests(CloudTestCase):
         twice = {"members": [{"address": "10.0.0.21", "protocol_port": 80}] * 2}
         self.assertEqual(self.api.status("PUT", self.members, twice), 400)
 
+    def test_an_address_comes_back_as_it_was_written(self):
+        member = {"address": "2001:DB8:0:0:0:0:0:1", "protocol_port": 80}
+        self.assertEqual(self.api.add_member(self.pool, **member)["address"], member["address"])
+        self.assertEqual(self.api.status("POST", self.members, {"member": member | {"address": "2001:db8::1"}}), 409)
+        self.assertEqual(len(self.listed("member", f"address={member['address']}")), 1)
+
     def test_filters_that_clients_send(self):
         for kind, query, count in [
             ("loadbalancer", "flavor_id=large", 0),

@@ -64,3 +64,4 @@
         name: app
         pool: app
         address: "{{ made.server.addresses.app[0].addr }}"
+        protocol_port: 80

@@ -167,7 +167,7 @@ enum Schema {
             "pool",
             "tls_enabled INTEGER DEFAULT 0, tls_container_ref TEXT, ca_tls_container_ref TEXT, crl_container_ref TEXT, \(tls)"
         ),
-        columns("member", "backup INTEGER DEFAULT 0, monitor_address TEXT, monitor_port INTEGER"),
+        columns("member", "backup INTEGER DEFAULT 0, monitor_address TEXT, monitor_port INTEGER, spellings TEXT"),
         columns(
             "healthmonitor", "http_method TEXT, url_path TEXT, expected_codes TEXT, http_version TEXT, domain_name TEXT"
         ),

@@ -28,6 +28,9 @@ extension LoadBalancerPart {
 
     static func filter(_ name: String, _ values: [String], _ tx: Transaction) throws -> Condition? {
         let list = marks(values.count)
+        if kind.table == "member", ["address", "monitor_address"].contains(name) {
+            return ("\(name) IN (\(list))", values.map { .text(IPAddress($0)?.description ?? $0) })
+        }
         let sql: String? =
             switch (kind.table, name) {
             case (_, "loadbalancer_id"), (_, "load_balancer_id"): "loadbalancer_id IN (\(list))"

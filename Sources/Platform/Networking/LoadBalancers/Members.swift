@@ -9,14 +9,16 @@ enum Members: LoadBalancerPart {
         "member", "members", title: "Member", hasWritableTags: true,
         Attribute.balancing + [
             Attribute("loadbalancer_id", .id, .hidden), Attribute("pool_id", .id, .hidden),
-            Attribute("address", .address, [.required, .fixed]),
+            Attribute("address", .spelledAddress, [.required, .fixed]),
             Attribute("protocol_port", .port, [.required, .fixed]),
             Attribute("subnet_id", .nullable(.id), .fixed),
             // The request has named no subnet, so responses name none: clients would take that for a change.
             Attribute("is_subnet_inferred", .bool, .hidden),
             // 0 takes no new connections.
             Attribute("weight", .integer(0...256), default: 1), Attribute("backup", .bool, default: false),
-            Attribute("monitor_address", .unsetBy("", .address)), Attribute("monitor_port", .unsetBy(0, .port)),
+            Attribute("monitor_address", .unsetBy("", .spelledAddress)), Attribute("monitor_port", .unsetBy(0, .port)),
+            // The two addresses as the request has written them. Clients would take another form for a change.
+            Attribute("spellings", .document, .hidden),
             .unsupported("request_sriov", false),
         ])
     static let maxPerPool = 1000
@@ -32,7 +34,7 @@ enum Members: LoadBalancerPart {
     static func prepare(_ member: inout Entity, _ tx: Transaction) throws {
         let pool = try tx.get(Pools.self, member.text("pool_id"))
         let balancer = try LoadBalancers.adopt(&member, by: pool.text("loadbalancer_id"), tx)
-        try checkAddresses(of: member)
+        try settleAddresses(of: &member)
         guard let address = member.address("address"),
             pool["protocol"] != "UDP" || address.version == balancer.address("vip_address")?.version
         else { throw Fault.invalid("A member of a UDP pool must have the IP version of the load balancer's address.") }
@@ -49,13 +51,18 @@ enum Members: LoadBalancerPart {
     }
 
     static func update(_ member: inout Entity, from old: Entity, _ tx: Transaction) throws {
-        if member.changes("monitor_address", from: old) { try checkAddresses(of: member) }
+        try settleAddresses(of: &member)
     }
 
-    private static func checkAddresses(of member: Entity) throws {
-        for address in ["address", "monitor_address"].compactMap(member.address)
-        where unusable.contains(where: { $0.contains(address) }) {
-            throw Fault.invalid("A member's address cannot be link-local, loopback, multicast or unspecified.")
+    /// Checks the addresses that a request names, and stores them in their usual form.
+    private static func settleAddresses(of member: inout Entity) throws {
+        for name in ["address", "monitor_address"] where member.given.contains(name) {
+            let address = member.address(name)
+            guard !unusable.contains(where: { prefix in address.map { prefix.contains($0) } == true }) else {
+                throw Fault.invalid("A member's address cannot be link-local, loopback, multicast or unspecified.")
+            }
+            member["spellings"] = JSONValue.object(member["spellings"].members ?? []).with([JSONMember(name, member[name])])
+            member[name] = address.map(JSONValue.init) ?? .null
         }
     }
 
@@ -69,6 +76,7 @@ enum Members: LoadBalancerPart {
 
     static func complete(_ view: inout [String: JSONValue], of member: Entity, _ tx: Transaction) {
         OctaviaValues.removeZones(from: &view)
+        for spelling in member["spellings"].members ?? [] { view[spelling.name] = spelling.value }
         view["vnic_type"] = "normal"
         view["subnet_id"] = requestedSubnet(of: member)
     }

@@ -17,6 +17,8 @@ indirect enum ValueType: Sendable {
     case id, address, prefix, mac
     /// An address or a prefix, kept in the form given, with its host bits.
     case addressOrPrefix
+    /// An address in the form given.
+    case spelledAddress
     /// A prefix that must not have host bits.
     case exactPrefix
     case list(ValueType, maxCount: Int)
@@ -89,6 +91,9 @@ indirect enum ValueType: Sendable {
         case .id:
             return try require(text.flatMap { UUIDText.isOne($0) ? .string($0.lowercased()) : nil }, "a valid UUID")
         case .address: return try require(text.flatMap { IPAddress($0) }.map(JSONValue.init), "a valid IP address")
+        case .spelledAddress:
+            _ = try Self.address.convert(value, of: attribute)
+            return value
         case .prefix:
             return try require(
                 text.flatMap { $0.contains("/") ? IPPrefix($0) : nil }.map(JSONValue.init), "a valid IP subnet")
