@@ -12,6 +12,7 @@ import unittest
 
 import isolation
 from balanced import Identity, WebServer, connect, finish, get
+from mode import assert_faster
 from network_api import path_of
 from network_hosts import run
 from test_join import eventually
@@ -37,7 +38,7 @@ def processes_of(balancer):
     found = []
     for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
         with contextlib.suppress(OSError):
-            if path.read_text().startswith("haproxy") and balancer["id"] in path.read_text():
+            if "haproxy.cfg" in path.read_text() and balancer["id"] in path.read_text():
                 found.append(int(path.parent.name))
     return found
 
@@ -167,6 +168,29 @@ class ProxyTests(Balancing, HostTestCase):
             os.kill(process, signal.SIGKILL)
         eventually(self.get, "HAProxy has been restarted")
 
+    def test_a_refused_configuration_leaves_the_last_one_serving(self):
+        balancer = self.balance(listener_of(pool_of(self.first)))
+        # From here on, HAProxy finds fault with every configuration that has a connection limit.
+        wrapper = pathlib.Path("/usr/local/sbin/haproxy")
+        run("mount", "-t", "tmpfs", "tmpfs", wrapper.parent)
+        self.addCleanup(run, "umount", wrapper.parent)
+        wrapper.write_text('#!/bin/sh\n! grep -q "maxconn 77" "$4" && exec /usr/sbin/haproxy "$@"\n')
+        wrapper.chmod(0o755)
+        self.api.change("listener", self.listeners[80], connection_limit=77)
+        self.api.until("loadbalancer", balancer, provisioning_status="ERROR")
+        os.kill(*processes_of(balancer), signal.SIGKILL)
+        began = time.monotonic()
+        eventually(self.get, "the last configuration runs again")
+        assert_faster(time.monotonic() - began, 5, "the restart")
+        self.store.stop()
+        self.store.start()
+        eventually(lambda: self.store.log.read_text().count("could not be started") > 1, "it fails again")
+        for _ in range(30):
+            self.assertEqual(self.get().status, 200)
+            time.sleep(0.1)
+        self.api.change("listener", self.listeners[80], connection_limit=-1)
+        self.settle()
+
     def test_least_connections_limits_and_timeouts(self):
         self.balance(
             listener_of(pool_of(self.first, self.second, lb_algorithm="LEAST_CONNECTIONS")),
@@ -213,6 +237,9 @@ class ProxyTests(Balancing, HostTestCase):
         eventually(lambda: self.states()[self.a.address] == "ERROR", "the failure is noticed")
         self.assertEqual(list(self.spread()), [self.b.name])
         (monitor,) = self.api("GET", f"{path_of('healthmonitor')}?type=HTTP")["healthmonitors"]
+        self.api.change("healthmonitor", monitor, delay=30, max_retries_down=3)
+        self.settle()
+        self.assertEqual(list(self.spread()), [self.b.name])
         self.api.remove("healthmonitor", monitor)
         self.settle()
         self.assertEqual(list(self.spread()), [self.a.name])
@@ -263,7 +290,7 @@ class ProxyTests(Balancing, HostTestCase):
                 "PATH",
                 "CONTAINS",
                 "secure",
-                redirect_prefix="https://a.test",
+                redirect_prefix="https://a.test/",
                 redirect_http_code=308,
             ),
             {"action": "REJECT"},
@@ -274,7 +301,8 @@ class ProxyTests(Balancing, HostTestCase):
             listener_of(pool_of(self.first), 81, l7policies=inverted),
             pools=[pool_of(self.second, name="other")],
         )
-        self.assertEqual(self.get().seen["server"], self.a.name)
+        for path in ("/", "/jpg", "/a.jpg/b"):
+            self.assertEqual(self.get(80, path).seen["server"], self.a.name, path)
         for path, headers in [
             ("/api/1", {}),
             ("/", {"Host": "Other.test:80"}),
@@ -312,7 +340,11 @@ class ProxyTests(Balancing, HostTestCase):
                 hsts_max_age=60,
                 hsts_preload=True,
                 tls_versions=["TLSv1.3"],
-                sni_container_refs=[container["container_ref"], store(blog.key_pem() + blog.pem)],
+                sni_container_refs=[
+                    container["container_ref"],
+                    store(blog.key_pem() + blog.pem),
+                    *(store(Identity(f"{n}.test", authority).pkcs12()) for n in range(48)),
+                ],
             ),
             listener_of(
                 pool_of(self.first),
@@ -334,7 +366,7 @@ class ProxyTests(Balancing, HostTestCase):
         self.api("DELETE", "/key-manager" + tls["default_tls_container_ref"].split("/key-manager")[1])
         self.api.change("listener", self.listeners[443], connection_limit=50)
         self.settle()
-        for host in ("main.test", "shop.test", "blog.test"):
+        for host in ("main.test", "shop.test", "blog.test", "47.test"):
             response = self.get(443, tls=authority.trusting(), host=host)
             self.assertEqual(response.headers["Strict-Transport-Security"], "max-age=60; preload", host)
         old = authority.trusting()
@@ -394,6 +426,23 @@ class ProxyTests(Balancing, HostTestCase):
         self.balance(listener_of(pool, protocol="TCP"), subnet=six)
         self.api.until("loadbalancer", self.balancer, operating_status="DEGRADED")
         self.assertEqual(list(self.spread()), [new.name])
+
+    def test_a_removed_member_finishes_its_request_and_its_subnet_can_go(self):
+        apart = self.api.subnet("10.1.0.0/24")
+        far = self.guest(apart, security_groups=self.groups)
+        server = self.web(far)
+        (pool,) = self.balance(listener_of(pool_of(server.member | {"subnet_id": apart["id"]})))["pools"]
+        with contextlib.closing(connect(self.client, self.vip, 80)) as held:
+            held.request("GET", "/hold")
+            self.assertTrue(server.is_held.wait(20))
+            self.api("PUT", f"{path_of('pool')}/{pool['id']}/members", {"members": [self.first.member]})
+            self.settle()
+            server.release.set()
+            self.assertEqual(finish(held).seen["server"], far.name)
+        self.api.remove("port", far.port)
+        self.api("DELETE", f"networks/{apart['network_id']}")
+        self.settle()
+        self.assertEqual(self.get().seen["server"], self.a.name)
 
     def test_udp_with_weights_a_backup_and_an_http_monitor(self):
         for guest in (self.a, self.b):

@@ -116,7 +116,7 @@ char *certificate_identity_from_pkcs12(const unsigned char *bytes, int count, co
     }
     sk_PKCS7_pop_free(safes, PKCS7_free);
     PKCS12_free(file);
-    return identity(key, certificates, "it is not a PKCS #12 file with a key, a certificate and no password", problem);
+    return identity(key, certificates, "it is neither PEM in UTF-8 nor a PKCS #12 file with a key, a certificate and no password", problem);
 }
 
 // The empty passphrase keeps OpenSSL from asking the terminal for one.
@@ -140,8 +140,11 @@ char *certificate_identity_from_pem(const char *certificates, const char *key, c
         parsed = PEM_read_bio_PrivateKey(input, NULL, NULL, (void *)passphrase);
     }
     BIO_free(input);
-    return identity(parsed, read_certificates(certificates),
-                    "its certificate or private key is not PEM, or the passphrase is wrong", problem);
+    const char *reason = parsed != NULL                       ? "it has no certificate in PEM"
+                         : strstr(key, "PRIVATE KEY") == NULL ? "it has no private key in PEM"
+                         : strstr(key, "ENCRYPTED") != NULL   ? "its private key is encrypted, and the passphrase is missing or wrong"
+                                                              : "its PEM is cut off, or a BEGIN or END is not on a line of its own";
+    return identity(parsed, read_certificates(certificates), reason, problem);
 }
 
 char *certificate_authorities(const char *pem, const char **problem) {

@@ -5,6 +5,8 @@ package struct BalancerReport: Sendable {
         /// Of the last plan that the host has carried out, or has failed to.
         package var serial = 0
         package var hasFailed = false
+        /// A replaced process is still finishing its connections.
+        package var isDraining = false
         /// Those that accept connections.
         package var listeners: Set<String> = []
         /// Whether each monitored member responds.

@@ -128,7 +128,8 @@ package struct HAProxyConfiguration: Sendable {
             switch policy.action {
             case .reject: rejections.append("http-request deny \(condition)")
             case .redirect(let url, let isPrefix, let status):
-                let target = "\(isPrefix ? "prefix" : "location") \(Self.literalFormat(url))"
+                let text = isPrefix && url.hasSuffix("/") ? String(url.dropLast()) : url
+                let target = "\(isPrefix ? "prefix" : "location") \(Self.literalFormat(text))"
                 redirections.append("http-request redirect code \(status) \(target) \(condition)")
             case .pool(let id):
                 if let name = backend(id, of: listener) { choices.append("use_backend \(name) \(condition)") }
@@ -150,7 +151,7 @@ package struct HAProxyConfiguration: Sendable {
         let (match, key) = ("-m \(method) -- \(word(rule.value))", word(rule.key))
         return switch rule.subject {
         case .cookie: ["req.cook(\(key)) \(match)"]
-        case .fileType: ["path,field(-1,/),word(-1,.) \(match)"]
+        case .fileType: ["path,field(-1,/),field(2,.,0),field(-1,.) \(match)"]
         case .header: ["req.hdr(\(key)) \(match)", "req.fhdr(\(key)) \(match)"]
         case .hostName: ["req.hdr(host) -i \(match)", "req.hdr(host),field(1,:) -i \(match)"]
         case .path: ["path \(match)"]
@@ -164,6 +165,12 @@ package struct HAProxyConfiguration: Sendable {
     private mutating func options(of tls: BalancerPlan.TLS, named name: String) -> String {
         var named = tls.identities.enumerated().map { (option: "crt", file: "\(name).\($0).pem", text: Optional($1)) }
         named += [("ca-file", "\(name).ca", tls.authorities), ("crl-file", "\(name).crl", tls.revocations)]
+        // A line has at most 64 words. Only a listener has several certificates.
+        if tls.identities.count > 1 {
+            let certificates = named.prefix(tls.identities.count)
+            for certificate in certificates { files[certificate.file] = certificate.text }
+            named[certificates.indices] = [("crt-list", "\(name).list", certificates.map { $0.file + "\n" }.joined())]
+        }
         var options = ""
         for (option, file, text) in named where text != nil {
             files[file] = text
@@ -207,8 +214,9 @@ package struct HAProxyConfiguration: Sendable {
             if pool.monitor != nil, member.monitorAddress != nil || member.monitorPort != nil {
                 probe += " addr \(member.monitorAddress ?? member.address) port \(member.monitorPort ?? member.port)"
             }
-            // A new process takes a server's state by its name, and must not when the check has changed.
-            let mark = String(Self.fingerprint(check.lines.joined() + probe), radix: 16)
+            // A new process takes a server's state by its name, with the address that was checked.
+            let target = "\(member.monitorAddress?.description ?? "") \(member.monitorPort ?? 0)"
+            let mark = String(Self.fingerprint(pool.monitor.map { "\($0.probe.rawValue) \(target)" } ?? ""), radix: 16)
             var line = "server \(member.id).\(mark) ipv\(member.address.version)@\(member.address):\(member.port)"
             line += " weight \(member.weight)\(member.isBackup ? " backup" : "")"
             if isHTTP, pool.persistence == .ownCookie { line += " cookie \(member.id)" }

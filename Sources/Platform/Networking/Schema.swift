@@ -186,7 +186,8 @@ enum Schema {
         """
         CREATE TABLE balancer_process (
             id TEXT PRIMARY KEY, loadbalancer_id TEXT NOT NULL, host TEXT NOT NULL, serial INTEGER NOT NULL,
-            has_failed INTEGER NOT NULL, listeners TEXT NOT NULL, health TEXT NOT NULL, open_connections TEXT NOT NULL);
+            has_failed INTEGER NOT NULL, is_draining INTEGER NOT NULL, listeners TEXT NOT NULL, health TEXT NOT NULL,
+            open_connections TEXT NOT NULL);
         CREATE INDEX balancer_process_balancer ON balancer_process (loadbalancer_id);
         CREATE INDEX balancer_process_host ON balancer_process (host);
         CREATE TABLE listener_traffic (

@@ -31,6 +31,8 @@ package final class BalancerAgent: Sendable {
             }
             counters = statistics.traffic
             report.health = statistics.health
+            report.listeners = Set(statistics.traffic.keys)
+            report.isDraining = process.all.count > 1
         }
     }
 
@@ -92,7 +94,9 @@ package final class BalancerAgent: Sendable {
         // Without the service, the processes are still kept running.
         let answer = Result { try report(&state, asksForAll: isRepair, now: now) }
         let due = state.balancers.filter { _, balancer in
-            now >= balancer.retryAt && (isRepair || balancer.wanted != nil || balancer.process.current == nil)
+            let hasEnded = balancer.process.current == nil
+            return now >= balancer.retryAt
+                ? isRepair || balancer.wanted != nil || hasEnded : hasEnded && balancer.running != nil
         }
         let hasRemoved = (try? answer.get()) == true
         if !due.isEmpty || hasRemoved || isRepair {
@@ -159,6 +163,8 @@ package final class BalancerAgent: Sendable {
             if balancer.process.current == nil, let last = balancer.running, last != plan {
                 try? run(last, balancer, attached: attached)
             }
+            // After a restart of the node, only the process knows what it still serves.
+            balancer.readStatistics()
             if balancer.process.current == nil { balancer.report.listeners = [] }
         }
     }
@@ -174,6 +180,7 @@ package final class BalancerAgent: Sendable {
         if plan.interfaces != balancer.running?.interfaces { balancer.isConnected = false }
         balancer.running = plan
         balancer.report.listeners = Set(plan.listeners.map(\.id))
+        balancer.report.isDraining = process.all.count > 1
     }
 
     /// Waits a moment for OVN to install the flows of new interfaces. Returns whether it has for any load balancer.

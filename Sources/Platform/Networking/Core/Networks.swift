@@ -70,6 +70,9 @@ enum Networks: Resource {
     }
 
     static func delete(_ network: Entity, _ tx: Transaction) throws {
+        for subnet in try tx.texts("SELECT id FROM subnet WHERE network_id = ?", network.id) {
+            try ProxyPorts.release(subnet, tx)
+        }
         try tx.deleteAll(FloatingIPs.self, "floating_network_id = ? AND router_id IS NULL", network.id)
         guard try tx.first(Ports.self, "network_id = ?", network.id) == nil else {
             throw Fault.named(

@@ -109,6 +109,7 @@ enum Subnets: Resource {
         if let member = try tx.first(Members.self, "subnet_id = ?", subnet.id) {
             throw kind.inUse(subnet.id, by: "load balancer member \(member.id)")
         }
+        try ProxyPorts.release(subnet.id, tx)
         for id in try tx.texts("SELECT DISTINCT port_id FROM allocation WHERE subnet_id = ?", subnet.id) {
             let old = try tx.get(Ports.self, id)
             guard isAutomatic(subnet), DeviceOwner.getsAutomaticAddresses(old),

@@ -61,7 +61,9 @@ enum Members: LoadBalancerPart {
             guard !unusable.contains(where: { prefix in address.map { prefix.contains($0) } == true }) else {
                 throw Fault.invalid("A member's address cannot be link-local, loopback, multicast or unspecified.")
             }
-            member["spellings"] = JSONValue.object(member["spellings"].members ?? []).with([JSONMember(name, member[name])])
+            member["spellings"] = JSONValue.object(member["spellings"].members ?? []).with([
+                JSONMember(name, member[name])
+            ])
             member[name] = address.map(JSONValue.init) ?? .null
         }
     }

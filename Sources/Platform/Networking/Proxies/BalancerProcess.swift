@@ -9,7 +9,7 @@ struct BalancerProcess: Record, Equatable {
 
     let id, loadbalancerID, host: String
     let serial: Int
-    let hasFailed: Bool
+    let hasFailed, isDraining: Bool
     let listeners: [String]
     let health: [String: Bool]
     /// By listener.
@@ -77,7 +77,8 @@ struct BalancerProcess: Record, Equatable {
             let open = process.traffic.mapValues(\.openConnections).filter { $0.value > 0 }
             let new = BalancerProcess(
                 id: "\(id) \(report.host)", loadbalancerID: id, host: report.host, serial: process.serial,
-                hasFailed: process.hasFailed, listeners: process.listeners.sorted(), health: process.health,
+                hasFailed: process.hasFailed, isDraining: process.isDraining, listeners: process.listeners.sorted(),
+                health: process.health,
                 openConnections: process.traffic.isEmpty ? stored[id]?.openConnections ?? [:] : open)
             return new == stored[id] ? nil : (new, stored[id])
         }

@@ -21,6 +21,18 @@ struct ProxyPorts {
         try tx.rows.run("DELETE FROM balancer_process WHERE loadbalancer_id = ?", [.text(balancer)])
     }
 
+    /// Before a subnet is deleted: gives up the ports that are only kept for connections to former members.
+    static func release(_ subnet: String, _ tx: Transaction) throws {
+        let idle = """
+            device_owner = ?2 AND id IN (SELECT port_id FROM allocation WHERE subnet_id = ?1)
+            AND NOT EXISTS (SELECT 1 FROM member WHERE subnet_id = ?1)
+            """
+        for port in try tx.all(Ports.self, idle, subnet, DeviceOwner.proxy) {
+            try Ports.deleteManaged(port.id, tx)
+            try LoadBalancers.markChanged(port.text("device_id"), tx)
+        }
+    }
+
     /// `isRequested`: a user waits, and is told if no host can do it.
     func settle(isRequested: Bool) throws {
         let id = tree.balancer.id
@@ -30,8 +42,14 @@ struct ProxyPorts {
             on: subnets, present: Set(ports.map { $0.text("binding:host_id") }), isRequested: isRequested)
         var missing = Set(hosts.flatMap { host in subnets.map { [host, $0.id] } })
         var hasChanged = false
-        for port in ports
-        where missing.remove([port.text("binding:host_id"), port.fixedIPs.first?.subnet ?? ""]) == nil {
+        // A replaced process may still have connections to members on a subnet that the new one does not need.
+        let serial = tree.balancer.number("serial")
+        let draining = try BalancerProcess.all(of: id, tx).filter { $0.isDraining || $0.serial != serial }.map(\.host)
+        for port in ports {
+            let host = port.text("binding:host_id")
+            guard missing.remove([host, port.fixedIPs.first?.subnet ?? ""]) == nil,
+                !hosts.contains(host) || !draining.contains(host)
+            else { continue }
             try Ports.deleteManaged(port.id, tx)
             hasChanged = true
         }
