@@ -38,6 +38,16 @@ struct RandomTests {
         #expect(objects == [])
     }
 
+    @Test func aLostSignalDelaysAServerByOnlySeconds() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        cloud.losesPortSignals = true
+        try tenant.launch(fromVolume: false)
+        cloud.time.run(upTo: .seconds(20))
+        #expect(try cloud.servers().map(\.vmState) == [.active])
+    }
+
     /// Three machines, of which one at a time is lost, cut off or in maintenance. No operator forces a host down.
     @Test(arguments: SimulatedCloud.seeds(quick: 1, full: 30))
     func lostMachinesNeedNoPerson(seed: UInt64) throws {

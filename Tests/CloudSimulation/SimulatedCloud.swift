@@ -32,6 +32,7 @@ final class SimulatedCloud: @unchecked Sendable {
     var inject: (Checkpoint, SimulatedNode) throws -> Void = { _, _ in }
     /// Whether a call of a service, a host or the bus goes wrong this time.
     var isUnlucky: () -> Bool = { false }
+    var losesPortSignals = false
     /// Broken rules that were seen as they happened.
     var violations: [String] = []
     /// The volumes that each running operation must keep unless it succeeds.
@@ -130,7 +131,7 @@ final class SimulatedCloud: @unchecked Sendable {
             try networking.context.database.write {
                 try $0.run("UPDATE port SET status = ? WHERE id = ?", [.text(wanted), .text(id)])
             }
-            if !isUnlucky() { node.raise(Signal(.port, id)) }
+            if !isUnlucky(), !losesPortSignals { node.raise(Signal(.port, id)) }
         }
     }
 }

@@ -24,7 +24,8 @@ FULL_ONLY = (
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
     "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
     "test_guest_snapshots", "test_cloud_locks", "test_network_proxies", "test_network_proxy_hosts",
-    "test_tool_examples",
+    "test_tool_examples", "test_join", "test_volume_export", "test_erasure", "test_encryption", "test_compute_hosts",
+    "test_rebalance", "test_settings", "test_operations", "test_s3_classes", "test_simulation_membership",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
