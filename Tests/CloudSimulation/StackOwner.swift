@@ -141,7 +141,9 @@ final class StackOwner {
         }
         let ids = created.compactMap(\.physicalID)
         let servers = try cloud.servers().filter { ids.contains($0.id) }
-        let disks = servers.filter { withDisks && $0.taskState == nil }.flatMap(\.disks).filter(\.isLocal)
+        // A row lists a discarded disk until its cleanup has succeeded.
+        let disks = servers.filter { withDisks && $0.taskState == nil }.flatMap(\.disks)
+            .filter { $0.isLocal && $0.state != .discarded }
         let volumes = created.filter { $0.kind == "OS::Cinder::Volume" }.compactMap(\.physicalID)
         protected = (servers.map(\.id), volumes)
         protectedDisks = (servers.first?.flavor.id ?? "", disks.map(\.volumeID))

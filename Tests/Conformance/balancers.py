@@ -29,7 +29,8 @@ LOG = VENV.parent / "balancers.log"
 PLUGIN_CONFIGURATION = """
 [load_balancer]
 provider = amphora
-enabled_provider_drivers = amphora:HAProxy for all TCP listeners
+enabled_provider_drivers = ovn:OVN where it suffices and HAProxy elsewhere,
+  amphora:HAProxy for all TCP listeners,amphorav2:HAProxy for all TCP listeners,octavia:HAProxy for all TCP listeners
 RBAC_test_type = none
 member_role = member
 admin_role = admin

@@ -30,12 +30,12 @@ extension Routes {
                 try Members.replace(in: pool, call, tx)
                 return Reply(202)
             },
-            Route("GET", "/providers", .anybody("get_provider")) { _ in
-                let own: JSONValue = ["name": "ovn", "description": "OVN where it suffices, and HAProxy elsewhere"]
+            Route("GET", "/providers", .anybody("get_provider")) { call in
+                let own: JSONValue = ["name": "ovn", "description": "OVN where it suffices and HAProxy elsewhere"]
                 let others: [JSONValue] = LoadBalancers.proxyProviders.map {
                     ["name": .string($0), "description": "HAProxy for all TCP listeners"]
                 }
-                return Reply(200, ["providers": .array([own] + others)])
+                return try ComputedList(collection: "providers", filters: ["name"]).reply([own] + others, to: call)
             },
         ]
         all += ["/status", "/statuses"].map {
