@@ -38,7 +38,12 @@ extension ResourceType {
 
     private static let component = ResourceType(
         "OS::Heat::SoftwareComponent", "A config for each action of a deployment.",
-        [.list("configs", of: [.list("actions").or(["CREATE", "UPDATE"]), .string("config"), .string("tool").required]).required]
+        [
+            .list(
+                "configs",
+                of: [.list("actions").or(["CREATE", "UPDATE"]), .string("config"), .string("tool").required]
+            ).required
+        ]
             + interface,
         attributes: "config configs"
     ).storingConfig { component in
