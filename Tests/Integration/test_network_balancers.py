@@ -90,7 +90,7 @@ class BalancerAPITests(CloudTestCase):
         self.assertEqual(self.put("healthmonitor", max_retries_down=None)["max_retries_down"], 3)
         self.assertIsNone(self.put("pool", session_persistence=None)["session_persistence"])
         cleared = {"allowed_cidrs": [], "default_tls_container_ref": "", "timeout_client_data": None}
-        listener = self.put("listener", **cleared, timeout_member_connect=5000)
+        listener = self.put("listener", **cleared, timeout_member_connect=5000, l7policies=[])
         self.assertEqual([listener[name] for name in cleared], [None, None, 50_000])
 
     def test_what_would_not_work_is_refused(self):

@@ -24,8 +24,9 @@ enum OctaviaValues {
         if let elements = value.array { return .array(elements.map(normalized)) }
         guard let members = value.members else { return value }
         let given = members.filter { $0.value != .null || !["project_id", "tenant_id"].contains($0.name) }
+        // Clients send a listener's empty list of policies back in updates, where no other list is allowed.
         return .object(
-            given.map { member in
+            given.filter { $0.name != "l7policies" || ![.null, .array([])].contains($0.value) }.map { member in
                 if member.value == .null, let meaning = nulls[member.name] { return JSONMember(member.name, meaning) }
                 if let text = text(of: member) { return JSONMember(member.name, .string(text)) }
                 let isEmpty = [.string(""), .array([]), .object([])].contains(member.value)
