@@ -161,7 +161,8 @@ class KubernetesTests(ServerStackTestCase):
         self.ask("POST", attachments, {"volumeAttachment": {"volumeId": volume}})
         self.wait(path, status="in-use")
         self.assertEqual([one["server_id"] for one in self.ask("GET", path)["volume"]["attachments"]], [self.node])
-        self.ask("POST", f"{path}/action", {"os-extend": {"new_size": 2}}, version="volume 3.42")
+        # Older releases of Gophercloud name the service as the catalog does.
+        self.ask("POST", f"{path}/action", {"os-extend": {"new_size": 2}}, version="volumev3 3.42")
         self.wait(path, status="in-use", size=2)
         snapshot = {"volume_id": volume, "name": "snapshot-1", "force": True, "metadata": metadata}
         snapshot = self.ask("POST", f"{base}/snapshots", {"snapshot": snapshot})["snapshot"]["id"]

@@ -111,8 +111,10 @@ package struct Microversions: Sendable {
     /// The one that a request is to be understood by: the oldest where it names none.
     func asked(by head: RequestHead) throws(Fault) -> Microversion {
         // One header for all services: `compute 2.67, volume 3.5`.
+        // Gophercloud names the service by its type in the catalog, `volumev3`, which Cinder accepts.
+        let names = [service, "\(service)v\(known.lowerBound.major)"]
         let named = (head.string(Self.header) ?? "").split(separator: ",").map { $0.split(separator: " ") }
-            .first { $0.first?.lowercased() == service }?.dropFirst().joined(separator: " ")
+            .first { names.contains($0.first?.lowercased() ?? "") }?.dropFirst().joined(separator: " ")
         guard let text = named ?? oldHeader.flatMap({ head.string($0) }) else { return known.lowerBound }
         if text.lowercased() == "latest" { return known.upperBound }
         guard let version = Microversion(text) else {
