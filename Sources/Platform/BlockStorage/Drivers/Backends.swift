@@ -51,7 +51,7 @@ struct Backends: Sendable {
         if let zones = type.specs[VolumeType.zonesSpec].nonEmpty,
             !zones.split(whereSeparator: { $0 == "," || $0 == " " }).contains(HostService.zone[...])
         {
-            return refusal("the only availability zone is \(HostService.zone)")
+            return refusal("its availability zones must include \(HostService.zone)")
         }
         guard let driver = Backend.Driver(rawValue: Self.driverSpecs.compactMap({ type.specs[$0] }).first ?? "store")
         else {

@@ -38,6 +38,7 @@ struct Volume: Resource {
 
     var usage: JSONValue {
         [
+            "availability_zone": .string(zone),
             "size": .integer(size), "status": status.stored, "volume_type": .string(typeID),
             "snapshot_id": JSONValue(snapshotID), "launched_at": Timestamp.view(createdAt),
         ]
