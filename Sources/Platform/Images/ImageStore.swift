@@ -24,9 +24,18 @@ struct ImageStore: Sendable {
 
     static func missing(_ id: String) -> Fault { Fault(404, "No image found with ID \(id)") }
 
+    /// The owner of an image that was deleted because it could not be filled is told why.
+    private func missing(_ call: Call, _ rows: SQLConnection) throws -> Fault {
+        let row = try rows.row("SELECT owner, import_error FROM image WHERE id = ?", [.text(call["id"])])
+        guard let problem = row?.text("import_error"), let caller = call.caller,
+            caller.isAdmin || caller.project.map({ $0.id == row?.text("owner") }) == true
+        else { return Self.missing(call["id"]) }
+        return Fault(404, "\(Self.missing(call["id"]).message). Saving it has failed: \(problem)")
+    }
+
     func find(_ call: Call, _ intent: Intent, _ rows: SQLConnection) throws -> Image {
         let id = call["id"]
-        guard let image = try image(id, rows) else { throw Self.missing(id) }
+        guard let image = try image(id, rows) else { throw try missing(call, rows) }
         guard !image.isOwned(by: call.caller) else { return image }
         var isVisible = ["public", "community"].contains(image.visibility)
         if image.visibility == "shared", let project = call.caller?.project {

@@ -261,6 +261,11 @@ package struct ImagesService: Sendable {
             guard !image.row.bool("protected") else {
                 throw Fault(403, "Image \(image.id) is protected and cannot be deleted.")
             }
+            // A service says why it has failed to fill the image.
+            let problem = call.isByService ? call.query("problem") : nil
+            try rows.run(
+                "UPDATE image SET import_error = ? WHERE id = ?",
+                [problem.map { .text(String($0.prefix(1000))) } ?? .null, .text(image.id)])
             return try data.delete(image, rows)
         }
         tell(event)

@@ -201,8 +201,12 @@ package struct ImageClient: Sendable {
     }
 
     /// Deletes an image, unless it is gone or protected.
-    package func delete(_ id: String) throws {
-        do { try remove(id) } catch let fault as Fault where [403, 404].contains(fault.status) {}
+    /// Whoever waits for the image finds `problem` in the 404 that they get from then on.
+    package func delete(_ id: String, because problem: String? = nil) throws {
+        let query = problem.map { [(name: "problem", value: HostDetail.removed(from: $0))] } ?? []
+        do { _ = try send("DELETE", [id], query: query) } catch let fault as Fault
+            where [403, 404].contains(fault.status)
+        {}
     }
 
     /// Deletes an image, or throws why not.

@@ -42,7 +42,10 @@ struct UploadVolume: VolumeOperation {
         }
     }
 
-    func undo(_ context: Context) throws { try context.images(for: header).delete(imageID) }
+    func undo(_ context: Context, problem: String?) throws {
+        try context.images(for: header).delete(imageID, because: problem)
+    }
+
     func fail(_ problem: String, _ change: Change) throws { try header.failVolume(as: nil, change) }
     func release(_ change: Change) throws { try ImageBase.discardUnlessBase(snapshot, change) }
 

@@ -22,7 +22,7 @@ protocol VolumeOperation: Operation {
     /// Does the work, and returns what records it.
     func perform(_ work: DiskWork) throws -> Commit
     /// Takes back what `perform` has done in another service.
-    func undo(_ context: Context) throws
+    func undo(_ context: Context, problem: String?) throws
     /// Records a failure in the resources that it holds, and discards what it has made.
     func fail(_ problem: String, _ change: Change) throws
     /// Lets go of all else that it has used, after a success or a failure.
@@ -34,7 +34,7 @@ extension VolumeOperation {
     var disks: [Disk] { [] }
     var copiesData: Bool { false }
     var touchesOneVolume: Bool { false }
-    func undo(_ context: Context) throws {}
+    func undo(_ context: Context, problem: String?) throws {}
     func release(_ change: Change) throws {}
     func laterSteps(_ context: Context) -> [Step] { [] }
 
@@ -51,8 +51,8 @@ extension VolumeOperation {
                     try release(change)
                 }
             }
-        } undo: { _ in
-            try undo(context)
+        } undo: { attempt in
+            try undo(context, problem: attempt.problem)
         }
         var plan = OperationPlan(id: header.id, queue: queue, input: input, steps: [step] + laterSteps(context)) {
             problem, attempt in

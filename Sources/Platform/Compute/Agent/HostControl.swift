@@ -193,9 +193,10 @@ struct HostControl: ControlPlane {
         let name = "snapshot for \(String(imageName.unicodeScalars.prefix(200)))"
         @Sendable func areTaken() throws -> Bool {
             let statuses = try copy.snapshots.map { volume, snapshot in
-                try volumes.ensure(NewSnapshot(id: snapshot, volumeID: volume, name: name)).status
+                let status = try volumes.ensure(NewSnapshot(id: snapshot, volumeID: volume, name: name)).status
+                guard status == .error else { return status }
+                throw Fault.conflict("A volume snapshot has failed: \(try volumes.problem(of: snapshot) ?? "")")
             }
-            guard !statuses.contains(.error) else { throw Fault.conflict("A volume snapshot has failed.") }
             return try resources.firstUnready(of: clones) == nil && !statuses.contains(.creating)
         }
         return { [context] in

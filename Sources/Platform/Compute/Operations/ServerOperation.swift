@@ -42,6 +42,8 @@ extension ServerOperation {
         } undo: { attempt in
             // The next operation waits only for this one, so even a failure must not end before its turn.
             try awaitPredecessor()
+            var common = common
+            common.problem = attempt.problem
             try common.complete(attempt, with: cleanUp(context.read(common.load), common))
         }
         queue.skipsFailedUndo = true

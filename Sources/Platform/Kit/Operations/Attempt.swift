@@ -6,6 +6,8 @@ package final class Attempt {
     package let goesOn: () -> Bool
     /// A write before the end of the step must check it.
     package let lease: Lease
+    /// Why the operation has failed, while its steps are undone.
+    package internal(set) var problem: String?
     /// When each of the step's timers was started, in microseconds since 1970. They are stored while it waits.
     private(set) var timers: [String: Int64]
     private(set) var isComplete = false

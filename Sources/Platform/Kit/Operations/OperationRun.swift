@@ -88,6 +88,7 @@ final class OperationRun {
             try checkpoint(hasActed: true)
             try move(to: next, change)
         }
+        attempt.problem = row.problem
         do {
             try attempt.enforcingDeadlines(outageLimit: outageLimit) { try action(attempt) }
             if !attempt.isComplete { try attempt.complete { _ in } }

@@ -16,7 +16,7 @@ extension ImageOperation {
         guard try images.find(copy.imageID)?.status != .active else { return nil }
         let volumes = try common.context.volumes(as: header.caller, header.requestID)
         for snapshot in copy.snapshots.values { _ = try? volumes.delete(SnapshotView.self, snapshot) }
-        try images.delete(copy.imageID)
+        try images.delete(copy.imageID, because: common.problem)
         return nil
     }
 
@@ -57,7 +57,10 @@ struct ImageCopy: StoredValue {
         // The volume is read first: an upload changes the image before it lets go of the volume.
         let isUploading = try staged.contains { try volumes.find(VolumeView.self, $0)?.status == .uploading }
         guard let status = try images.find(imageID)?.status, [.queued, .active].contains(status) || isUploading
-        else { throw Fault.conflict("The image was not saved.") }
+        else {
+            let problem = try staged.first.flatMap(volumes.problem(of:))
+            throw Fault.conflict("The image was not saved" + (problem.map { ": \($0)" } ?? "."))
+        }
         guard isUploading || status == .queued else { return }
         guard let volume = staged.first else { return try images.upload(imageID) { nil } }
         if !isUploading {

@@ -16,6 +16,8 @@ struct ServerSteps: Sendable {
     let context: Context
     let header: OperationHeader
     let names: OperationNames
+    /// For the cleanup after a failure: what has failed.
+    var problem: String?
 
     var resources: ServerResources { ServerResources(context: context, header) }
 
