@@ -65,6 +65,62 @@ class TypeTests(ServerStackTestCase):
             [self.api("GET", f"/key-manager/v1/{kind}")["total"] for kind in ("secrets", "containers")], [0, 0]
         )
 
+    def test_a_pool_is_replaced_on_its_listener(self):
+        def document(pool_protocol, protocol="HTTP", **more):
+            resources = {
+                "balancer": resource("Octavia::LoadBalancer", vip_subnet=ref("subnet")),
+                "listener": resource(
+                    "Octavia::Listener", loadbalancer=ref("balancer"), protocol=protocol, protocol_port=80
+                ),
+                "pool": resource(
+                    "Octavia::Pool", listener=ref("listener"), protocol=pool_protocol, lb_algorithm="ROUND_ROBIN"
+                ),
+                "member": resource("Octavia::PoolMember", pool=ref("pool"), address="10.1.0.9", protocol_port=80),
+            }
+            return template(NETWORK | resources | more)
+
+        def pools():
+            found = self.api("GET", "/load-balancer/v2/lbaas/pools")["pools"]
+            return [(one["id"], one["protocol"], len(one["listeners"]), len(one["members"])) for one in found]
+
+        stack = Stack(self.api).create(document("HTTP"))
+        before, failing = pools(), resource("TestResource", ["member"], fail=True)
+        stack.update(document("PROXY", failing=failing), "ROLLBACK_COMPLETE", disable_rollback=False)
+        self.assertIn("CREATE_FAILED", [status for name, status, _ in stack.events() if name == "failing"])
+        self.assertEqual(pools(), before)
+        stack.update(document("PROXY"))
+        self.assertEqual(pools(), [(stack.resources()["pool"], "PROXY", 1, 1)])
+        for mistake, message in [
+            (document("PROXY", "TCP"), b"the same port"),
+            (document("HTPP"), b"protocols that fit"),
+        ]:
+            refusal = self.api.send("PUT", stack.path, {"template": mistake})
+            self.assertEqual((refusal.status, message in refusal.body), (400, True), refusal.body)
+        # A listener that is gone needs to make no room.
+        self.api("DELETE", f"/load-balancer/v2/lbaas/listeners/{stack.resources()['listener']}")
+        stack.update(document("PROXY", "TCP"))
+        self.assertEqual(pools(), [(stack.resources()["pool"], "PROXY", 1, 1)])
+        stack.delete()
+        self.assert_nothing_left()
+
+    def test_mistakes_are_refused_before_anything_is_made(self):
+        for mistake, message in [
+            (resource("SoftwareComponent", configs=[]), "needs a config"),
+            (resource("SoftwareComponent", configs=[{"actions": [], "tool": "script"}]), "each config an action"),
+            (resource("Barbican::Secret", secret_type="pasphrase"), "must be one of"),
+        ]:
+            self.assertIn(message, Stack(self.api).refusal(template({"one": mistake})))
+
+    def test_an_aggregate_keeps_what_its_template_leaves_out(self):
+        stack = Stack(self.admin).create(template({"rack": resource("Nova::HostAggregate", name="old")}))
+        self.addCleanup(stack.delete)
+        path = f"os-aggregates/{stack.resources()['rack']}"
+        for action in ({"add_host": {"host": "one"}}, {"set_metadata": {"metadata": {"a": "b"}}}):
+            self.admin("POST", f"{path}/action", action)
+        stack.update(template({"rack": resource("Nova::HostAggregate", name="new")}))
+        shown = self.admin("GET", path)["aggregate"]
+        self.assertEqual((shown["name"], shown["hosts"], shown["metadata"]), ("new", ["one"], {"a": "b"}))
+
     def test_structured_configs_and_components(self):
         server = resource(
             "Nova::Server", image="guest", flavor="m1.tiny", networks=[], user_data_format="SOFTWARE_CONFIG"

@@ -37,8 +37,9 @@ extension ResourceType {
     static let hostAggregate: ResourceType = {
         let api = RESTResource(collection: .aggregates, special: ["hosts", "metadata"]) { _, _ in
         } extra: { aggregate in
-            try setMetadata(of: aggregate)
-            try setHosts(aggregate["hosts"]?.strings ?? [], of: aggregate)
+            // What a template leaves out may be managed by hand.
+            if aggregate.changed.contains("metadata") { try setMetadata(of: aggregate) }
+            if aggregate.changed.contains("hosts") { try setHosts(aggregate["hosts"]?.strings ?? [], of: aggregate) }
             return true
         }
         return api.type(

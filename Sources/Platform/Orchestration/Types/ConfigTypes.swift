@@ -51,6 +51,9 @@ extension ResourceType {
         return ["group": "component", "configs": configs, "config": ["configs": configs]]
     }.with { type in
         type.validate = { properties in
+            guard properties["configs"] != [],
+                !(properties["configs"]?.elements ?? []).contains(where: { $0["actions"] == [] })
+            else { throw Fault.invalid("configs: A component needs a config, and each config an action.") }
             let actions = (properties["configs"]?.elements ?? []).flatMap { $0["actions"]?.elements ?? [] }.filter {
                 $0 != .unknown
             }

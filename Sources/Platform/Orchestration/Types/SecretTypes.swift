@@ -7,7 +7,9 @@ extension ResourceType {
         keyManagerItem(
             "OS::Barbican::Secret", "A password, key or certificate.", in: .secrets,
             [
-                .string("payload").secret, .string("secret_type").or("opaque"), .string("payload_content_type"),
+                .string("payload").secret, .string("payload_content_type"),
+                .string("secret_type").oneOf("symmetric", "public", "private", "certificate", "passphrase", "opaque")
+                    .or("opaque"),
                 .string("payload_content_encoding"), .string("expiration"), .string("algorithm"),
                 .integer("bit_length"),
                 .string("mode"),
