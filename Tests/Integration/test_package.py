@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
+import manual
 import s3
 from mode import full_only
 from ringfort import BINARY, ROOT, Store, free_port
@@ -114,6 +115,13 @@ class PackageTests(unittest.TestCase):
         self.machine.run("dpkg", "--no-triggers", "--purge", "ringfort")
         self.machine.run("test", "!", "-e", "/usr/bin/ringfort")
         self.machine.run("test", "-s", f"{data}/cluster.json")
+
+    def test_the_links_of_the_packaged_manual(self):
+        run("dpkg-deb", "--extract", self.package, self.scratch / "files")
+        root = self.scratch / "files/usr/share/doc/ringfort"
+        pages = [page for page in root.rglob("*.md") if not page.is_relative_to(root / "licenses")]
+        self.assertIn(root / "Documentation/install.md", pages)
+        self.assertEqual(manual.broken_links(pages, root), [])
 
     @full_only
     def test_the_tarball(self):
