@@ -26,6 +26,7 @@ FULL_ONLY = (
     "test_guest_snapshots", "test_cloud_locks", "test_network_proxies", "test_network_proxy_hosts",
     "test_tool_examples", "test_join", "test_volume_export", "test_erasure", "test_encryption", "test_compute_hosts",
     "test_rebalance", "test_settings", "test_operations", "test_s3_classes", "test_simulation_membership",
+    "test_manual_cloud", "test_manual_proxy",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
@@ -44,6 +45,7 @@ LONG = (
 # The parts of `make test-all`. A file belongs to the first one with a name that its own begins with.
 PARTS = {
     "torture": ("test_torture",),
+    "manual": ("test_manual_",),
     "tools": ("test_tool_examples",),
     "packages": ("test_systemd",),
     "failover": ("test_machine_faults",),

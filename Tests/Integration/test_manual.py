@@ -1,4 +1,7 @@
-"""Runs the `sh` blocks of the README and the how-to pages, in order. `test_operations.py` has the pages on clusters."""
+"""Runs the `sh` blocks of the README and the store's pages, in order, and checks that no page is left out.
+
+`test_manual_cloud.py` has the pages on the cloud, and `test_operations.py` those on clusters.
+"""
 
 import http.server
 import os
@@ -12,7 +15,26 @@ import threading
 import unittest
 
 import manual
+import test_operations
 from ringfort import BINARY, ROOT, Store, free_port
+
+PAGES = ["README.md", *sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("Documentation/*.md"))]
+# Pages whose first example no test takes from the page, and why.
+NOT_RUN = {
+    "README.md": "It needs systemd. test_systemd.py runs the same commands in containers.",
+    "install.md": "It needs systemd. test_systemd.py runs the same commands in containers.",
+    "three-machines.md": "It needs three machines. test_systemd_machines.py runs the same commands in containers.",
+    "quick-start.md": "It installs the clients from PyPI. The rest of the page is run.",
+    "databases.md": "It builds the images from Debian's mirrors. The page is run from there on, on the tests' images.",
+    "database-images.md": "It builds the images from Debian's mirrors. test_guest_databases.py boots such images.",
+    "terraform.md": "It downloads a provider. test_tool_examples.py applies the example with an installed one.",
+    "ansible.md": "It installs from PyPI. test_tool_examples.py runs the playbook.",
+    "packer.md": "It downloads a plugin. test_tool_examples.py builds the example.",
+    "conformance.md": "It is a make target, which `make test-all` runs.",
+    "simulation.md": "It is a make target, which `make test-all` runs.",
+    "testing.md": "It runs the tests themselves.",
+    "performance.md": "It is a benchmark, which needs an idle machine and other stores.",
+}
 
 
 class Webhook(http.server.BaseHTTPRequestHandler):
@@ -135,13 +157,38 @@ class HowToTests(unittest.TestCase):
 
 class LinkTests(unittest.TestCase):
     def test_links_between_pages_lead_somewhere(self):
-        broken = []
-        for page in manual.pages():
-            for path, anchor in re.findall(r"\]\((?!\w+:)([^)#]*)#?([^)]*)\)", manual.prose(page)):
-                target = page.parent / path if path else page
-                if not target.exists() or (anchor and anchor not in manual.anchors(target)):
-                    broken.append(f"{page.relative_to(ROOT)}: {path}#{anchor}")
-        self.assertEqual(broken, [])
+        self.assertEqual(manual.broken_links(manual.pages(), ROOT), [])
+
+    def test_the_index_has_every_page(self):
+        index = (ROOT / "README.md").read_text()
+        self.assertEqual([page for page in PAGES[1:] if f"]({page})" not in index], [])
+
+
+class CoverageTests(unittest.TestCase):
+    """Every page's first example is run, or `NOT_RUN` says why not."""
+
+    def setUp(self):
+        tests = "".join(path.read_text() for path in pathlib.Path(__file__).parent.glob("test_*.py"))
+        followed = re.findall(r'follow\w*\(\s*"(?:Documentation/)?([\w-]+\.md)"', tests)
+        self.followed = {*followed, *test_operations.PAGES}
+
+    def is_run(self, page):
+        kind, _ = manual.first_example(page)
+        return kind != "console" and pathlib.Path(page).name in self.followed
+
+    def test_first_examples_are_run_or_exempt(self):
+        untested = {pathlib.Path(page).name for page in PAGES if manual.first_example(page) and not self.is_run(page)}
+        advice = "Make its first example an `sh` block that a test follows, or give a reason in NOT_RUN."
+        self.assertEqual(untested - NOT_RUN.keys(), set(), advice)
+        self.assertEqual(NOT_RUN.keys() - untested, set(), "These need no exemption.")
+
+    def test_every_page_with_sh_blocks_is_followed(self):
+        names = {pathlib.Path(page).name for page in PAGES if manual.shell_blocks(page)}
+        self.assertEqual(names - self.followed, set())
+
+    def test_the_tests_that_exemptions_name_exist(self):
+        for name in re.findall(r"test_\w+\.py", " ".join(NOT_RUN.values())):
+            self.assertTrue((pathlib.Path(__file__).parent / name).exists(), name)
 
 
 if __name__ == "__main__":

@@ -23,7 +23,8 @@ WATCH_SECONDS = 60
 def commands():
     """Pairs of a machine and a command line."""
     machine = None
-    for line in "".join(block for page in PAGES for block in manual.shell_blocks(f"Documentation/{page}")).splitlines():
+    blocks = (block for page in PAGES for block in manual.shell_blocks(f"Documentation/{page}"))
+    for line in "".join(filter(manual.names_its_machine, blocks)).splitlines():
         if found := re.fullmatch(r"# on (\S+)", line):
             machine = found.group(1)
         else:
@@ -55,10 +56,13 @@ class OperationsTests(unittest.TestCase):
 
     def run_line(self, machine, words):
         match words:
-            case ["echo", assignment, ">>", "/etc/default/ringfort"]:
-                name, value = assignment.split("=")
-                self.variables[machine][name] = value
-            case ["systemctl", "enable", "--now", "ringfort"]:
+            # These write the service's variables and start it. test_systemd.py has `init` itself.
+            case ["ringfort", "init", "--yes", "--listen", address]:
+                self.variables[machine]["RINGFORT_LISTEN"] = address
+                self.start_first_time(machine)
+            case ["ringfort", "init", "--yes", "--join", url, "--token", token]:
+                self.variables[machine] |= {"RINGFORT_JOIN_URL": url, "RINGFORT_TOKEN": token}
+                self.variables[machine]["RINGFORT_LISTEN"] = f"10.0.0.{machine[-1]}"
                 self.start_first_time(machine)
             case ["systemctl", "stop", "ringfort"]:
                 self.assertEqual(self.nodes[machine].stop(), 0)
