@@ -109,8 +109,33 @@ class OperatorPageTests(PageTestCase):
         self.start_cloud()
 
     def test_operations(self):
+        self.answer_ssh()
+        self.follow("install.md")
+        self.shell("aws s3 mb s3://kept; openstack volume create --size 1 kept")
+        type_block = self.type_block
+
+        def fill_the_project_first(block):
+            if "--dry-run" in block:
+                self.shell("""(
+                    export OS_USERNAME=ann OS_PASSWORD='choose one' OS_PROJECT_NAME=shop
+                    ringfort launch debian-13
+                    openstack volume create --size 1 data
+                    openstack container create photos
+                    openstack object create --name cat photos /etc/hosts
+                )""")
+            return type_block(block)
+
+        self.type_block = fill_the_project_first
         self.assertIn("Health: ok", self.follow("operations.md"))
         self.assertNotIn("shop", str(self.openstack("project list")))
+        for kind in ("server list --all-projects", "router list", "floating ip list"):
+            eventually(lambda kind=kind: self.openstack(kind) == [], f"{kind} is empty", 60)
+        for kind, name in (
+            ("network list", "public"),
+            ("volume list --all-projects", "kept"),
+            ("container list", "kept"),
+        ):
+            self.assertEqual([one["Name"] for one in self.openstack(kind)], [name])
         self.assertEqual(self.openstack("flavor show memory.medium")["ram"], 8192)
 
     def test_monitoring(self):
