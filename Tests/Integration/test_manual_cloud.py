@@ -63,7 +63,7 @@ class ServerPageTests(PageTestCase):
     def test_metering(self):
         printed = self.follow("metering.md")
         self.assertRegex(printed, r"\| 20\d\d-.* \| +60\.0 \| +\d")
-        self.assertRegex(printed, r",server,m1\.small,")
+        self.assertIn('"server","m1.small"', printed)
         self.assertEqual([alarm["name"] for alarm in self.openstack("alarm list")], ["busy"])
 
 
