@@ -246,7 +246,7 @@ let package = Package(
             "OperatorTools", "Operator/Tools",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ErasureCoding", "ClusterMap",
-                "Storage", "Membership", "HTTPClient", "S3Protocol", "SQL", "PlatformKit", nioCore,
+                "Storage", "Membership", "HTTPClient", "Proxy", "S3Protocol", "SQL", "PlatformKit", nioCore,
             ]),
         target(
             "VolumeExport", "Platform/VolumeExport",

@@ -256,8 +256,8 @@ package final class StorageServices: Sendable {
     }
 
     /// What operators have set for the proxies counts for workers too.
-    package func use(_ settings: ProxySettings?) {
-        sync.use(settings)
+    package func use(_ settings: ProxySettings?, users: () -> UserDirectory? = { nil }) {
+        sync.use(settings, users: users)
         notifications.use(settings)
         lifecycle.use(settings)
         inventory.use(settings)

@@ -41,10 +41,12 @@ class ClusterSettingsTests(JoinTestCase):
         self.addCleanup(late.close)
         self.assertEqual(late("PUT", "/c/d", b"x").status, 405)
         settings = ringfort_json("settings", "--data", self.nodes[2].data)["settings"]
-        self.assertEqual([s["name"] for s in settings if s["set"]], ["read-only", "rate-limit.longest-wait"])
+        self.assertEqual([s["name"] for s in settings if s["set"]], ["read-only", "rate-limit.longest-wait", "swift.enforce-policies"])
 
     def test_the_first_one_needs_all_nodes(self):
         self.grow("two")
+        # As in a cluster that an earlier release created.
+        ringfort("settings", "unset", "--data", self.nodes[0].data, "swift.enforce-policies")
         self.nodes[1].kill()
         refused = ringfort("settings", "set", "--data", self.nodes[0].data, "read-only", "yes", check=False)
         self.assertIn("two does not report its version", refused.stderr)

@@ -79,6 +79,11 @@ package struct ContainerACL: Sendable, Equatable {
         return list
     }
 
+    /// Whether it grants anything by referrer, which anyone can send, or to every user (`*:*`).
+    package var isPublic: Bool {
+        referrers.contains { !$0.isDenied } || grants.contains { $0.group.elementsEqual("*:*".utf8) }
+    }
+
     /// Whether the list lets `identity`, or anybody with this `Referer`, read.
     /// - Parameter listing: the container itself is read rather than an object in it.
     package func allows(_ identity: Identity?, referrer: [UInt8]?, listing: Bool) -> Bool {

@@ -28,6 +28,8 @@ package struct Identity: Sendable, Hashable {
     package var isResellerAdmin: Bool
     /// May be the second party (`X-Service-Token`) of a composite request.
     package var isService: Bool
+    /// Set for the token of a user who has IAM policies, so that other requests need not look for any.
+    package var hasPolicies = false
     /// The only requests that he may make, whatever his rights are; `nil`: all.
     package var allowedRequests: [RequestRule]?
 

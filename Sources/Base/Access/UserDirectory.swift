@@ -242,7 +242,8 @@ package final class UserDirectory: TokenVerifier {
         return state.withLock { state in
             let qualifiedName = decoded.account + [UInt8(ascii: ":")] + decoded.user
             guard let user = state.users[qualifiedName], user.generation == decoded.generation else { return nil }
-            let identity = decoded.identity
+            var identity = decoded.identity
+            identity.hasPolicies = !state.users.policies(of: user).isEmpty
             state.cache[slot] = CachedToken(
                 text: Array(token), expiry: decoded.expiry, identity: identity)
             return identity

@@ -101,7 +101,7 @@ extension UserFile {
     package func groups(of user: User) -> [User] { user.groups.compactMap { principal(id: $0) } }
 
     /// All that count for a user or a role: its own, those that are attached, and those of its groups.
-    func policies(of user: User) -> [NamedPolicy] {
+    package func policies(of user: User) -> [NamedPolicy] {
         ([user] + groups(of: user)).flatMap { $0.policies + $0.attached.map(\.policy) }
     }
 

@@ -29,6 +29,13 @@ struct SettingsInForce {
     /// `nil` when nothing is set.
     private(set) var settings: ProxySettings?
 
+    /// Gives them to an event loop. The one setting that new clusters begin with leaves requests on their short path.
+    func apply(to loop: ProxyLoop) {
+        let hasOthers = values.values.keys.contains { $0 != Setting.swiftEnforcesPolicies.rawValue }
+        loop.settings = hasOthers ? settings : nil
+        loop.swiftEnforcesPolicies = settings?.swiftEnforcesPolicies ?? false
+    }
+
     init(_ values: ClusterSettings) throws(SettingError) {
         self.values = values
         settings = try Self.make(values)

@@ -126,7 +126,7 @@ final class Member: Sendable {
             objectKeys: ObjectKeys(clusterKey: identity.accessKey),
             isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
             logger: process.logger)
-        storage.use(map.proxySettings)
+        storage.use(map.proxySettings, identity: identity)
         let local = LocalNode(handler: storage.handler)
         nodes.set(self.map.nodes(local: local))
         let users = try UserService(store: directory.users(identity), map: self.map)
@@ -210,7 +210,7 @@ final class Member: Sendable {
             kill(getpid(), SIGTERM)
             return
         }
-        running.storage.use(map.proxySettings)
+        running.storage.use(map.proxySettings, identity: identity)
         if let proxy = running.proxy {
             wait(for: retirement)
             proxy.use(rings, nodes: nodes, settings: map.proxySettings)
@@ -229,7 +229,7 @@ final class Member: Sendable {
         try? ClusterRings(directory, hasher: identity.hasher, policies: map.map?.policies ?? [.first])
     }
 
-    private func localDevices(_ map: ClusterMap) -> [StorageAssembly.Device] {
+    func localDevices(_ map: ClusterMap) -> [StorageAssembly.Device] {
         map.devices(of: self.map.nodeID).map { device in
             StorageAssembly.Device(
                 id: UInt16(truncatingIfNeeded: device.id), name: device.name,

@@ -77,7 +77,7 @@ final class ProxyAssembly: Sendable {
                     let loop = ProxyLoop(
                         eventLoop: eventLoop, cluster: cluster, timestamps: timestamps, workers: workers,
                         limits: StoreLimits())
-                    loop.settings = settings.settings
+                    settings.apply(to: loop)
                     loop.objectKeys = objectKeys
                     loop.digestLanes = digestLanes
                     return NIOLoopBound(loop, eventLoop: eventLoop)
@@ -124,14 +124,14 @@ final class ProxyAssembly: Sendable {
                     "Failed to apply the cluster settings; keeping the previous ones",
                     metadata: ["error": "\(error)"])
             }
-            return known.settings
+            return known
         }
         let cluster = rings.cluster(nodes)
         inUse.add(cluster, version: rings.version)
         policies.withLock { $0 = cluster.policies }
         for loop in loops {
             try? loop.eventLoop.submit {
-                loop.proxy.value.settings = settings
+                settings.apply(to: loop.proxy.value)
                 loop.proxy.value.cluster = cluster
             }.wait()
         }

@@ -206,8 +206,18 @@ final class StorageAssembly: Sendable {
     func use(_ new: ClusterRings) throws { try services.use(new, on: open.withLock { $0.logs }) }
 
     /// Takes over what operators have set.
-    func use(_ settings: ClusterSettings) {
-        do throws(SettingError) { services.use(try SettingsInForce(settings).settings) } catch {
+    func use(_ settings: ClusterSettings, identity: ClusterIdentity) {
+        func users() -> UserDirectory? {
+            do {
+                return try UserDirectory(
+                    store: directory.users(identity), clusterKey: identity.accessKey,
+                    now: UInt64(WallClock.system.seconds))
+            } catch {
+                logger.error("Failed to read the users; container sync is stopped", metadata: ["error": "\(error)"])
+                return nil
+            }
+        }
+        do throws(SettingError) { services.use(try SettingsInForce(settings).settings, users: users) } catch {
             logger.error(
                 "Failed to apply the cluster settings to the workers; keeping the previous ones",
                 metadata: ["error": "\(error)"])

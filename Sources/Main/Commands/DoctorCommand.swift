@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
@@ -79,7 +80,11 @@ struct DoctorCommand: ParsableCommand {
     private func examineCluster() throws -> [Finding] {
         try options.ask { client in
             let map = try client.map()
-            return ClusterHealth(map: map, nodes: try NodeView.all(map, client), data: options.data).findings
+            let nodes = try NodeView.all(map, client)
+            let directory = ClusterDirectory(options.data)
+            let users = try? directory.users(directory.open()).load()
+            return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
+                + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
         }
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterMap
 import Proxy
 import Ring
+import StorageWire
 
 /// `ringfort settings`: what operators set for the proxies of the cluster.
 struct SettingsCommand: ParsableCommand {
@@ -68,6 +69,7 @@ struct SettingsCommand: ParsableCommand {
             let name = self.name.lowercased()
             let value = Setting(rawValue: name)?.normalized(self.value) ?? self.value
             try options.ask { client in
+                if name == Setting.swiftEnforcesPolicies.rawValue { try client.checkWire(.version9, know: name) }
                 // Where there are settings all nodes know them.
                 guard try client.map().settings.isEmpty else { return }
                 try client.checkPrograms(SettingsCommand.firstAble, know: "settings")

@@ -7,6 +7,7 @@ import HTTPServer
 import Logging
 import Membership
 import NIOCore
+import Proxy
 import Ring
 import StorageWire
 
@@ -147,6 +148,10 @@ struct UpCommand: ServingCommand {
                 encryptsLinks: encrypt, now: Int(WallClock.system.seconds))
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
+            }
+            // The users of a store that ran from ring files keep the access that they had.
+            if member.localDevices(map).allSatisfy(\.isEmpty) {
+                map.settings[Setting.swiftEnforcesPolicies.rawValue] = "yes"
             }
             try member.map.found(map)
         } catch { throw CommandError("cannot convert the rings in \(data) to a cluster map: \(error)") }

@@ -76,15 +76,24 @@ package struct ClusterClient {
     ///
     /// - Parameter subject: what the older programs do not know.
     package func checkPrograms(_ first: [Int], know subject: String) throws {
+        try checkPrograms(know: subject) { program in
+            program.version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }.lexicographicallyPrecedes(first)
+        }
+    }
+
+    /// The same for a feature that came with a version of the storage protocol.
+    package func checkWire(_ first: WireVersion, know subject: String) throws {
+        try checkPrograms(know: subject) { $0.wire.upperBound < first }
+    }
+
+    private func checkPrograms(know subject: String, isOld: (ProgramReport) -> Bool) throws {
         let asked = try map().nodes.map {
             ($0.name, client.begin(.program, host: $0.host, port: $0.storagePort, timeout: .seconds(3)))
         }
         var old: [String] = []
         for (name, reply) in asked {
             switch try reply.wait() {
-            case .program(let program):
-                let version = program.version.split(separator: ".").prefix(2).map { Int($0) ?? 0 }
-                if version.lexicographicallyPrecedes(first) { old.append(name) }
+            case .program(let program): if isOld(program) { old.append(name) }
             case .failed(let failure) where failure.reason == .unsupported: old.append(name)
             default: throw CommandError("\(name) does not report its version: start it first, or remove it")
             }

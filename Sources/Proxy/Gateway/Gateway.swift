@@ -14,6 +14,7 @@ package final class Gateway: Sendable {
     let metadataTurns = MetadataTurns()
     let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
+    let policySubjects: PolicySubjects
     let storedDocuments: StoredDocumentReports
     let accessLog = AccessLog()
     package let metrics: ProxyMetrics
@@ -33,6 +34,7 @@ package final class Gateway: Sendable {
     ) {
         self.publicURL = publicURL.map { Array($0.utf8) }
         self.users = users
+        policySubjects = PolicySubjects(users)
         self.constraints = constraints
         self.metrics = metrics
         self.logger = logger

@@ -110,7 +110,7 @@ extension XMLWriter {
 
 /// All buckets are in the same place, which is called as whoever made one has called it.
 enum S3Region {
-    static let name: StaticString = "us-east-1"
+    static let name = S3Item.defaultRegion
 
     /// The one that CreateBucket names; `nil` for the usual one.
     static func named(in document: XMLElement?) throws(S3Error) -> [UInt8]? {

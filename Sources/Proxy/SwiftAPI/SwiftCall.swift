@@ -15,7 +15,26 @@ final class SwiftCall: APICall {
         self.temporaryURL = temporaryURL
     }
 
-    override func identity(of request: GatewayRequest) -> Identity? { request.identityOfToken() }
+    override func identity(of request: GatewayRequest) -> Identity? {
+        let identity = request.identityOfToken()
+        request.hasUserPolicies = identity?.hasPolicies ?? false
+        return identity
+    }
+
+    // MARK: Policies
+
+    override func objectUse(of request: GatewayRequest) -> ObjectUse? { request.useOfPath }
+
+    override func findDenial(
+        of use: ObjectUse, _ object: [UInt8], in facts: ContainerFacts, for request: GatewayRequest,
+        then: @escaping (OperationError?) -> Void
+    ) { request.findDenial(of: use, object, in: facts, then: then) }
+
+    override func denial(ofListing prefix: [UInt8], in facts: ContainerFacts, for request: GatewayRequest)
+        -> OperationError?
+    {
+        request.denial(of: "ListBucket", in: facts, values: ["s3:prefix": prefix])
+    }
 
     // MARK: What is requested
 

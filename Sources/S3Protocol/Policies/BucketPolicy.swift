@@ -67,6 +67,9 @@ package struct BucketPolicy: Sendable {
         }
     }
 
+    /// Whether any statement is a `Deny`.
+    package var hasDenials: Bool { statements.contains(where: \.isDenial) }
+
     /// Whether a condition looks at something whose name begins so, in lower case.
     package func looks(at key: String) -> Bool {
         document.looks(at: key)

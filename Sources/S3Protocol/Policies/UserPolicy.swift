@@ -43,6 +43,9 @@ package struct UserPolicy: Sendable {
 
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict { document.judge(question) }
 
+    /// Whether any statement is a `Deny`.
+    package var hasDenials: Bool { document.statements.contains(where: \.isDenial) }
+
     fileprivate func looks(at key: String) -> Bool { document.looks(at: key) }
 }
 

@@ -15,8 +15,9 @@ package struct WireVersion: RawRepresentable, Hashable, Comparable, Sendable, Cu
     package static let version6 = WireVersion(rawValue: 6)
     package static let version7 = WireVersion(rawValue: 7)
     package static let version8 = WireVersion(rawValue: 8)
+    package static let version9 = WireVersion(rawValue: 9)
     /// Those that this program speaks.
-    package static let spoken = version2...version8
+    package static let spoken = version2...version9
 
     package static func < (left: WireVersion, right: WireVersion) -> Bool { left.rawValue < right.rawValue }
 

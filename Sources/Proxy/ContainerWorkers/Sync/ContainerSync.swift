@@ -1,3 +1,4 @@
+package import Access
 package import Daemon
 package import NIOCore
 import Ring
@@ -15,6 +16,8 @@ package final class ContainerSync: @unchecked Sendable {
     private var loop: ProxyLoop { walk.loop }
     var eventLoop: any EventLoop { walk.eventLoop }
     private let settings = Mutex<SyncSettings?>(nil)
+    /// `nil` unless policies bind the Swift API.
+    private let subjects = Mutex<PolicySubjects?>(nil)
     private var memories: [PathHash: SyncMemory] = [:]
     /// Counts the objects that the other containers have been asked about.
     package let control = WorkerControl(name: "container-sync", unit: .objects)
@@ -53,7 +56,14 @@ package final class ContainerSync: @unchecked Sendable {
     package func runPass() -> EventLoopFuture<Void> { walk.run() }
 
     /// What operators allow from now on; without any of it the worker does nothing.
-    package func use(_ settings: ProxySettings?) { self.settings.withLock { $0 = settings?.sync } }
+    ///
+    /// - Parameter users: opens the users, if their policies matter. Nothing is synced if that fails.
+    package func use(_ settings: ProxySettings?, users: () -> UserDirectory? = { nil }) {
+        let needsUsers = settings?.sync != nil && settings?.swiftEnforcesPolicies == true
+        let found = needsUsers ? subjects.withLock { $0 } ?? users().map { PolicySubjects($0) } : nil
+        subjects.withLock { $0 = found }
+        self.settings.withLock { $0 = needsUsers && found == nil ? nil : settings?.sync }
+    }
 
     private var done: EventLoopFuture<Void> { eventLoop.makeSucceededVoidFuture() }
 
@@ -69,6 +79,12 @@ package final class ContainerSync: @unchecked Sendable {
             note(String(decoding: error.text ?? [], as: UTF8.self), container)
             return done
         }
+        let now = Timestamp(ticks: loop.timestamps.wallTicks())
+        let denials = subjects.withLock { $0 }.map { SyncDenials(head, to: destination, subjects: $0, now: now) }
+        guard denials?.denies("ListBucket") != true else {
+            note("a bucket or user policy denies s3:ListBucket", container)
+            return done
+        }
         let fingerprint = destination.fingerprint
         if memories.count >= Self.maximumMemories { memories = memories.filter { $0.value.walk != nil } }
         var memory =
@@ -76,7 +92,6 @@ package final class ContainerSync: @unchecked Sendable {
             ?? SyncMemory(destination: fingerprint)
         let standing = SyncMemory.Standing(lastChange: state.lastChange, rows: state.rows, bytes: state.bytes)
         let point = head.syncPoint.flatMap { $0.destination == fingerprint ? $0 : nil }
-        let now = Timestamp(ticks: loop.timestamps.wallTicks())
         let begun = memory.begin(standing, point, now: now)
         memories[container.hash] = memory
         guard let begun else { return done }
@@ -85,6 +100,7 @@ package final class ContainerSync: @unchecked Sendable {
         let turn = Turn(
             container: container, line: line, lastLook: point?.lastLook ?? 0, ends: eventLoop.now + Self.longestTurn)
         turn.walk = begun
+        turn.denials = denials
         let promise = eventLoop.makePromise(of: Void.self)
         goOn(turn, promise)
         return promise.futureResult
@@ -100,6 +116,7 @@ package final class ContainerSync: @unchecked Sendable {
         let ends: NIODeadline
         var walk = SyncWalk(since: .never, began: .never)
         var isBlocked = false
+        var denials: SyncDenials?
 
         init(container: TableTarget, line: SyncLine, lastLook: Int64, ends: NIODeadline) {
             self.container = container
@@ -150,7 +167,7 @@ package final class ContainerSync: @unchecked Sendable {
             return done
         }
         let promise = eventLoop.makePromise(of: Void.self)
-        ObjectSync.run(loop, object, row, turn.line) { [self] outcome in
+        ObjectSync.run(loop, object, row, turn.line, denials: turn.denials) { [self] outcome in
             switch outcome {
             case .done:
                 turn.walk.note(sent: row)

@@ -22,6 +22,7 @@ final class ObjectSync {
     private var completion: ((Outcome) -> Void)?
     private var read: ObjectRead?
     private var transfer: (any BodyStream)?
+    private var denials: SyncDenials?
 
     private init(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ row: TableRow, _ line: SyncLine,
@@ -36,10 +37,11 @@ final class ObjectSync {
 
     /// - Parameter row: the object in the listing of its container.
     static func run(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ row: TableRow, _ line: SyncLine,
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ row: TableRow, _ line: SyncLine, denials: SyncDenials? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
         let sync = ObjectSync(loop, target, row, line, completion: completion)
+        sync.denials = denials
         if row.deleted { sync.remove() } else { sync.look() }
     }
 
@@ -71,7 +73,9 @@ final class ObjectSync {
 
     private func refused(_ answer: HTTPClientResponse) {
         switch answer.status {
-        case 401, 403: end(.blocked("the other store does not accept the keys (\(answer.status))"))
+        case 401: end(.blocked("the other store does not accept the keys (\(answer.status))"))
+        // A policy there may deny this object only.
+        case 403: end(.failed("the other store denies access (403)"))
         case 404: end(.blocked("the container is not there"))
         default: end(.failed("the remote store responded with \(answer.status)"))
         }
@@ -108,6 +112,9 @@ final class ObjectSync {
             case .found(let reply):
                 guard let object = ObjectHead(live: reply, loop), object.currentVersion == nil else {
                     return end(.done)
+                }
+                guard denials?.denies("GetObject", of: object) != true else {
+                    return end(.failed("a bucket or user policy denies s3:GetObject"))
                 }
                 guard object.item(S3Item.encryption) == nil else {
                     return end(.failed("it is encrypted, and only this store can read it"))

@@ -171,6 +171,9 @@ extension ObjectRequest {
             action: .read, target: .container, account: account, referrer: head.value(of: "referer"))
         reach(question, container: container) { [self] result in
             if case .failure(let error) = result { return then(.failure(error)) }
+            if case .success(let facts) = result, let denial = call.denial(ofListing: prefix, in: facts, for: self) {
+                return then(.failure(denial))
+            }
             let table = TableTarget(cluster: loop.cluster, account: account, container: container)
             ListedSegments.list(loop, table, prefix: prefix) { [self] result in
                 guard case .success(let page) = result, let sum = ListedSegments.sum(page) else {

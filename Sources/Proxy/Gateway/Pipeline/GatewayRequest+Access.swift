@@ -40,9 +40,11 @@ extension GatewayRequest {
 
     /// The places of any object, if the caller may do `action` with it: 401 or 403 if not, 404 without its container.
     ///
-    /// - Parameter length: of what is to be written at once; 413 when that is more than quotas allow.
+    /// - Parameters:
+    ///   - use: for policies, if it is not a plain read or write.
+    ///   - length: of what is to be written at once; 413 when that is more than quotas allow.
     func reach(
-        _ place: ObjectName, _ action: Authorization.Action, length: Int64? = nil,
+        _ place: ObjectName, _ action: Authorization.Action, as use: ObjectUse? = nil, length: Int64? = nil,
         then: @escaping (Result<ObjectTarget, OperationError>) -> Void
     ) {
         let then = loop.settings == nil ? then : governed(place, action, length: length, then)
@@ -60,7 +62,13 @@ extension GatewayRequest {
             if let result { return reached(result) }
             let question = Authorization.Question(
                 action: action, target: .object, account: place.account, referrer: head.value(of: "referer"))
-            reach(question, container: place.container, then: reached)
+            reach(question, container: place.container) { [self] result in
+                guard case .success(let facts) = result, mayBeDenied(in: facts) else { return reached(result) }
+                let use = use ?? (action == .write ? .write() : .read())
+                call.findDenial(of: use, place.object, in: facts, for: self) { error in
+                    reached(error.map { .failure($0) } ?? result)
+                }
+            }
         }
     }
 

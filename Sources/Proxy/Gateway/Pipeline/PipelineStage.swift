@@ -9,6 +9,8 @@ enum PipelineStage: UInt8 {
     case authenticate
     /// Checks policies, ownership and ACLs, and looks up the container.
     case authorize
+    /// Applies the `Deny` statements of policies to a request of the Swift API.
+    case denials
     /// Checks the container's and the account's quotas before an object is written.
     case quota
     /// Waits for the request's turn where operators limit rates.
@@ -31,6 +33,7 @@ extension GatewayRequest {
         switch stage {
         case .authenticate: authenticateCaller()
         case .authorize: authorize(access)
+        case .denials: checkDenials()
         case .quota: checkQuotas()
         case .rateLimit: limitRate()
         }

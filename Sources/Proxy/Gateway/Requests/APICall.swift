@@ -34,6 +34,20 @@ class APICall {
         false
     }
 
+    /// What the request does with the object in its path, if policies are applied to that after the ACLs.
+    func objectUse(of request: GatewayRequest) -> ObjectUse? { nil }
+
+    /// Looks for a policy that denies what the ACLs have allowed. An API that evaluates policies first finds none.
+    func findDenial(
+        of use: ObjectUse, _ object: [UInt8], in facts: ContainerFacts, for request: GatewayRequest,
+        then: @escaping (OperationError?) -> Void
+    ) { then(nil) }
+
+    /// The same for listing the segments of a dynamic large object.
+    func denial(ofListing prefix: [UInt8], in facts: ContainerFacts, for request: GatewayRequest) -> OperationError? {
+        nil
+    }
+
     // MARK: What is requested
 
     /// How links and large objects are read.

@@ -158,13 +158,27 @@ extension GatewayRequest {
 
 extension GatewayRequest {
     /// Deletes a container that is empty; fails with `conflict` if it is not.
-    func remove(_ target: TableTarget, then: @escaping (Result<Void, OperationError>) -> Void) {
-        remove(target, again: true, then: then)
+    ///
+    /// - Parameter refusal: sees the container before anything is changed.
+    func remove(
+        _ target: TableTarget, unless refusal: ((TableHead) -> OperationError?)? = nil,
+        then: @escaping (Result<Void, OperationError>) -> Void
+    ) {
+        remove(target, again: true, unless: refusal, then: then)
     }
 
     /// - Parameter again: whether what uploads have left may go first.
-    private func remove(_ target: TableTarget, again: Bool, then: @escaping (Result<Void, OperationError>) -> Void) {
-        ContainerChanges.remove(loop, target) { [self] outcome in
+    private func remove(
+        _ target: TableTarget, again: Bool, unless refusal: ((TableHead) -> OperationError?)?,
+        then: @escaping (Result<Void, OperationError>) -> Void
+    ) {
+        var error: OperationError?
+        let isAllowed = { (table: TableHead) in
+            error = refusal?(table)
+            return error == nil
+        }
+        ContainerChanges.remove(loop, target, if: isAllowed) { [self] outcome in
+            if let error { return then(.failure(error)) }
             gateway.facts.remove(target.hash)
             switch outcome {
             case .stored: then(.success(()))
@@ -174,7 +188,7 @@ extension GatewayRequest {
                     switch result {
                     case .failure(let error): then(.failure(error))
                     case .success(false): then(.failure(OperationError(.conflict)))
-                    case .success(true): remove(target, again: false, then: then)
+                    case .success(true): remove(target, again: false, unless: refusal, then: then)
                     }
                 }
             case .notEmpty, .policyConflict: then(.failure(OperationError(.conflict)))

@@ -3,6 +3,7 @@ import HTTPServer
 import Logging
 import NIOCore
 import Ring
+import S3Protocol
 import StorageWire
 
 /// One request of either API on its way through the pipeline (`PipelineStage`) to its response. Bound to its event loop.
@@ -34,6 +35,10 @@ class GatewayRequest: HTTPRequestHandler {
     var facts: ContainerFacts?
     /// Who asks: found out once, since an answer may outlast the token. `nil` inside: nobody that is known.
     lazy var identity: Identity? = call.identity(of: self)
+    /// Whether the request's token is that of a user with IAM policies. Set together with `identity`.
+    final var hasUserPolicies = false
+    /// What is left for matching the patterns of policies, outside the S3 API.
+    final var denialBudget: MatchBudget?
 
     /// Everything that depends on the request's API.
     final var call: APICall

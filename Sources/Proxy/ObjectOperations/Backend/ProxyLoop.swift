@@ -11,6 +11,8 @@ package final class ProxyLoop {
     package var cluster: Cluster
     /// What operators have set; `nil` when nothing is, so that most requests only look whether there is something.
     package var settings: ProxySettings?
+    /// `Setting.swiftEnforcesPolicies`. It is apart from the others because every new cluster has it.
+    package var swiftEnforcesPolicies = false
     /// What keys of encrypted objects are locked with; `nil` where none are read.
     package var objectKeys: ObjectKeys?
     package let timestamps: TimestampSource

@@ -112,14 +112,17 @@ package enum ContainerChanges {
     ///
     /// Objects may have been deleted a moment before, each at another majority of the replicas: then most replicas still list one, and none of them
     /// is right. Whether there are any tells only the merged listing, and replicas that are behind are given time to hear of the last deletions.
+    ///
+    /// - Parameter isAllowed: a container that it rejects stays as it is, and counts as missing.
     package static func remove(
-        _ loop: ProxyLoop, _ target: TableTarget, completion: @escaping (TableChanges.Outcome) -> Void
+        _ loop: ProxyLoop, _ target: TableTarget, if isAllowed: ((TableHead) -> Bool)? = nil,
+        completion: @escaping (TableChanges.Outcome) -> Void
     ) {
-        remove(loop, target, until: loop.eventLoop.now + TableChanges.patience, completion: completion)
+        remove(loop, target, if: isAllowed, until: loop.eventLoop.now + TableChanges.patience, completion: completion)
     }
 
     private static func remove(
-        _ loop: ProxyLoop, _ target: TableTarget, until lastChance: NIODeadline,
+        _ loop: ProxyLoop, _ target: TableTarget, if isAllowed: ((TableHead) -> Bool)?, until lastChance: NIODeadline,
         completion: @escaping (TableChanges.Outcome) -> Void
     ) {
         let query = ListTable(table: target.address(target.primaries.first ?? 0), limit: 1)
@@ -127,12 +130,13 @@ package enum ContainerChanges {
             switch outcome {
             case .unavailable(let failure): completion(.unavailable(failure))
             case .page(let state, _, _) where !state.isLive: completion(.missing)
+            case .page(let state, _, _) where state.head.flatMap({ isAllowed?($0) }) == false: completion(.missing)
             case .page(_, let count, _) where count > 0: completion(.notEmpty)
             case .page(let state, _, _):
                 delete(loop, target, state: state) { outcome in
                     guard case .notEmpty = outcome, loop.eventLoop.now < lastChance else { return completion(outcome) }
                     loop.eventLoop.assumeIsolated().scheduleTask(in: TableChanges.pause) {
-                        remove(loop, target, until: lastChance, completion: completion)
+                        remove(loop, target, if: isAllowed, until: lastChance, completion: completion)
                     }
                 }
             }

@@ -26,6 +26,7 @@ enum S3Item {
     static let logging = Array("s3-logging".utf8)
     /// Of a bucket: the region that it was made for, if one was named.
     static let region = Array("s3-region".utf8)
+    static let defaultRegion: StaticString = "us-east-1"
     static let website = Array("s3-website".utf8)
     static let notifications = Array("s3-notifications".utf8)
     static let inventory = Array("s3-inventory".utf8)

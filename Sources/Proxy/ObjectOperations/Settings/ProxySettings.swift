@@ -27,6 +27,7 @@ package final class ProxySettings: Sendable {
     /// For objects whose container and account don't say.
     let quotesETags: Bool
     let opensExpired: Bool
+    package let swiftEnforcesPolicies: Bool
     /// Of accounts that services keep, with its underscore; `nil` when there are none.
     let servicePrefix: [UInt8]?
     let operators: [AddressRange]
@@ -68,6 +69,7 @@ package final class ProxySettings: Sendable {
         quotesETags = try values.flag(.quotedETags)
         crossDomain = values.text(.crossDomain)
         opensExpired = try values.flag(.openExpired)
+        swiftEnforcesPolicies = try values.flag(.swiftEnforcesPolicies)
         let prefix = Array(values.text(.servicePrefix).utf8)
         guard prefix.count <= 32, prefix.allSatisfy({ ASCII.isLetter($0) || ASCII.isDigit($0) }),
             prefix + [UInt8(ascii: "_")] != StorageAccount.resellerPrefix

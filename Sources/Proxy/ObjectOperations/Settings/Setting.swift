@@ -22,6 +22,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case nameCheckForbidden = "name-check.forbidden"
     case nameCheckLongest = "name-check.longest"
     case nameCheckPattern = "name-check.pattern"
+    case swiftEnforcesPolicies = "swift.enforce-policies"
     case quotedETags = "quoted-etags"
     case crossDomain = "cross-domain"
     case openExpired = "open-expired"
@@ -107,6 +108,8 @@ package enum Setting: String, CaseIterable, Sendable {
         case .nameCheckForbidden: (.characters, "", "Characters that new names must not contain.")
         case .nameCheckLongest: (.length, "0", "The maximum path length for new names, including /v1/.")
         case .nameCheckPattern: (.pattern, "", "Reject new names whose path matches this pattern.")
+        case .swiftEnforcesPolicies:
+            (.flag, "no", "Deny statements of bucket and user policies also bind the Swift API. Set in new clusters.")
         case .quotedETags:
             (
                 .flag, "no",

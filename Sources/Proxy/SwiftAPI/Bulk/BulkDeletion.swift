@@ -63,7 +63,7 @@ final class BulkDeletion {
         guard names[0].count <= constraints.maxContainerNameLength, names[1].count <= constraints.maxObjectNameLength
         else { return then(.failure(OperationError(.invalid))) }
         let name = ObjectName(account: account, container: Array(names[0]), object: Array(names[1]))
-        request.reach(name, .write) { [request] result in
+        request.reach(name, .write, as: .delete(item.version.map { .version($0) })) { [request] result in
             switch result {
             case .failure(let error): then(.failure(error))
             case .success(let target):
@@ -95,7 +95,8 @@ final class BulkDeletion {
         request.reach(question, container: name) { [self] result in
             switch result {
             case .failure(let error): then(.failure(error))
-            case .success:
+            case .success(let facts):
+                if let denial = request.denial(of: "DeleteBucket", in: facts) { return then(.failure(denial)) }
                 request.waitForTurn(.containers(of: account)) { [self] error in
                     if let error { return then(.failure(error)) }
                     let target = TableTarget(cluster: request.loop.cluster, account: account, container: name)

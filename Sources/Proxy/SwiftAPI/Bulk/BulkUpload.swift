@@ -127,7 +127,8 @@ final class BulkUpload {
             let metadata = try ObjectMetadata(
                 put: headers, object: name.object, now: request.loop.timestamps.wallTicks(),
                 constraints: request.gateway.constraints)
-            request.reach(name, .write, length: length) { [self] result in
+            let use = ObjectUse.write(expires: metadata.deleteAt != nil)
+            request.reach(name, .write, as: use, length: length) { [self] result in
                 guard transfers[name] != nil else { return }
                 switch result {
                 case .failure(let error):
@@ -230,6 +231,9 @@ final class BulkUpload {
             case .failure(let error) where error.kind == .notFound:
                 if let refusal = request.loop.settings?.nameCheck?.refusal(of: path(ofContainer: name)) {
                     return found(.isMissing(refusal))
+                }
+                if let denial = request.denial(of: "CreateBucket", onContainer: name, nil) {
+                    return found(.isMissing(denial))
                 }
                 guard containersMade < request.gateway.constraints.maxContainersPerExtraction else {
                     let limit = request.gateway.constraints.maxContainersPerExtraction

@@ -12,6 +12,7 @@ final class AccountRead: GatewayRequest {
             let query = try ListingQuery(
                 try parameters(), accept: head.value(of: "accept"), kind: .account, constraints: gateway.constraints)
             if head.method == .head { return readState(target, query) }
+            if let denial = denial(of: "ListAllMyBuckets", onContainer: [], nil) { throw denial }
             TableListing.runForClient(
                 loop, target, query.list(target), reserve: exchange.reserveDocument
             ) { [self] outcome in

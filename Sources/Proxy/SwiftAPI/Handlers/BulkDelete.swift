@@ -97,7 +97,7 @@ final class ManifestDelete: ObjectRequest {
             queue = []
             return add(name, OperationError(.invalid, "Too many segments to delete"))
         }
-        reach(name, .read) { [self] result in
+        reach(name, .read, as: .read(manifests.isEmpty ? version.map { .version($0) } : nil)) { [self] result in
             switch result {
             case .failure(let error): add(name, error)
             case .success(let target):

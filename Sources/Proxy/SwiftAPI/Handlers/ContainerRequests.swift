@@ -43,6 +43,7 @@ extension GatewayRequest {
                 recount(target, state) { [self] state in
                     guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
                     guard state.isLive, let table = state.head else { return fail(OperationError(.notFound)) }
+                    if let denial = denial(ofListing: "ListBucket", table, nil) { return fail(denial) }
                     var headers = headers(of: table, state)
                     headers.append("Content-Type", query.format.contentType)
                     respond(.noContent, headers)
@@ -54,6 +55,7 @@ extension GatewayRequest {
     private func list(_ state: TableState, _ count: Int, _ entries: ByteBuffer, _ query: ListingQuery) {
         guard isCertain(of: state.head) else { return fail(Self.uncertainAccount) }
         guard state.isLive, let table = state.head else { return fail(OperationError(.notFound)) }
+        if let denial = denial(ofListing: "ListBucket", table, query) { return fail(denial) }
         var renderer = ListingRenderer(.container, named: table.container, format: query.format)
         var body = ByteBuffer()
         body.reserveCapacity(64 + count * 192)
@@ -169,6 +171,7 @@ final class ContainerWrite: GatewayRequest {
 
     private func apply(_ update: MetadataUpdate, _ policy: UInt8, to target: TableTarget, _ state: TableState) {
         do throws(OperationError) {
+            if let denial = denial(of: update, target.container, state.isLive ? state.head : nil) { throw denial }
             let stored = state.isLive ? state.head?.items ?? [] : []
             _ = try update.applied(to: stored, constraints: gateway.constraints)
             if head.method == .post, !state.isLive { throw OperationError(.notFound) }
@@ -224,7 +227,9 @@ final class ContainerWrite: GatewayRequest {
 final class ContainerDelete: GatewayRequest {
     override func run() {
         guard let account, let container else { return fail(OperationError(.notFound)) }
-        remove(TableTarget(cluster: loop.cluster, account: account, container: container)) { [self] result in
+        let target = TableTarget(cluster: loop.cluster, account: account, container: container)
+        let refusal = { [self] (table: TableHead) in denial(of: "DeleteBucket", onContainer: container, table) }
+        remove(target, unless: refusal) { [self] result in
             switch result {
             case .failure(let error): fail(error)
             case .success:

@@ -149,7 +149,7 @@ final class FormPost: GatewayRequest {
             let metadata = try ObjectMetadata(
                 put: headers, object: name.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
             isWaiting = true
-            reach(name, .write, length: 0) { [self] result in
+            reach(name, .write, as: .write(expires: metadata.deleteAt != nil), length: 0) { [self] result in
                 guard !isGone else { return }
                 switch result {
                 case .failure(let error): conclude(error)

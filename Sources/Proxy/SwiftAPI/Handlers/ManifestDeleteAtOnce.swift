@@ -69,13 +69,32 @@ final class ManifestDeleteAtOnce: ObjectRequest {
                 return fail(OperationError(.preconditionFailed, "Invalid UTF8 or contains NULL"))
             }
             let name = ObjectName(account: target.account, container: first.container, object: first.object)
-            reach(name, .write) { [self] result in
+            reach(name, .write, as: .delete()) { [self] result in
                 switch result {
-                case .success: leave(bytes, of: target)
+                case .success: checkPolicies(for: segments, of: target) { [self] in leave(bytes, of: target) }
                 // They have gone with their container.
                 case .failure(let error) where error.kind == .notFound: remove(target)
                 case .failure(let error): fail(error)
                 }
+            }
+        }
+    }
+
+    /// ACLs cover the whole container, but a policy can deny the deletion of any one segment.
+    private func checkPolicies(for segments: [SegmentObject], of target: ObjectTarget, then: @escaping () -> Void) {
+        guard loop.swiftEnforcesPolicies, let container = segments.first?.container else { return then() }
+        func check(_ rest: ArraySlice<SegmentObject>, _ facts: ContainerFacts) {
+            guard let segment = rest.first else { return then() }
+            findDenial(of: .delete(), segment.object, in: facts) { [self] error in
+                if let error { return fail(error) }
+                loop.afterOthers { [self] in if !isGone { check(rest.dropFirst(), facts) } }
+            }
+        }
+        find(account: target.account, container: container) { [self] result in
+            switch result {
+            case .failure(let failure): fail(failure)
+            case .success(let facts?) where mayBeDenied(in: facts): check(segments.dropFirst(), facts)
+            case .success: then()
             }
         }
     }

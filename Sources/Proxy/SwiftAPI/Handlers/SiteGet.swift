@@ -139,6 +139,10 @@ final class SiteGet: SwiftObjectGet {
             action: .read, target: .container, account: account, referrer: head.value(of: "referer"))
         reach(question, container: container) { [self] result in
             if case .failure(let error) = result { return then(.failure(error)) }
+            if case .success(let facts) = result {
+                let values = ["s3:prefix": prefix, "s3:delimiter": [UInt8(ascii: "/")]]
+                if let denial = denial(of: "ListBucket", in: facts, values: values) { return then(.failure(denial)) }
+            }
             let table = TableTarget(cluster: loop.cluster, account: account, container: container)
             let query = ListTable(
                 table: table.address(table.primaries.first ?? 0), limit: limit, prefix: prefix,

@@ -34,6 +34,10 @@ final class SwiftObjectCopy: ObjectCopy {
         }
     }
 
+    override func reachSource(_ source: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
+        reach(source, .read, as: .read(namedVersion), then: then)
+    }
+
     override func finish() {
         store?.cancel()
         store = nil

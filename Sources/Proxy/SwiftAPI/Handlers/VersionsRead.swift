@@ -46,6 +46,9 @@ final class VersionsRead: GatewayRequest {
         let limit = min(query.limit, ListTable.maximumLimit - 1)
         let (names, versions) = VersionListing.questions(query.list(table), limit: limit, after: marker)
         read(table, names) { [self] state, entries in
+            if let denial = state.head.flatMap({ denial(ofListing: "ListBucketVersions", $0, query) }) {
+                return fail(denial)
+            }
             let names = VersionListing.Page(names: entries, isPartial: entries.count > limit)
             read(table, versions) { [self] _, entries in
                 let versions = VersionListing.Page(versions: entries, isPartial: entries.count > limit)

@@ -1,0 +1,101 @@
+import Access
+import S3Protocol
+import Synchronization
+
+/// Someone whom policies can name, with the policies that are attached to them.
+struct PolicySubject: Sendable {
+    /// `nil` for an anonymous request.
+    var caller: PolicyCaller?
+    /// `nil` unless the caller is one of the store's own users.
+    var user: UserFile.User?
+    var policies: CallerPolicies?
+    /// One of the user's policies cannot be read. It may deny anything.
+    var hasUnreadablePolicy = false
+
+    var hasPolicies: Bool { policies != nil || hasUnreadablePolicy }
+
+    /// Returns the values of a condition key that describes the principal, as the S3 API has them.
+    func conditionValues(_ key: String) -> [[UInt8]]? {
+        switch key {
+        case "aws:principalarn": caller.map { [fullARN(of: $0), $0.arn] }
+        case "aws:principalaccount": caller.map { [$0.accounts.first ?? $0.home] }
+        case "aws:principaltype": [Array((caller == nil ? "Anonymous" : "User").utf8)]
+        case "aws:username": caller.map { [$0.name] }
+        case "aws:userid": [user?.id ?? caller?.user ?? Array("anonymous".utf8)]
+        case "aws:principalisawsservice", "aws:viaawsservice": caller.map { _ in [Array("false".utf8)] }
+        default: nil
+        }
+    }
+
+    /// The ARN with the user's path, or that of the account's root user.
+    private func fullARN(of caller: PolicyCaller) -> [UInt8] {
+        guard let user else { return caller.arn }
+        let name = user.isRoot ? Array(":root".utf8) : Array(":user".utf8) + user.path + user.name
+        return Array("arn:aws:iam::".utf8) + caller.home + name
+    }
+}
+
+/// Finds the subjects of Swift API requests, and caches them until the users change.
+final class PolicySubjects: Sendable {
+    private struct Cache {
+        var revision: UInt64 = 0
+        var users: [[UInt8]: PolicySubject] = [:]
+        var owners: [[UInt8]: [PolicySubject]] = [:]
+    }
+
+    /// Of each of the two tables.
+    private static let maxEntries = 1024
+
+    private let directory: UserDirectory
+    private let cache = Mutex(Cache())
+
+    init(_ directory: UserDirectory) { self.directory = directory }
+
+    /// The holder of a token, or an anonymous client.
+    func subject(of identity: Identity?, now: UInt64) -> PolicySubject {
+        guard let identity else { return PolicySubject() }
+        var subject = cached(\.users, identity.user, now: now) { users in
+            users[identity.user].map { Self.subject($0, of: users) } ?? PolicySubject()
+        }
+        subject.caller = PolicyCaller(accounts: identity.ownedAccounts, user: identity.user)
+        return subject
+    }
+
+    /// Whom a temporary URL, a form or container sync acts for: every owner of the account.
+    ///
+    /// All of them can read the key, and its signature does not say who used it. An account without users here, such
+    /// as a project of the identity service, acts as its root user.
+    func keyHolders(of account: [UInt8], now: UInt64) -> [PolicySubject] {
+        cached(\.owners, account, now: now) { users in
+            let name = Array(account.dropFirst(StorageAccount.resellerPrefix.count))
+            let owners = users.list.filter { $0.account == name && $0.identity.ownedAccounts.contains(account) }
+            guard owners.isEmpty else { return owners.map { Self.subject($0, of: users) } }
+            return [PolicySubject(caller: PolicyCaller(accounts: [account], user: name + [UInt8(ascii: ":")] + name))]
+        }
+    }
+
+    private func cached<Value: Sendable>(
+        _ table: WritableKeyPath<Cache, [[UInt8]: Value]>, _ key: [UInt8], now: UInt64, make: (UserFile) -> Value
+    ) -> Value {
+        // Read before the users, so that an entry is never older than its revision.
+        let revision = directory.revision(now: now)
+        if let value = cache.withLock({ $0.revision == revision ? $0[keyPath: table][key] : nil }) { return value }
+        let value = directory.users(now: now, make)
+        cache.withLock { cache in
+            if cache.revision != revision || cache[keyPath: table].count >= Self.maxEntries {
+                cache = Cache(revision: revision)
+            }
+            cache[keyPath: table][key] = value
+        }
+        return value
+    }
+
+    private static func subject(_ user: UserFile.User, of users: UserFile) -> PolicySubject {
+        let documents = users.policies(of: user)
+        let policies = documents.compactMap { try? UserPolicy(stored: $0.document) }
+        return PolicySubject(
+            caller: PolicyCaller(accounts: user.identity.ownedAccounts, user: user.qualifiedName), user: user,
+            policies: CallerPolicies(policies.filter(\.hasDenials), limit: nil),
+            hasUnreadablePolicy: policies.count < documents.count)
+    }
+}
