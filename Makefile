@@ -351,6 +351,11 @@ bench-s3:
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
 
+# CPU time of PUT and GET with and without compression. `make bench-compression ARGS="--sizes 1024 --runs 30"`.
+.PHONY: bench-compression
+bench-compression: release
+	python3 benchmarks/Compression/bench.py $(ARGS)
+
 # The same S3 load on Ringfort, MinIO, Garage, SeaweedFS and nginx. `make bench-s3-peers ARGS="--peers DIRECTORY"`.
 bench-s3-peers: release
 	scripts/install-dependencies peers

@@ -22,13 +22,16 @@ extension ClusterMap {
     private static let secondFormat: UInt8 = 2
     /// What programs from before erasure coding read: maps without such a policy.
     private static let thirdFormat: UInt8 = 3
-    private static let format: UInt8 = 4
+    /// What programs from before compression read: maps without such a policy.
+    private static let fourthFormat: UInt8 = 4
+    private static let format: UInt8 = 5
 
     /// The map as it travels and lies on disk: `Documentation/formats/cluster-map.md`.
     package func encoded() -> [UInt8] {
         let oldest = policies.count == 1 ? Self.firstFormat : Self.secondFormat
         let hasErasureCoding = policies.contains { $0.erasure != nil }
-        var bytes = Self.magic + [hasErasureCoding ? Self.format : settings.isEmpty ? oldest : Self.thirdFormat]
+        let uncompressed = hasErasureCoding ? Self.fourthFormat : settings.isEmpty ? oldest : Self.thirdFormat
+        var bytes = Self.magic + [policies.contains { $0.compression != nil } ? Self.format : uncompressed]
         bytes.append(block: metadata.encoded)
         for builder in builders.all { bytes.append(block: BuilderFile.encode(builder)) }
         if let previous {

@@ -14,10 +14,16 @@ package struct MapPolicy: Equatable, Sendable {
     package let isEventual: Bool
     /// Set if large objects are erasure-coded. The policy's ring then has one replica for each fragment.
     package let erasure: ErasureScheme?
+    /// Set if devices compress new bodies. What is stored stays readable when it changes.
+    package var compression: Compression?
+
+    package enum Compression: String, Sendable {
+        case lz4
+    }
 
     package init(
         name: String, aliases: [String] = [], isDefault: Bool = false, isDeprecated: Bool = false,
-        isEventual: Bool = false, erasure: ErasureScheme? = nil
+        isEventual: Bool = false, erasure: ErasureScheme? = nil, compression: Compression? = nil
     ) {
         self.name = name
         self.aliases = aliases
@@ -25,6 +31,7 @@ package struct MapPolicy: Equatable, Sendable {
         self.isDeprecated = isDeprecated
         self.isEventual = isEventual
         self.erasure = erasure
+        self.compression = compression
     }
 
     /// What each cluster begins with, by the name that OpenStack Swift gives it.
@@ -40,7 +47,8 @@ package struct MapPolicy: Equatable, Sendable {
             JSONMember("name", .string(name)), JSONMember("aliases", .array(aliases.map { .string($0) })),
             JSONMember("default", .bool(isDefault)), JSONMember("deprecated", .bool(isDeprecated)),
             JSONMember("consistency", .string(isEventual ? Self.eventual : Self.strong)),
-        ] + (erasure.map { [JSONMember("erasure", .string($0.description))] } ?? []))
+        ] + (erasure.map { [JSONMember("erasure", .string($0.description))] } ?? [])
+            + (compression.map { [JSONMember("compression", .string($0.rawValue))] } ?? []))
     }
 
     /// `nil` when a member is missing or no name.
@@ -51,9 +59,12 @@ package struct MapPolicy: Equatable, Sendable {
         else { return nil }
         let erasure = json["erasure"]?.string.flatMap { ErasureScheme($0) }
         guard json["erasure"] == nil || erasure != nil && consistency == Self.strong else { return nil }
+        let compression = json["compression"]?.string.flatMap { Compression(rawValue: $0) }
+        guard json["compression"] == nil || compression != nil else { return nil }
         self.init(
             name: name, aliases: aliases, isDefault: json["default"] == .bool(true),
-            isDeprecated: json["deprecated"] == .bool(true), isEventual: consistency == Self.eventual, erasure: erasure)
+            isDeprecated: json["deprecated"] == .bool(true), isEventual: consistency == Self.eventual, erasure: erasure,
+            compression: compression)
     }
 }
 

@@ -58,7 +58,7 @@ package final class ContainerServer: StorageHandler {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .reserveObject,
             .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap,
-            .changeMap, .program, .users, .identity:
+            .changeMap, .program, .users, .identity, .savings:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
     }

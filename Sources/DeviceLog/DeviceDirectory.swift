@@ -4,6 +4,8 @@ internal import Ring
 /// The layout of a device's directory, and `device.json`, which says whose it is.
 struct DeviceDirectory {
     static let formatVersion = 1
+    /// Of a device that may hold compressed bodies.
+    static let compressedFormatVersion = 2
     private static let identityLimit = 64 << 10
 
     let path: String
@@ -40,8 +42,24 @@ struct DeviceDirectory {
 
     /// Refuses a device of a format that this program does not know, before anything else of it is read.
     func checkFormat() throws(DeviceLogError) {
-        guard let format = try identity()?["format"]?.integer, format != Self.formatVersion else { return }
-        throw .otherFormat(identityPath, format, known: Self.formatVersion)
+        guard let format = try identity()?["format"]?.integer,
+            !(Self.formatVersion...Self.compressedFormatVersion).contains(format)
+        else { return }
+        throw .otherFormat(identityPath, format, known: Self.compressedFormatVersion)
+    }
+
+    /// Raises the format in `device.json`, unless that has been done. Durable on return.
+    func allowCompression() throws(DeviceLogError) {
+        guard let found = try identity(), let cluster = found["cluster"]?.string, let device = found["device"]?.integer
+        else { throw .corrupt }
+        let identity = DeviceIdentity(clusterID: cluster, deviceID: device)
+        do throws(FileError) {
+            // An earlier attempt may have failed between the rename and its sync.
+            if found["format"]?.integer == Self.compressedFormatVersion { return try fileSystem.syncDirectory(path) }
+            try write(Self.encode(identity, format: Self.compressedFormatVersion))
+        } catch {
+            throw DeviceLogError(error)
+        }
     }
 
     /// What `device.json` says; nil when it is not there, or no JSON.
@@ -60,7 +78,7 @@ struct DeviceDirectory {
         let expected = Self.encode(identity)
         do throws(FileError) {
             if let found = try fileSystem.readFile(identityPath, limit: Self.identityLimit), !found.isEmpty {
-                if found == expected { return }
+                if found == expected || found == Self.encode(identity, format: Self.compressedFormatVersion) { return }
                 throw FileError(errno: EXDEV)
             }
             let hasLog = try !fileSystem.list(log).isEmpty
@@ -82,7 +100,7 @@ struct DeviceDirectory {
     }
 
     /// Keys in this order, so that files can be compared as bytes.
-    static func encode(_ identity: DeviceIdentity) -> [UInt8] {
+    static func encode(_ identity: DeviceIdentity, format: Int = formatVersion) -> [UInt8] {
         var escaped = ""
         for scalar in identity.clusterID.unicodeScalars {
             switch scalar {
@@ -93,7 +111,7 @@ struct DeviceDirectory {
             default: escaped.unicodeScalars.append(scalar)
             }
         }
-        let text = #"{"format": \#(formatVersion), "cluster": "\#(escaped)", "device": \#(identity.deviceID)}"#
+        let text = #"{"format": \#(format), "cluster": "\#(escaped)", "device": \#(identity.deviceID)}"#
         return Array((text + "\n").utf8)
     }
 }

@@ -296,7 +296,8 @@ package final class DeviceLog: Sendable {
         guard let own = content.readSlice(length: Int(header.metadataLength)),
             let body = content.readSlice(length: Int(header.bodyLength))
         else { throw .corrupt }
-        let stored: StoredBody = entry.blob == 0 ? .inline(body) : .blob(try openBlob(body, header, key, entry))
+        let stored: StoredBody =
+            entry.blob == 0 ? .inline(try header.originalBody(body)) : .blob(try openBlob(body, header, key, entry))
         return object(entry, metadata ?? own, header, stored)
     }
 
@@ -427,15 +428,17 @@ package final class DeviceLog: Sendable {
     }
 
     /// Begins a body beyond `Configuration.maximumInlineBody`. `expectedLength` allocates the space at once.
+    ///
+    /// - Parameter policy: of the key that it will be stored under, which decides whether it is compressed.
     package func stageBlob(
-        expectedLength: Int64?, reserveAccess: ReserveAccess = .none
+        expectedLength: Int64?, policy: UInt8? = nil, reserveAccess: ReserveAccess = .none
     ) throws(DeviceLogError) -> StagedBlob {
         guard !state.withLock({ $0.isClosed }) else { throw .closed }
         guard space.room(with: reserveAccess, segmentSize: configuration.segmentSize) > 0 else { throw .full }
         do {
             return try StagedBlob(
                 files: blobs, blockSize: configuration.blobBlock, pieceSize: configuration.blobPiece,
-                expectedLength: expectedLength)
+                expectedLength: expectedLength, compresses: policy.map(stream.compressedSpaces.contains) ?? false)
         } catch {
             throw DeviceLogError(error)
         }
@@ -478,13 +481,13 @@ extension Configuration {
             return metadata.readableBytes + body.readableBytes
         case .put(_, _, let metadata, .blob(let blob), _):
             guard metadata.readableBytes <= maximumMetadata else { return nil }
-            return metadata.readableBytes + 16 + 4 * (Int(blob.length) / blobBlock + 1)
+            return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blobBlock + 1)
         case .restore(_, _, _, let metadata, .inline(let body)):
             guard metadata.readableBytes <= maximumMetadata, body.readableBytes <= maximumInlineBody else { return nil }
             return metadata.readableBytes + body.readableBytes
         case .restore(_, _, _, let metadata, .blob(let blob)):
             guard metadata.readableBytes <= maximumMetadata else { return nil }
-            return metadata.readableBytes + 16 + 4 * (Int(blob.length) / blobBlock + 1)
+            return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blobBlock + 1)
         case .pendingDone, .tableInfo, .evict, .reserve, .release, .giveUp, .forgetGivenUp:
             return 0
         case .delete(_, _, let metadata), .updateMetadata(_, _, _, let metadata), .renew(_, _, _, let metadata, _):

@@ -234,7 +234,7 @@ package final class MapService: Sendable {
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers,
-            .setWorker, .verifyObject, .program, .users, .identity:
+            .setWorker, .verifyObject, .program, .users, .identity, .savings:
             call.reply(.failed(StorageFailure(.malformed, "not about the cluster map")))
         }
     }

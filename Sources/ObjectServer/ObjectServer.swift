@@ -78,6 +78,7 @@ package final class ObjectServer: StorageHandler {
             .replication(.tables), .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
             .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .program, .users,
+            .savings,
             .identity:
             call.reply(.failed(StorageFailure(.malformed, "not for an object server")))
         }

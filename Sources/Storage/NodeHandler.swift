@@ -73,6 +73,9 @@ package final class NodeHandler: StorageHandler {
             containers.handle(request, call: call)
         case .status:
             call.reply(.status(status()))
+        case .savings:
+            let ids = devices.withLock { $0.logs.keys.sorted() }
+            call.reply(.savings(ids.map { DeviceSavings(device: $0, bytes: bytesSavedByCompression(on: $0)) }))
         case .program, .identity, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
             .users:
             process(request, call)
@@ -87,6 +90,10 @@ package final class NodeHandler: StorageHandler {
         return NodeStatus(
             ringsVersion: min(rings, proxy?() ?? rings),
             devices: devices.withLock { $0.logs.keys.sorted() }.map { deviceStatus($0) })
+    }
+
+    package func bytesSavedByCompression(on device: UInt16) -> Int64 {
+        devices.withLock { $0.logs[device] }?.bytesSavedByCompression ?? 0
     }
 
     package func deviceStatus(_ id: UInt16) -> DeviceStatus {

@@ -26,7 +26,16 @@ extension ClusterRings {
                 try log.place(space, partPower: ring.partPower, new: new, all: all[device] ?? [])
             }
         }
-        for log in logs.values { try log.placed() }
+        for log in logs.values {
+            try log.placed()
+            log.compress(spaces: compressedSpaces)
+        }
+    }
+
+    /// Of the storage policies with compression: their objects and their fragments.
+    private var compressedSpaces: Set<UInt8> {
+        let indices = policies.indices.filter { policies[$0].compression != nil }.map { UInt8($0) }
+        return Set(indices + indices.map { Fragment.space(of: $0) })
     }
 
     /// The rings by what of a device they place.

@@ -29,6 +29,17 @@ struct PolicyTests {
         #expect(read.encoded() == added.map.encoded())
     }
 
+    @Test("compression raises the map's format only while it is on")
+    func compression() throws {
+        var policy = MapPolicy.first
+        policy.compression = .lz4
+        let map = try ClusterMapTests.lone()
+        let on = try map.applying(.changePolicy(name: policy.name, policy), id: "on", now: 1_000_001).map
+        #expect(try on.encoded()[5] == 5 && ClusterMap(decoding: on.encoded()).policies == [policy])
+        let off = try on.applying(.changePolicy(name: policy.name, .first), id: "off", now: 1_000_002).map
+        #expect(off.encoded()[5] == 1)
+    }
+
     @Test("devices that come later are in all rings")
     func followsTheDevices() throws {
         var map = try ClusterMapTests.lone()

@@ -36,6 +36,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case contention
     /// Large objects are erasure-coded.
     case erasure
+    /// Bodies are compressed, until every other change of the rings turns that off.
+    case compression
 }
 
 extension Simulation.Shape {
@@ -59,6 +61,7 @@ extension Simulation.Shape {
         case .eventual: eventualKeys = max(eventualKeys, 2)
         case .contention: (keys, clients) = (1, 5)
         case .erasure: addErasureCoding(using: &random)
+        case .compression: compresses = true
         }
     }
 }

@@ -20,7 +20,7 @@ extension Store {
     func putSegments(
         _ number: Int, type: [UInt8], _ completion: @escaping ((text: [UInt8], type: [UInt8])?) -> Void
     ) {
-        let body = Self.body(number)
+        let body = self.body(number)
         let length = max(4, min(3_000, body.count / 3))
         let pieces = stride(from: 0, to: body.count, by: length).map { Array(body[$0..<min(body.count, $0 + length)]) }
         putSegment(0, of: number, pieces, entries: []) { entries in

@@ -430,6 +430,8 @@ final class SimulatedNode: @unchecked Sendable {
 
     // MARK: What is there
 
+    var bytesSavedByCompression: Int64 { running?.logs.values.reduce(0) { $0 + $1.bytesSavedByCompression } ?? 0 }
+
     /// What all its devices have of an object, with deletions, for the timeline.
     func held(_ key: ObjectKey) -> String {
         guard let running, !hasOutage else { return "away" }

@@ -78,7 +78,7 @@ extension Simulation {
         } catch { return timeline.add("device \(device) can't have the weight \(weight): \(error)") }
         timeline.add("device \(device) has the weight \(weight) in rings \(version)")
         faults += 1
-        rings = Self.rings(builders, version: version, erasure: shape.erasure, after: rings)
+        rings = Self.rings(builders, version: version, shape: shape, after: rings)
         for node in nodes { tell(node) }
         guard shape.partitions, !shape.isSparing, world.chance(0.5) else { return }
         split(for: world.microseconds(3_000_000...15_000_000), around: device + 1)

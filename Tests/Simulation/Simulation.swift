@@ -29,6 +29,8 @@ package final class Simulation {
         package var faults = 0
         /// Objects whose history has too many possible orders.
         package var undecided = 0
+        /// By compression, at the end.
+        package var savedBytes: Int64 = 0
         package var trace: UInt64 = 0
     }
 
@@ -94,7 +96,8 @@ package final class Simulation {
         choices = SeededGenerator(seed: ~seed)
         world = World(seed: seed)
         network = Network(world)
-        let emphases = Self.usesErasureCoding(seed: seed) ? emphases.union([.erasure]) : emphases
+        var emphases = Self.usesErasureCoding(seed: seed) ? emphases.union([.erasure]) : emphases
+        if Shape.usesCompression(seed: seed) { emphases.insert(.compression) }
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
@@ -110,7 +113,7 @@ package final class Simulation {
         network.repeats = shape.repeats
         timeline.add("\(shape)")
         builders = try Self.builders(devices: shape.nodes, withoutLast: shape.joins, erasure: shape.erasure)
-        rings = Self.rings(builders, version: 1, erasure: shape.erasure)
+        rings = Self.rings(builders, version: 1, shape: shape)
         var times = ReplicationTimes(interval: .seconds(5), reclaimAfter: .seconds(20), delayReaping: 0)
         (times.orphanAge, times.lostRecordAge) = (.seconds(35), .seconds(45))
         let timeline = timeline
@@ -148,15 +151,19 @@ package final class Simulation {
     }
 
     static func rings(
-        _ builders: [RingBuilder], version: UInt64, erasure: ErasureScheme?, after last: ClusterRings? = nil
+        _ builders: [RingBuilder], version: UInt64, shape: Shape, after last: ClusterRings? = nil
     ) -> ClusterRings {
-        ClusterRings(
+        let compression: MapPolicy.Compression? = shape.compresses && version % 2 == 1 ? .lz4 : nil
+        return ClusterRings(
             version: version, hasher: PathHasher(prefix: [], suffix: Array("simulation".utf8)),
             account: builders[0].ring(), container: builders[1].ring(), objects: builders[2...].map { $0.ring() },
             previous: last.map {
                 PerRing(account: $0.account, container: $0.container, objects: $0.placements.map(\.ring))
             },
-            policies: [MapPolicy(name: "first", isDefault: true, erasure: erasure), MapPolicy(name: "eventual", isEventual: true)])
+            policies: [
+                MapPolicy(name: "first", isDefault: true, erasure: shape.erasure, compression: compression),
+                MapPolicy(name: "eventual", isEventual: true, compression: compression),
+            ])
     }
 
     private func crash(_ node: SimulatedNode) {
@@ -215,7 +222,7 @@ package final class Simulation {
             virtualSeconds: Double(world.now) / 1e9, events: world.count,
             steps: [objects, listing, containers, accountLines].reduce(0) { $0 + $1.joined().count },
             unknown: objects.joined().count(where: \.isUnknown), faults: faults, undecided: undecided,
-            trace: world.trace)
+            savedBytes: nodes.reduce(0) { $0 + $1.bytesSavedByCompression }, trace: world.trace)
     }
 
     /// Lets operations under way come to their end, and replicators finish.
@@ -268,7 +275,7 @@ package final class Simulation {
         let question = questions
         unanswered.insert(question)
         world.after(world.microseconds(20...500), in: running.life, on: running.loop) { [self] in
-            action(Store(proxy: proxy)) { [self] answer in
+            action(Store(proxy: proxy, hasCompressibleBodies: shape.compresses)) { [self] answer in
                 world.after(world.microseconds(20...500), in: outside) { [self] in
                     unanswered.remove(question)
                     answer()

@@ -5,6 +5,7 @@ import StorageWire
 /// What clients can ask a proxy: its own operations, with an answer that a history can hold. To be called on the proxy's event loop.
 struct Store {
     let proxy: ProxyLoop
+    var hasCompressibleBodies = false
 
     /// Why a read has failed that had begun to get a body.
     static let brokenOff = "the body broke off"
@@ -40,7 +41,8 @@ struct Store {
     // MARK: Bodies tell which PUT they are from
 
     /// Every fifth number is that of a body that doesn't travel in one message.
-    static func body(_ number: Int) -> [UInt8] {
+    func body(_ number: Int) -> [UInt8] {
+        if hasCompressibleBodies { return Self.compressibleBody(number) }
         let length = number % 5 == 0 ? 9_000 + number % 7 * 4_096 : 8 + number % 50
         return [UInt8](unsafeUninitializedCapacity: length) { bytes, count in
             for index in 0..<8 { bytes[index] = UInt8(truncatingIfNeeded: number >> (index * 8)) }
@@ -49,10 +51,22 @@ struct Store {
         }
     }
 
-    private static func number(of body: some Collection<UInt8>) -> Int? {
+    /// Text, in which every third stretch of 5,000 bytes is random. Half of the short ones are long enough to compress.
+    private static func compressibleBody(_ number: Int) -> [UInt8] {
+        let length = number % 5 == 0 ? 9_000 + number % 7 * 4_096 : 8 + number % 50 + number % 2 * 2_000
+        let line = Array("line of body \(number)\n".utf8)
+        var random = SeededGenerator(seed: UInt64(truncatingIfNeeded: number))
+        return (0..<length).map { index in
+            if index < 8 { return UInt8(truncatingIfNeeded: number >> (index * 8)) }
+            let isRandom = (number + index / 5_000) % 3 == 0
+            return isRandom ? UInt8(truncatingIfNeeded: random.next()) : line[index % line.count]
+        }
+    }
+
+    private func number(of body: some Collection<UInt8>) -> Int? {
         guard body.count >= 8 else { return nil }
         let number = body.prefix(8).enumerated().reduce(0) { $0 | Int($1.element) << ($1.offset * 8) }
-        return Self.body(number).elementsEqual(body) ? number : nil
+        return self.body(number).elementsEqual(body) ? number : nil
     }
 
     private static func type(_ number: Int) -> [UInt8] { Array("t/\(number)".utf8) }
@@ -86,7 +100,7 @@ struct Store {
     ) {
         guard Self.isSegmented(number), !key.isEventual, patience == nil else {
             return put(
-                target(key), Self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew,
+                target(key), self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew,
                 patience: patience,
                 onETag: onETag, completion)
         }
@@ -153,7 +167,7 @@ struct Store {
             case .found(let reply):
                 guard let head = try? ObjectHead(decoding: reply.head) else { return end(.damaged("head")) }
                 func found(_ body: some Collection<UInt8>) -> Found {
-                    guard let number = Self.number(of: body) else { return .damaged("a body of \(body.count) bytes") }
+                    guard let number = self.number(of: body) else { return .damaged("a body of \(body.count) bytes") }
                     return .register(Register(body: number, type: Self.number(ofType: head.contentType)))
                 }
                 if StoredType(head.contentType).whole != nil {

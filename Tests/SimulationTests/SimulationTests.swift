@@ -29,6 +29,18 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
+    @Test func compressionKeepsTheGuarantees() throws {
+        let runs: [Set<Emphasis>] = [[], [.rot], [.crashes], [.erasure], [.wipes, .rings]]
+        var saved: Int64 = 0
+        for (seed, emphases) in zip(UInt64(1)..., runs) {
+            let simulation = try Simulation(seed: seed, with: emphases.union([.compression, .small, .short]))
+            let figures = try simulation.run()
+            #expect(figures.steps > 0)
+            saved += figures.savedBytes
+        }
+        #expect(saved > 0)
+    }
+
     @Test(arguments: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 45, 50] as [UInt64])
     func erasureCodingKeepsThePromises(seed: UInt64) throws {
         #expect(try Simulation(seed: seed, with: [.erasure, .short]).run().steps > 0)

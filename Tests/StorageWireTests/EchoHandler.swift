@@ -63,6 +63,7 @@ final class EchoHandler: StorageHandler {
             call.reply(.map(MapStanding(node: [1], version: version + 1, clock: 2), ByteBuffer(bytes: [3])))
         case .changeMap(let change): call.reply(.mapChanged(change))
         case .users(let query): call.reply(.users(UserPage(lines: ByteBuffer(bytes: query.after), isWhole: true)))
+        case .savings: call.reply(.savings([DeviceSavings(device: 1, bytes: 2)]))
         case .program:
             call.reply(.program(ProgramReport(version: "1", build: "2", wire: WireVersion.spoken)))
         }

@@ -23,8 +23,8 @@ struct RandomMessages {
 
     init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
-    static let requestKinds = 42
-    static let replyKinds = 34
+    static let requestKinds = 44
+    static let replyKinds = 36
 
     private mutating func putRow() -> PutRow {
         var put = PutRow(table: table(), row: row())
@@ -98,6 +98,7 @@ struct RandomMessages {
                         account: bytes(256), container: bytes(256), policy: integer(), created: timestamp(),
                         put: timestamp())))
         case 42: .identity(buffer(500))
+        case 43: .savings
         case 35: .deleteAccount(DeleteAccount(table: table(), timestamp: timestamp(), account: bytes(256)))
         default: .replication(replication(kind))
         }
@@ -234,6 +235,7 @@ struct RandomMessages {
         case 28: flag() ? .map(standing(), buffer(70_000)) : .mapChanged(buffer(500))
         case 30: .program(program())
         case 34: .identity(buffer(500))
+        case 35: .savings((0..<below(5)).map { DeviceSavings(device: integer(), bytes: Int64($0) << 40) })
         case 33: .users(UserPage(lines: buffer(70_000), isWhole: flag()))
         default:
             .failed(StorageFailure(StorageFailure.Reason.allCases.randomElement(using: &generator)!, text()))

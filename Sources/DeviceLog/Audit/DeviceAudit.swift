@@ -174,7 +174,7 @@ package final class DeviceAudit {
             switch try scanner.next() {
             case .record(let header):
                 bytes += Int(header.length)
-                if let content = try scanner.content(of: header) {
+                if let content = try scanner.content(of: header), header.isReadable(content: content) {
                     if header.kind == .put, header.flags & RecordHeader.flagBlob != 0 {
                         guard try auditBlob(header, content) else { return false }
                     }

@@ -161,6 +161,8 @@ struct BlobDescription: Equatable, Sendable {
     var id: UInt64
     var blockSize: UInt32
     var checksums: [UInt32]
+    /// Where each block ends in the file; empty unless some are compressed.
+    var storedEnds: [Int64] = []
 
     func encode() -> [UInt8] {
         var bytes: [UInt8] = []
@@ -169,6 +171,7 @@ struct BlobDescription: Equatable, Sendable {
         bytes.append(little: blockSize)
         bytes.append(little: UInt32(checksums.count))
         for checksum in checksums { bytes.append(little: checksum) }
+        for (end, start) in zip(storedEnds, [0] + storedEnds) { bytes.append(little: UInt32(end - start)) }
         return bytes
     }
 }
@@ -178,12 +181,15 @@ extension BlobDescription {
     init?(_ bytes: UnsafeRawBufferPointer, length: UInt64) {
         var reader = ByteReader(bytes)
         guard let id = reader.next(UInt64.self), let blockSize = reader.next(UInt32.self), blockSize > 0,
-            let count = reader.next(UInt32.self), reader.remaining == Int(count) * 4,
+            let count = reader.next(UInt32.self),
+            reader.remaining == Int(count) * 4 || reader.remaining == Int(count) * 8,
             UInt64(count) == length / UInt64(blockSize) + (length % UInt64(blockSize) == 0 ? 0 : 1)
         else { return nil }
         var checksums: [UInt32] = []
         checksums.reserveCapacity(Int(count))
-        while let checksum = reader.next(UInt32.self) { checksums.append(checksum) }
-        self.init(id: id, blockSize: blockSize, checksums: checksums)
+        while checksums.count < count, let checksum = reader.next(UInt32.self) { checksums.append(checksum) }
+        let ends = reader.remaining == 0 ? [] : CompressedBlob.storedEnds(&reader, blockSize: blockSize, length: length)
+        guard let ends else { return nil }
+        self.init(id: id, blockSize: blockSize, checksums: checksums, storedEnds: ends)
     }
 }

@@ -29,6 +29,7 @@ package final class BlobReader: Sendable {
     package func read(offset: Int64, length: Int, mayBlock: Bool) throws(DeviceLogError) -> ByteBuffer {
         guard offset >= 0, offset < self.length, length > 0 else { return ByteBuffer() }
         let end = min(offset &+ Int64(length) < offset ? Int64.max : offset + Int64(length), self.length)
+        if let compressed { return try unlessDamaged(compressed.read(offset..<end, mayBlock: mayBlock)) }
         let size = Int64(blockSize)
         let firstBlock = offset / size
         let start = firstBlock * size
@@ -55,6 +56,10 @@ package final class BlobReader: Sendable {
     func verify(
         mostAtOnce: @escaping () -> Int = { .max }, background: BackgroundRead? = nil, advance: (Int) -> Bool
     ) throws(DeviceLogError) -> Bool {
+        if let compressed {
+            return try unlessDamaged(
+                compressed.verify(mostAtOnce: mostAtOnce, background: background, advance: advance))
+        }
         func piece(_ most: Int) -> Int64 { Int64(max(1, min(most, Self.verifiedAtOnce) / blockSize) * blockSize) }
         let window = FileWindow(
             file, limit: Int(length), size: Int(piece(.max)), isDirect: true, mostAtOnce: mostAtOnce,
@@ -72,6 +77,16 @@ package final class BlobReader: Sendable {
             guard advance(count) else { return false }
         }
         return true
+    }
+
+    private var compressed: CompressedBlob? {
+        description.storedEnds.isEmpty ? nil : CompressedBlob(file: file, description: description, length: length)
+    }
+
+    private func unlessDamaged<Value>(_ value: Value?) throws(DeviceLogError) -> Value {
+        if let value { return value }
+        reportDamage()
+        throw .corrupt
     }
 
     private func verifies(_ bytes: UnsafeRawBufferPointer, from firstBlock: Int) -> Bool {

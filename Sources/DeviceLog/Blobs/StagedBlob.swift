@@ -22,6 +22,7 @@ package final class StagedBlob: Sendable {
         var isOver = false
         /// A write failed: what is in the file is not what came.
         var isBroken = false
+        var compressor: BlobCompressor?
     }
 
     /// Shorter chunks are copied together: each would hold on to a whole receive buffer.
@@ -31,6 +32,8 @@ package final class StagedBlob: Sendable {
     private static let removedAtOnce: Int64 = 4 << 20
 
     let id: UInt64
+    /// Whether blocks are compressed where that pays. Lengths and checksums are those of the original bytes.
+    let compresses: Bool
     private let file: any File
     private let files: BlobFiles
     private let blockSize: Int
@@ -41,12 +44,16 @@ package final class StagedBlob: Sendable {
     /// Held during a sync, with the error of one that has failed: the system tells it once, and every later sync has to know.
     private let syncing = Mutex<FileError?>(nil)
 
-    init(files: BlobFiles, blockSize: Int, pieceSize: Int, expectedLength: Int64?) throws(FileError) {
+    init(
+        files: BlobFiles, blockSize: Int, pieceSize: Int, expectedLength: Int64?, compresses: Bool = false
+    ) throws(FileError) {
+        self.compresses = compresses
         self.files = files
         self.blockSize = blockSize
         self.pieceSize = pieceSize
         allocated = expectedLength ?? 0
         (id, file) = try files.create(length: expectedLength)
+        if compresses { state.withLock { $0.compressor = BlobCompressor(blockSize: blockSize) } }
         guard let expectedLength else { return }
         do {
             try Self.allocate(expectedLength, of: file, files)
@@ -75,10 +82,22 @@ package final class StagedBlob: Sendable {
 
     /// Adds bytes at the end. `.full` and `.io` leave a blob that can only be discarded.
     package func append(_ bytes: ByteBuffer) throws(DeviceLogError) {
+        guard compresses else { return try store(bytes) }
+        let parts: [ByteBuffer]? = state.withLock { state in
+            guard !state.isSealed, !state.isOver, !state.isBroken else { return nil }
+            bytes.withUnsafeReadableBytes { add($0, to: &state) }
+            return state.compressor?.add(bytes)
+        }
+        guard let parts else { throw refusal }
+        for part in parts { try store(part) }
+    }
+
+    /// Adds bytes at the end of the file.
+    private func store(_ bytes: ByteBuffer) throws(DeviceLogError) {
         if try appendWhole(bytes) { return }
         let hasPiece: Bool? = state.withLock { state in
             guard !state.isSealed, !state.isOver, !state.isBroken else { return nil }
-            bytes.withUnsafeReadableBytes { add($0, to: &state) }
+            if !compresses { bytes.withUnsafeReadableBytes { add($0, to: &state) } }
             keep(bytes, in: &state)
             return state.waitingBytes >= pieceSize
         }
@@ -104,7 +123,7 @@ package final class StagedBlob: Sendable {
             }
             let offset: Int64? = state.withLock { state in
                 guard !state.isSealed, !state.isOver, !state.isBroken, state.waitingBytes == 0 else { return nil }
-                add(memory, to: &state)
+                if !compresses { add(memory, to: &state) }
                 defer { state.written += Int64(memory.count) }
                 return state.written
             }
@@ -142,12 +161,15 @@ package final class StagedBlob: Sendable {
     /// Makes the bytes and the file's name durable.
     package func seal() throws(DeviceLogError) {
         guard !state.withLock({ $0.isOver || $0.isBroken }) else { throw refusal }
+        if compresses, let last = state.withLock({ $0.compressor?.finish() }) { try store(last) }
         do {
             let (rest, isShort) = state.withLock { ($0.waitingBytes, $0.written == 0) }
             // A short blob stays in memory for who reads it next.
             let whole = isShort ? 0 : rest / directAlignment * directAlignment
             if whole > 0 { try writePiece(whole) }
             try writeTail()
+            // The file was allocated, or taken over, at the length of the original.
+            if let end = state.withLock({ $0.compressor?.storedEnds.last }) { try file.truncate(to: end) }
             try sync()
             try syncName()
         } catch {
@@ -261,7 +283,7 @@ package final class StagedBlob: Sendable {
     var description: BlobDescription? {
         state.withLock { state in
             guard state.isSealed, !state.isOver else { return nil }
-            return BlobDescription(id: id, blockSize: UInt32(blockSize), checksums: state.checksums)
+            return describe(state)
         }
     }
 
@@ -269,9 +291,14 @@ package final class StagedBlob: Sendable {
     package func reader() -> BlobReader? {
         state.withLock { state in
             guard state.isSealed, !state.isBroken else { return nil }
-            let description = BlobDescription(id: id, blockSize: UInt32(blockSize), checksums: state.checksums)
-            return BlobReader(length: state.length, file: file, description: description, reportDamage: {})
+            return BlobReader(length: state.length, file: file, description: describe(state), reportDamage: {})
         }
+    }
+
+    private func describe(_ state: State) -> BlobDescription {
+        BlobDescription(
+            id: id, blockSize: UInt32(blockSize), checksums: state.checksums,
+            storedEnds: state.compressor?.storedEnds ?? [])
     }
 
     /// A durable record names the file from here on.

@@ -185,17 +185,18 @@ extension CommitStream {
         switch body {
         case .inline(let bytes):
             header.bodyTotal = UInt64(bytes.readableBytes)
-            record = buffer.append(header, metadata: metadata, body: bytes)
+            record = append(&header, metadata: metadata, inline: bytes)
         case .blob(let blob):
             guard let description = blob.description else { return .failed(.closed) }
             header.bodyTotal = UInt64(blob.length)
             header.flags |= RecordHeader.flagBlob
             header.reference = blob.id
+            if let end = description.storedEnds.last { header.noteCompression(storedLength: UInt64(end)) }
             record = buffer.append(header, metadata: metadata, body: ByteBuffer(bytes: description.encode()))
         }
         let entry = ObjectEntry(
-            kind: .live, timestamp: header.timestamp, dataTimestamp: header.dataTimestamp, record: record, data: .none,
-            blob: header.reference)
+            kind: .live, savedWords: header.savedWords, timestamp: header.timestamp,
+            dataTimestamp: header.dataTimestamp, record: record, data: .none, blob: header.reference)
         changes.set(header.objectKey, from: old, to: entry)
         // What a replicator brings has its rows elsewhere.
         if header.flags & RecordHeader.flagRelocated == 0 { newPositions.append(record.position) }
@@ -275,7 +276,8 @@ extension CommitStream {
         guard !isFull else { return .failed(.full) }
         guard let (data, content) = try content(of: old, key) else { return .failed(.busy) }
         var header = objectHeader(.put, key, timestamp, dataTimestamp: timestamp)
-        header.flags = data.flags & RecordHeader.flagBlob
+        header.flags = data.flags & RecordHeader.bodyFlags
+        header.savedWords = data.savedWords
         header.bodyTotal = data.bodyTotal
         header.reference = data.reference
         let record = buffer.append(header, metadata: metadata, body: content.body)
@@ -376,6 +378,7 @@ extension CommitStream {
         let record = buffer.append(header, metadata: metadata, body: ByteBuffer())
         var entry = old
         entry.kind = .quarantined
+        entry.savedWords = 0
         entry.record = record
         entry.data = .none
         changes.set(key, from: old, to: entry)

@@ -53,6 +53,9 @@ final class CommitStream: @unchecked Sendable {
     /// Whether the batch has the record that confirms the one before, and the end of the last batch that had nothing else.
     var isConfirming = false
     private(set) var confirmed: LogPosition
+    let compressedSpaces = CompressedSpaces()
+    /// Where a body is compressed before it is appended to the batch.
+    var compressionScratch: [UInt8] = []
 
     init(
         configuration: Configuration, catalog: Catalog, queue: WriteQueue, writer: LogWriter,

@@ -23,7 +23,8 @@ extension CommitStream {
         else { return .missing }
         guard let (dataHeader, content) = try content(of: old, key) else { return .failed(.busy) }
         var copy = objectHeader(.put, key, old.timestamp, dataTimestamp: old.dataTimestamp)
-        copy.flags = dataHeader.flags & RecordHeader.flagBlob | RecordHeader.flagRelocated
+        copy.flags = dataHeader.flags & RecordHeader.bodyFlags | RecordHeader.flagRelocated
+        copy.savedWords = dataHeader.savedWords
         copy.bodyTotal = dataHeader.bodyTotal
         copy.reference = dataHeader.reference
         let record = buffer.append(copy, metadata: content.metadata, body: content.body)

@@ -293,6 +293,14 @@ package final class FaultyFileSystem: FileSystem {
         }
     }
 
+    /// After a power loss the file has its old length again.
+    fileprivate func truncate(_ id: Int, _ generation: Int, _ length: Int64) throws(FileError) {
+        try attempt(generation) { (state) throws(FileError) in
+            try Self.countOperation(&state)
+            if let live = state.inodes[id]?.live { state.inodes[id]?.live = Array(live.prefix(Int(length))) }
+        }
+    }
+
     fileprivate func sync(_ id: Int, _ generation: Int) throws(FileError) {
         try attempt(generation) { (state) throws(FileError) in
             try Self.countOperation(&state)
@@ -377,6 +385,7 @@ private final class FaultyFile: File {
         try fileSystem.write(inode, generation, bytes, offset)
     }
 
+    func truncate(to length: Int64) throws(FileError) { try fileSystem.truncate(inode, generation, length) }
     func sync() throws(FileError) { try fileSystem.sync(inode, generation) }
     func allocate(at offset: Int64, count: Int64) {}
 }

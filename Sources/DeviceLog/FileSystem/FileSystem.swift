@@ -52,6 +52,8 @@ package protocol File: AnyObject, Sendable {
     func startWriteback(at offset: Int64, count: Int)
     /// Allocates blocks; a hint, errors other than ENOSPC are swallowed.
     func allocate(at offset: Int64, count: Int64) throws(FileError)
+    /// Frees what the file has beyond this length, which it has at least.
+    func truncate(to length: Int64) throws(FileError)
     /// As `write`, past the page cache where the file system can: for bytes that nobody is about to read, copying them there costs more
     /// than writing them. Address, offset and count are multiples of `directAlignment`.
     func writeDirectly(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(FileError)
@@ -77,6 +79,8 @@ let directAlignment = 4096
 
 extension File {
     package var directDescriptor: Int32? { nil }
+
+    package func truncate(to length: Int64) throws(FileError) {}
 
     package func readNothingAhead() {}
 

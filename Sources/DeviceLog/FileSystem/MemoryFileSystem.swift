@@ -91,6 +91,8 @@ private final class MemoryFile: File {
         bytes.withLock { $0.overwrite(at: Int(offset), with: content) }
     }
 
+    func truncate(to length: Int64) { bytes.withLock { $0 = Array($0.prefix(Int(length))) } }
+
     func sync() {}
     func allocate(at offset: Int64, count: Int64) {}
 }

@@ -206,6 +206,10 @@ private final class POSIXFile: File {
         guard fdatasync(descriptor) == 0 else { throw FileError(errno: errno) }
     }
 
+    func truncate(to length: Int64) throws(FileError) {
+        guard ftruncate(descriptor, off_t(length)) == 0 else { throw FileError(errno: errno) }
+    }
+
     func allocate(at offset: Int64, count: Int64) throws(FileError) {
         guard count > 0, kernel_allocate(descriptor, off_t(offset), off_t(count)) != 0 else { return }
         if errno == ENOSPC { throw FileError(errno: ENOSPC) }

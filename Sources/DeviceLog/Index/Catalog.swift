@@ -99,6 +99,7 @@ final class Catalog: Sendable {
                     memory.digests.toggle(change.key, old.version)
                 }
                 memory.counters.add(change.new.kind, 1)
+                memory.counters.savedWords += Int64(change.new.savedWords) - Int64(change.old?.savedWords ?? 0)
                 memory.digests.toggle(change.key, change.new.version)
             }
             for change in changes.rows {

@@ -15,6 +15,8 @@ struct ObjectEntry: Equatable {
     }
 
     var kind: Kind
+    /// As in the header of the body's record; 0 unless live. Here it fills padding.
+    var savedWords: UInt32 = 0
     var timestamp: UInt64
     /// 0 unless live.
     var dataTimestamp: UInt64
@@ -115,6 +117,8 @@ struct Counters: Equatable {
     var quarantined: Int64 = 0
     /// Stretches of the log that were lost in a rebuild without knowing whose records they held.
     var unidentifiedLosses: Int64 = 0
+    /// The sum of `ObjectEntry.savedWords`.
+    var savedWords: Int64 = 0
 
     mutating func add(_ kind: ObjectEntry.Kind, _ sign: Int64) {
         switch kind {

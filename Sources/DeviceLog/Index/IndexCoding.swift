@@ -31,7 +31,7 @@ enum IndexCoding {
     // MARK: Objects
 
     /// At most.
-    static let objectSize = 49
+    static let objectSize = 53
     /// Kind, timestamp and place: all that most objects need.
     private static let shortObject = 21
     private static let kindMask: UInt8 = 0x07
@@ -66,6 +66,10 @@ enum IndexCoding {
             bytes.put(entry.blob, at: end)
             end += 8
         }
+        if entry.savedWords != 0 {
+            bytes.put(entry.savedWords, at: end)
+            end += 4
+        }
         bytes.put(flags, at: 0)
         return end
     }
@@ -81,7 +85,8 @@ enum IndexCoding {
         let length =
             shortObject + (flags & hasDataTimestamp != 0 ? 8 : 0) + (flags & hasData != 0 ? 12 : 0)
             + (flags & hasBlob != 0 ? 8 : 0)
-        guard value.count == length else { return nil }
+        guard value.count == length || value.count == length + 4 else { return nil }
+        if value.count > length { entry.savedWords = bytes.get(UInt32.self, at: length) }
         var place = shortObject
         if flags & sameDataTimestamp != 0 { entry.dataTimestamp = entry.timestamp }
         if flags & hasDataTimestamp != 0 {
@@ -201,6 +206,7 @@ enum IndexCoding {
             bytes.append(little: segment)
             bytes.append(little: live)
         }
+        if state.counters.savedWords != 0 { bytes.append(little: state.counters.savedWords) }
         return bytes
     }
 
@@ -223,6 +229,7 @@ enum IndexCoding {
             guard let segment = reader.next(UInt32.self), let live = reader.next(Int64.self) else { return nil }
             state.liveBytes[segment] = live
         }
+        state.counters.savedWords = reader.next(Int64.self) ?? 0
         return state
     }
 

@@ -239,8 +239,9 @@ struct Replay {
             changes.set(
                 key, from: old,
                 to: ObjectEntry(
-                    kind: .live, timestamp: header.timestamp, dataTimestamp: header.dataTimestamp, record: location,
-                    data: .none, blob: header.flags & RecordHeader.flagBlob != 0 ? header.reference : 0))
+                    kind: .live, savedWords: header.savedWords, timestamp: header.timestamp,
+                    dataTimestamp: header.dataTimestamp, record: location, data: .none,
+                    blob: header.flags & RecordHeader.flagBlob != 0 ? header.reference : 0))
         case .tombstone:
             changes.set(key, from: old, to: .marker(.tombstone, header, at: location))
         case .eviction:

@@ -33,6 +33,10 @@ struct RecordHeader: Equatable {
     /// Of a row that was given up, and only beside `flagDeleted`. The header's timestamp is one below that of the row: a program that does not
     /// know the flag sees a deletion that is too old to count.
     static let flagEvicted: UInt8 = 8
+    /// The body, or some blocks of its blob, are compressed.
+    static let flagCompressed: UInt8 = 16
+    /// Those that describe the body, and stay with it when it is copied to another record.
+    static let bodyFlags = flagBlob | flagCompressed
 
     var kind: RecordKind
     /// Storage policy of an object, kind of a table.
@@ -58,6 +62,8 @@ struct RecordHeader: Equatable {
     var reference: UInt64 = 0
     var metadataChecksum: UInt32 = 0
     var bodyChecksum: UInt32 = 0
+    /// What compression has saved, in units of 8 bytes.
+    var savedWords: UInt32 = 0
 
     init(kind: RecordKind) {
         self.kind = kind
@@ -88,7 +94,7 @@ struct RecordHeader: Equatable {
         bytes.put(reference, at: 80)
         bytes.put(metadataChecksum, at: 88)
         bytes.put(bodyChecksum, at: 92)
-        bytes.put(UInt32(0), at: 96)
+        bytes.put(savedWords, at: 96)
         bytes.put(CRC32C.checksum(UnsafeRawBufferPointer(start: bytes, count: 100)), at: 100)
     }
 
@@ -116,6 +122,7 @@ struct RecordHeader: Equatable {
         reference = bytes.get(UInt64.self, at: 80)
         metadataChecksum = bytes.get(UInt32.self, at: 88)
         bodyChecksum = bytes.get(UInt32.self, at: 92)
+        savedWords = bytes.get(UInt32.self, at: 96)
         guard length >= UInt32(Self.size), length % 8 == 0,
             Int(length) == Self.recordLength(metadata: Int(metadataLength), body: Int(bodyLength))
         else { return nil }

@@ -39,6 +39,10 @@ final class DeviceMetrics: Sendable {
                     Double(handler.deviceStatus(device.device)[keyPath: value])
                 }
             }
+            try registry.gauge(
+                "ringfort_device_compression_saved_bytes", "Bytes that compression saves on live objects",
+                labels: [("device", device.name), ("id", "\(device.device)")]
+            ) { Double(handler.bytesSavedByCompression(on: device.device)) }
         }
     }
 }

@@ -353,7 +353,7 @@ final class MemberDoor: StorageHandler {
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers, .setWorker,
-            .verifyObject:
+            .verifyObject, .savings:
             guard let devices = inside.withLock({ $0?.devices }) else { return refuse(call) }
             devices.handle(request, call: call)
         case .users(let query):

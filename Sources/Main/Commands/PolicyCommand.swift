@@ -1,12 +1,13 @@
 import ArgumentParser
 import ClusterMap
 import Ring
+import StorageWire
 
 /// `ringfort policy`: the storage policies of the cluster.
 struct PolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
-        abstract: "List, add and change storage policies, which set the replicas or the erasure coding of objects.",
+        abstract: "List, add and change storage policies, which set the replicas, erasure coding and compression.",
         discussion: """
             A container gets its policy at creation, from X-Storage-Policy or the default, and keeps it permanently. A \
             policy therefore cannot be removed; --deprecated stops new containers from using it.
@@ -39,14 +40,15 @@ struct PolicyCommand: ParsableCommand {
                 }
                 return print(JSONValue.object([JSONMember("policies", .array(list))]).text)
             }
-            print("INDEX  NAME                       COPIES  CONSISTENCY  ALIASES")
+            print("INDEX  NAME                       COPIES  CONSISTENCY  COMPRESSION  ALIASES")
             for (index, (policy, replicas)) in policies.enumerated() {
                 let mark = policy.isDefault ? " (default)" : policy.isDeprecated ? " (deprecated)" : ""
                 let copies =
                     policy.erasure?.description ?? (replicas == replicas.rounded() ? "\(Int(replicas))" : "\(replicas)")
                 print(
                     "\(index)".padded(6), (policy.name + mark).padded(26), copies.padded(7),
-                    (policy.isEventual ? "eventual" : "strong").padded(12), policy.aliases.joined(separator: ", "))
+                    (policy.isEventual ? "eventual" : "strong").padded(12),
+                    (policy.compression?.rawValue ?? "none").padded(12), policy.aliases.joined(separator: ", "))
             }
         }
     }
@@ -70,6 +72,7 @@ struct PolicyCommand: ParsableCommand {
                 discussion: "Needs K+M devices. Objects take (K+M)/K times their size and survive M lost fragments.",
                 valueName: "K+M"))
         var erasure: String?
+        @Option(help: "Compress objects on the devices, where that saves space.") var compression = Compression.off
         @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
         @Option(
             help: ArgumentHelp(
@@ -101,20 +104,24 @@ struct PolicyCommand: ParsableCommand {
             let scheme = erasure.flatMap { ErasureScheme($0) }
             try options.ask { try $0.checkPrograms(PolicyCommand.firstAble, know: "storage policies") }
             if scheme != nil { try options.ask { try $0.checkPrograms([0, 9], know: "erasure coding") } }
+            try compression.checkNodes(options)
             let policy = MapPolicy(
-                name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme)
+                name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme,
+                compression: compression.algorithm)
             try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
         }
     }
 
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Rename a storage policy, change its aliases, make it the default, or deprecate it.",
+            abstract:
+                "Rename a storage policy, change its aliases or compression, make it the default, or deprecate it.",
             discussion: """
                 Examples:
                   ringfort policy set --data ./data precious --default
                   ringfort policy set --data ./data Policy-0 --rename standard --alias silver
                   ringfort policy set --data ./data old --deprecated
+                  ringfort policy set --data ./data Policy-0 --compression lz4
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The policy's name or one of its aliases.") var name: String
@@ -122,15 +129,19 @@ struct PolicyCommand: ParsableCommand {
         @Option(help: "An alias for the policy; repeat for several. Replaces the existing aliases.") var alias: [String] = []
         @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
         @Flag(inversion: .prefixedNo, help: "Stop new containers from using this policy.") var deprecated: Bool?
+        @Option(help: "Whether objects are compressed from now on. Existing ones stay as they are, and readable.")
+        var compression: Compression?
 
         func validate() throws {
             try PolicyCommand.check(alias + (rename.map { [$0] } ?? []))
-            guard rename != nil || !alias.isEmpty || `default` || deprecated != nil else {
-                throw ValidationError("nothing to change: give --rename, --alias, --default or --[no-]deprecated")
+            guard rename != nil || !alias.isEmpty || `default` || deprecated != nil || compression != nil else {
+                throw ValidationError(
+                    "nothing to change: give --rename, --alias, --compression, --default or --[no-]deprecated")
             }
         }
 
         func run() throws {
+            try compression?.checkNodes(options)
             let policy = try options.ask { client in
                 let map = try client.map()
                 guard var policy = map.policies.first(where: { $0.answers(to: name) }) else {
@@ -140,6 +151,7 @@ struct PolicyCommand: ParsableCommand {
                 if !alias.isEmpty { policy.aliases = alias }
                 if `default` { policy.isDefault = true }
                 if let deprecated { policy.isDeprecated = deprecated }
+                if let compression { policy.compression = compression.algorithm }
                 return policy
             }
             try options.change(.changePolicy(name: name, policy), "\(name) is changed")
@@ -153,6 +165,20 @@ struct PolicyCommand: ParsableCommand {
         case strong, eventual
 
         init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+    }
+
+    enum Compression: String, ExpressibleByArgument, CaseIterable {
+        case lz4
+        case off = "none"
+
+        init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
+        var algorithm: MapPolicy.Compression? { self == .lz4 ? .lz4 : nil }
+
+        /// An older node could not read the map.
+        func checkNodes(_ options: RunningStoreOptions) throws {
+            if self == .lz4 { try options.ask { try $0.checkWire(.version9, know: "compression") } }
+        }
     }
 
     private static func check(_ names: [String]) throws {

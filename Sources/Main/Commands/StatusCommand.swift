@@ -77,6 +77,10 @@ struct StatusCommand: ParsableCommand {
             }
         }
         print("\n" + capacity.text)
+        let saved = nodes.flatMap(\.savedBytes.values).reduce(0, +)
+        if saved > 0 || map.policies.contains(where: { $0.compression != nil }) {
+            print("Compression: saves \(Terminal.size(saved)) on the devices")
+        }
         if let apis = cloud.cloud { print("OpenStack services: \(apis.state.rawValue)") }
         if let hypervisor = cloud.hypervisor { print("Hypervisor: \(hypervisor.state.rawValue)") }
         for fact in HealthReport.Fact.allCases {
@@ -121,7 +125,8 @@ struct StatusCommand: ParsableCommand {
         let devices = nodes.flatMap { view in
             (view.status?.devices ?? []).map { device -> JSONValue in
                 guard case .object(let members) = device.json else { return .null }
-                return .object(members + [JSONMember("node", .string(view.node.name))])
+                let saved = JSONMember("compression_saved_bytes", .integer(Int(view.savedBytes[device.device] ?? 0)))
+                return .object(members + [saved, JSONMember("node", .string(view.node.name))])
             }
         }
         let value = JSONValue.object([

@@ -82,8 +82,8 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     }
 
     private func stage() {
-        run { [log, length] in
-            try log.stageBlob(expectedLength: length)
+        run { [log, length, key] in
+            try log.stageBlob(expectedLength: length, policy: key.policy)
         } then: { [self] staged in
             blob = staged
             readNext()

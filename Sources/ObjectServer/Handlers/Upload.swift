@@ -10,7 +10,8 @@ extension ObjectServer {
         guard let log = device(open.address.device, call: call) else { return }
         do throws(DeviceLogError) {
             let blob = try log.stageBlob(
-                expectedLength: open.expectedLength >= 0 ? open.expectedLength : nil, reserveAccess: open.reserveAccess)
+                expectedLength: open.expectedLength >= 0 ? open.expectedLength : nil, policy: open.address.policy,
+                reserveAccess: open.reserveAccess)
             let upload = Upload(server: self, log: log, blob: blob, address: open.address, call: call)
             upload.reserveAccess = open.reserveAccess
             call.session = upload
@@ -148,7 +149,7 @@ final class Upload: @unchecked Sendable {
     private func restage() {
         let old = blob.reader()
         do throws(DeviceLogError) {
-            blob = try log.stageBlob(expectedLength: blob.length, reserveAccess: reserveAccess)
+            blob = try log.stageBlob(expectedLength: blob.length, policy: address.policy, reserveAccess: reserveAccess)
         } catch {
             failure = StorageFailure(error)
             return work()

@@ -93,8 +93,8 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     // MARK: A large body
 
     private func stage(_ object: ObjectReply) {
-        run { [log, reserveAccess] () throws(DeviceLogError) in
-            try log.stageBlob(expectedLength: object.bodyLength, reserveAccess: reserveAccess)
+        run { [log, key, reserveAccess] () throws(DeviceLogError) in
+            try log.stageBlob(expectedLength: object.bodyLength, policy: key.policy, reserveAccess: reserveAccess)
         } then: {
             [self] blob in
             self.blob = blob

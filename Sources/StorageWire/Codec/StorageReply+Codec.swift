@@ -30,6 +30,7 @@ extension StorageReply {
         case program = 43
         case users = 44
         case identity = 47
+        case savings = 48
     }
 
     private var kind: Kind {
@@ -60,6 +61,7 @@ extension StorageReply {
         case .map: .map
         case .mapChanged: .mapChanged
         case .program: .program
+        case .savings: .savings
         case .users: .users
         case .identity: .identity
         }
@@ -93,6 +95,7 @@ extension StorageReply {
             return value
         case .mapChanged(let result): return result
         case .program(let message): message.encode(into: &buffer)
+        case .savings(let devices): devices.encode(into: &buffer)
         case .users(let page): return page.encode(into: &buffer)
         case .identity(let answer): return answer
         }
@@ -134,6 +137,7 @@ extension StorageReply {
         case .map: self = .map(try MapStanding(from: &reader), reader.rest())
         case .mapChanged: self = .mapChanged(reader.rest())
         case .program: self = .program(try ProgramReport(from: &reader))
+        case .savings: self = .savings(try [DeviceSavings](from: &reader))
         case .users: self = .users(try UserPage(from: &reader))
         case .identity: self = .identity(reader.rest())
         }

@@ -41,6 +41,7 @@ extension StorageRequest {
         case reserveObject = 45
         case restoreTable = 46
         case identity = 47
+        case savings = 48
     }
 
     private var kind: Kind {
@@ -70,6 +71,7 @@ extension StorageRequest {
         case .readMap: .readMap
         case .changeMap: .changeMap
         case .program: .program
+        case .savings: .savings
         case .users: .users
         case .reserveObject: .reserveObject
         case .restoreTable: .restoreTable
@@ -95,7 +97,7 @@ extension StorageRequest {
         case .deleteAccount(let message): message.encode(into: &buffer)
         case .readTable(let address): buffer.write(address)
         case .listTable(let message): message.encode(into: &buffer)
-        case .status, .workers, .program: break
+        case .status, .workers, .program, .savings: break
         case .setWorker(let message): message.encode(into: &buffer)
         case .verifyObject(let address): buffer.write(address)
         case .replication(let message): message.encode(into: &buffer)
@@ -146,6 +148,7 @@ extension StorageRequest {
         case .readMap: self = .readMap(newerThan: try reader.integer())
         case .changeMap: self = .changeMap(reader.rest())
         case .program: self = .program
+        case .savings: self = .savings
         case .users: self = .users(try UserQuery(from: &reader))
         case .reserveObject: self = .reserveObject(try ReserveObject(from: &reader))
         case .restoreTable: self = .restoreTable(try RestoreTable(from: &reader))

@@ -40,6 +40,8 @@ package enum StorageRequest: Sendable {
     case changeMap(ByteBuffer)
     /// Which program the node runs.
     case program
+    /// What compression saves on the node's devices.
+    case savings
     /// Users of which the node knows something else than who asks.
     case users(UserQuery)
     /// What the identity service knows of a token or an access key, if it runs there: `Access.IdentityQuestion`, sealed.
@@ -89,6 +91,7 @@ package enum StorageReply: Sendable {
     /// What a change did, as JSON.
     case mapChanged(ByteBuffer)
     case program(ProgramReport)
+    case savings([DeviceSavings])
     case users(UserPage)
     /// `Access.IdentityAnswer`, sealed. Empty: the service does not run there.
     case identity(ByteBuffer)

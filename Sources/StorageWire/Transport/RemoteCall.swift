@@ -71,7 +71,7 @@ extension StorageRequest {
         case .putObject, .chunk, .commitUpload, .readBody, .deleteObject, .updateObject, .putRow, .updateTable,
             .deleteTable, .deleteAccount, .readTable, .listTable, .status, .workers, .setWorker, .verifyObject,
             .replication, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users,
-            .reserveObject, .restoreTable, .identity:
+            .reserveObject, .restoreTable, .identity, .savings:
             false
         }
     }

@@ -300,7 +300,7 @@ private final class BothServers: StorageHandler {
             .workers, .setWorker,
             .replication(.tables), .replication(.rows), .replication(.fetchTables), .replication(.head),
             .replication(.list), .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows),
-            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .identity:
+            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .identity, .savings:
             containers.handle(request, call: call)
         }
     }

@@ -16,6 +16,8 @@ package struct NodeView {
     package var status: NodeStatus?
     /// `nil` when it did not say.
     package var program: ProgramReport?
+    /// Bytes that compression saves, by device.
+    package var savedBytes: [UInt16: Int64] = [:]
     /// It runs a program from before programs said which they are.
     package var isOld = false
 
@@ -34,10 +36,11 @@ package struct NodeView {
             ).map { ($0, began, WallClock.system.ticks) }
             let program = client.client.begin(
                 .program, host: node.host, port: node.storagePort, timeout: Self.patience)
-            return (node, standing, program)
+            let savings = client.client.begin(.savings, host: node.host, port: node.storagePort, timeout: Self.patience)
+            return (node, standing, program, savings)
         }
         let statuses = try client.statuses(map)
-        return try asked.map { node, reply, program in
+        return try asked.map { node, reply, program, savings in
             var view = NodeView(node: node, status: statuses[node.id])
             let (answer, began, ended) = try reply.wait()
             if case .mapStanding(let standing) = answer, standing.node == Array(node.id.utf8) {
@@ -48,6 +51,9 @@ package struct NodeView {
             case .program(let report): view.program = report
             case .failed(let failure): view.isOld = failure.reason == .unsupported
             default: break
+            }
+            if case .savings(let devices) = try savings.wait() {
+                for device in devices { view.savedBytes[device.device] = device.bytes }
             }
             return view
         }

@@ -111,7 +111,7 @@ extension StorageRequest {
             .deleteAccount,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject, .replication,
             .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .reserveObject, .restoreTable,
-            .identity:
+            .identity, .savings:
             return self
         }
     }
