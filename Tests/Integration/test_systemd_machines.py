@@ -1,6 +1,6 @@
 """The set-up and maintenance of Documentation/three-machines.md, on three fresh Debian 13 machines under systemd.
 
-test_machines.py has the guests, on this machine's Debian.
+The store of deployment.md is set up in the same way. test_machines.py has the guests, on this machine's Debian.
 """
 
 import json
@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 import isolation
+import manual
 from debian_host import DebianHost
 from machines import VIRTUAL_IP, make_switches, run, wait_until
 from ringfort import BINARY, ROOT
@@ -18,6 +19,7 @@ from ringfort import BINARY, ROOT
 
 def setUpModule():
     isolation.enter()
+    make_switches()
 
 
 def new_machine(number):
@@ -37,11 +39,13 @@ def new_machine(number):
     return host
 
 
-class ThreeMachineTests(unittest.TestCase):
+class MachinesTestCase(unittest.TestCase):
+    has_hypervisors = True
+
     def setUp(self):
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ringfort-packages-")))
         _, *packages = subprocess.check_output([ROOT / "packaging/build", BINARY, self.scratch], text=True).splitlines()
-        make_switches()
+        packages = packages if self.has_hypervisors else packages[:1]
         self.hosts = []
         for number in (1, 2, 3):
             host = new_machine(number)
@@ -49,6 +53,25 @@ class ThreeMachineTests(unittest.TestCase):
             self.hosts.append(host.boot())
             host.run(f"apt-get install -qy --no-install-recommends {' '.join(map(host.put, packages))}")
 
+
+class DeploymentTests(MachinesTestCase):
+    has_hypervisors = False
+
+    def test_the_commands_of_the_page(self):
+        hosts, token = {f"# on {host.name}": host for host in self.hosts}, ""
+        for line in "".join(manual.shell_blocks("Documentation/deployment.md")).splitlines():
+            if line in hosts:
+                host = hosts[line]
+                continue
+            printed = host.output(line.replace("TOKEN", token))
+            if line == "ringfort token create":
+                token = printed
+        self.assertEqual(printed.count("refused"), 3, printed)
+        for host in self.hosts:
+            wait_until(lambda host=host: not host.run("ringfort status --check", check=False).returncode, "health", 120)
+
+
+class ThreeMachineTests(MachinesTestCase):
     def openstack(self, arguments):
         """The output, once the virtual IP takes the command."""
         data = self.hosts[0].root / "var/lib/ringfort"
