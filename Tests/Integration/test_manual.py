@@ -139,6 +139,12 @@ class HowToTests(unittest.TestCase):
         self.follow("Documentation/settings.md")
         self.assertIn("site.example", self.shell("ringfort settings list"))
 
+    def test_compression(self):
+        self.start_and_sign_in()
+        self.follow("Documentation/compression.md")
+        self.assertIn("X-Storage-Policy: logs", self.shell("swift stat access-logs"))
+        self.assertEqual(self.shell("ringfort policy list").lower().count("lz4"), 2)
+
     def test_monitoring(self):
         self.start()
         self.assertIn("ringfort_device_free_bytes", self.follow("Documentation/monitoring.md"))
