@@ -221,7 +221,8 @@ let package = Package(
             "Dashboard", "Platform/Dashboard",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
-                "DashboardAssets", nioCore, logging, .product(name: "Mustache", package: "swift-mustache"),
+                "DashboardAssets", "S3Protocol", nioCore, logging,
+                .product(name: "Mustache", package: "swift-mustache"),
             ]),
 
         target(

@@ -50,7 +50,7 @@ class SignInTests(unittest.TestCase):
         self.grant("user", user)
         ringfort("identity", "passwords", "--data", self.cloud.data, "--change-first")
         browser.open("volumes")
-        self.assertNotIn("single sign-on", browser.run("return document.body.innerText"))
+        self.assertNotIn("Sign in with", browser.run("return document.body.innerText"))
         browser.fill(user="careful", password="first" + ENTER)
         browser.see("choose a new password")
         browser.fill(password="first", new="second", repeated="second" + ENTER)
@@ -67,21 +67,22 @@ class SignInTests(unittest.TestCase):
         provider = Provider({"jane": ["staff"]})
         self.addCleanup(provider.close)
         self.grant("group", self.create("group", name="staff"))
-        self.api(
-            "PUT",
-            f"{place}/identity_providers/acme",
-            {"identity_provider": {"enabled": True, "remote_ids": [provider.issuer]}},
-        )
         self.api("PUT", f"{place}/mappings/acme", {"mapping": {"rules": RULES}})
-        self.api("PUT", f"{place}/identity_providers/acme/protocols/openid", {"protocol": {"mapping_id": "acme"}})
         secret = self.cloud.scratch / "secret"
         secret.write_text(provider.client[1])
         client = ("--audience", "cloud", "--client-id", provider.client[0], "--client-secret-file", secret)
-        trusted = ("--dashboard", f"{browser.origin}/dashboard/sign-in")
-        ringfort("identity", "openid", "--data", self.cloud.data, "--provider", "acme", *client, *trusted)
-        for page in ("sign-in", "sign-in?provider=acme"):
+        for name, issuer, description in (
+            ("acme", provider.issuer, "Acme staff"),
+            ("other", "https://other.test", None),
+        ):
+            fields = {"enabled": True, "remote_ids": [issuer], "description": description}
+            self.api("PUT", f"{place}/identity_providers/{name}", {"identity_provider": fields})
+            self.api("PUT", f"{place}/identity_providers/{name}/protocols/openid", {"protocol": {"mapping_id": "acme"}})
+            ringfort("identity", "openid", "--data", self.cloud.data, "--provider", name, *client)
+        for page, count in (("sign-in", 2), ("sign-in?provider=acme", 1)):
             browser.open(page)
-            browser.click("Use single sign-on")
+            self.assertEqual(browser.run("return document.querySelectorAll('.provider').length"), count)
+            browser.click("Sign in with Acme staff")
             browser.see("jane", ".bar")
             browser.see("web", ".scope")
             browser.click(None, "[popovertarget=account]")

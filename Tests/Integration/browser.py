@@ -9,6 +9,7 @@ from test_join import eventually
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"
 ENTER, TAB, ESCAPE, DOWN, END, SHIFT = "\ue007", "\ue004", "\ue00c", "\ue015", "\ue010", "\ue008"
+CONTROL = "\ue009"
 FLAGS = [
     "--headless",
     "--no-sandbox",

@@ -82,7 +82,12 @@ class Page(Element, html.parser.HTMLParser):
 
     @property
     def errors(self):
-        return [element.text for element in self.all() if element["role"] == "alert"]
+        return [one.text for one in self.all() if one["role"] == "alert" and one["class"] != "failure"]
+
+    @property
+    def failures(self):
+        """What the page reports about its resource, and not about the request."""
+        return [one.text for one in self.with_class("failure") if one["role"] == "alert"]
 
     @property
     def message(self):
@@ -150,10 +155,13 @@ class Visitor:
         assert control, f"no {title!r} in: {within.text}"
         return self.get(control["href"]) if control.tag == "a" else self.post(control["formaction"])
 
+    def tab(self, page, title):
+        return self.click(page.with_class("tabs")[0], title)
+
     def submit(self, page, **entered):
         """Sends a form with its defaults. Options are chosen by the start of their label; bytes are a file."""
         fields, form = {}, page.form
-        for field in form.all("input", "textarea", "select"):
+        for field in filter(lambda field: field["name"], form.all("input", "textarea", "select")):
             name, values = field["name"], fields.setdefault(field["name"], [])
             if field.tag == "select":
                 options = list(field.all("option"))
@@ -202,7 +210,13 @@ class Visitor:
             for link in page.all("a"):
                 url = urllib.parse.urlsplit(link["href"])
                 query = dict(urllib.parse.parse_qsl(url.query))
-                kind = (url.path, query.get("action"), frozenset(query), query.get("id", "").endswith("/"))
+                kind = (
+                    url.path,
+                    query.get("action"),
+                    query.get("tab"),
+                    frozenset(query),
+                    query.get("id", "").endswith("/"),
+                )
                 if url.path.startswith("/dashboard/") and kind not in seen:
                     seen.add(kind)
                     queue.append(link["href"])

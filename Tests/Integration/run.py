@@ -21,6 +21,7 @@ FULL_ONLY = (
     "test_torture", "test_systemd", "test_guest_databases", "test_network_hosts", "test_cloud_broker", "test_cloud_events",
     "test_cloud_cluster", "test_cloud_nodes", "test_cloud_commands", "test_federation", "test_s3_commands",
     "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
+    "test_dashboard_buckets", "test_dashboard_tasks",
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
     "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
     "test_guest_snapshots", "test_cloud_locks", "test_network_proxies", "test_network_proxy_hosts",

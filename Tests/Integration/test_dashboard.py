@@ -266,16 +266,22 @@ class ObjectTests(DashboardTestCase):
         self.assertIn("Create an access key", self.user.click(settings, "Edit policy").errors[0])
         scripted = self.user.send("GET", settings.control("Edit policy")["href"], headers={"X-Requested-With": "test"})
         self.assertIn("access key has been created", scripted.text)
-        for title in ("Edit policy", "Edit lifecycle rules", "Edit CORS rules"):
-            form = self.user.click(settings, title)
+        editors = {
+            "General": "Edit policy",
+            "Lifecycle": "Edit lifecycle rules as XML",
+            "CORS": "Edit CORS rules as XML",
+        }
+        for tab, title in editors.items():
+            page = self.user.tab(settings, tab)
+            form = self.user.click(page, title)
             refused = self.user.submit(form, document="<nonsense")
             self.assertEqual((refused.status, refused.result), (400, "<nonsense"))
             self.assertTrue(refused.with_class("error"))
             example = form.control("Use the example")["data-example"]
-            self.user.do(settings, title, document=example)
-            stored = self.user.click(settings, title).result
+            self.user.do(page, title, document=example)
+            stored = self.user.click(page, title).result
             self.assertIn("".join(example.splitlines()[-3].split()), "".join(stored.split()))
-            self.user.do(settings, title, document=stored)
+            self.user.do(page, title, document=stored)
         self.assertEqual(call(CLOUD.port, "GET", f"/{self.name}/page").body, b"public")
         self.admin.do(self.admin.get("buckets"), "Create bucket", name=self.name)
         taken = self.admin.post(f"buckets?action=policy&id={self.name}", document="{}")

@@ -43,7 +43,7 @@ class PlotTests(MeteringTestCase):
             port = self.api("POST", "/metric/v1/resource/instance_network_interface", port)["id"]
             metric = self.api.metric("collected", resource_id=port, name="network.incoming.bytes")
             self.api.add(metric, [(now - age * 60, index * rate * 60) for index, age in enumerate(minutes)])
-        page = self.admin.get("servers", id=self.server)
+        page = self.admin.get("servers", id=self.server, tab="metrics")
         self.assertIn("In 3 KiB/s Out 4 KiB/s 2 KiB/s 0", plot(page, "Network").text)
         lines = [line["points"].split() for line in plot(page, "Network").all("polyline")]
         self.assertEqual([{point.split(",")[1] for point in line} for line in lines], [{"38"}, {"38"}])
@@ -81,7 +81,7 @@ class PlotTests(MeteringTestCase):
     def test_alarms(self):
         admin = self.admin
         rule = {"metric": "Resident", "threshold": "100.5", "evaluation_periods": "1", "alarm_actions": "log://a"}
-        form = admin.click(admin.get("servers", id=self.server), "Create alarm")
+        form = admin.click(admin.get("servers", id=self.server, tab="metrics"), "Create alarm")
         refused = admin.submit(form, threshold="high")
         self.assertEqual([field["name"] for field in refused.all("input") if field["aria-invalid"]], ["threshold"])
         page = admin.submit(form, name=MARKUP, **rule)

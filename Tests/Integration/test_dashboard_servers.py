@@ -66,9 +66,10 @@ class ServerTests(unittest.TestCase):
         ]  # fmt: skip
         for title, state in steps:
             fields = {"flavorRef": "m1.medium"} if title == "Resize" else {}
-            page = self.wait(user.do(page.with_class("heading")[0], title, **fields), state)
+            page = self.wait(user.do(user.tab(page, "Snapshots and backups"), title, **fields), state)
+        page = user.tab(page, "Summary")
         self.assertIn("m1.medium: 2 vCPU, 4 GiB memory", page.text)
-        self.assertIsNotNone(page.row("rebuild"))
+        self.assertIsNotNone(user.tab(page, "History").row("Rebuild"))
         self.assertIn("vCPUs 2 of", user.get("").text)
         self.assertIn("/console?token=", user.do(user.click(page, "Console"), "Link to the screen").result)
         self.assertEqual(user.post(page.url + "&action=start").status, 409)
@@ -83,6 +84,7 @@ class ServerTests(unittest.TestCase):
         page = self.launch(name="web", user_data="#cloud-config\r\n", metadata="role=web")
         self.assertIn("Key pair mine", page.text)
         self.assertIn("web", page.row("role").text)
+        page = user.tab(page, "Disks")
         user.do(user.get("volumes"), "Create volume", name="data", size="1")
         user.do(self.wait_for_row("volumes", "data", "Available"), "Attach")
         self.wait_for_row("volumes", "data", "In use 1 GiB web")
@@ -120,6 +122,7 @@ class ServerTests(unittest.TestCase):
         user.do(user.get("networks"), "Create network", name="private", router="edge", dns_nameservers="10.9.9.9")
         server = self.launch(name="web")
         self.assertIn("Addresses 192.168.10.", server.text)
+        server = user.tab(server, "Network")
         self.assertIn("web now has 203.0.113.", user.do(server, "Add floating IP").message)
         for title in ("Disassociate", "Associate", "Release"):
             user.do(user.get("floating-ips"), title)
@@ -152,7 +155,7 @@ class ServerTests(unittest.TestCase):
         self.assertIsNone(user.do(page.row("22–22"), "Delete").row("tcp"))
         user.do(user.get("networks"), "Create network", name="private")
         chosen = [group.url.rsplit("=", 1)[1]]
-        server = self.launch(security_groups=chosen)
+        server = user.tab(self.launch(security_groups=chosen), "Network")
         self.assertIsNotNone(user.do(server.row("private"), "Edit security groups").row("web"))
         balancer = user.do(user.get("load-balancers"), "Create load balancer", name="front")
         pool = user.do(balancer, "Add listener", protocol_port="443")
@@ -165,7 +168,7 @@ class ServerTests(unittest.TestCase):
         )
         pool = user.do(user.get(balancer.url), "Add HTTPS listener", protocol_port="8443")
         self.assertIn("Health checks Yes", user.do(pool, "Check health", url_path="/health").text)
-        link = user.click(user.get(balancer.url).table("listeners"), "TERMINATED_HTTPS 8443").url
+        link = user.click(user.get(balancer.url).table("listeners"), "HTTPS (terminated) 8443").url
         user.do(user.get(link), "Add rule", value="/admin", action="Reject")
         self.assertIn("Reject", user.get(link).row("/admin").text)
         self.assertIsNone(user.do(secrets.row("site"), "Delete").row("certificate "))
@@ -191,7 +194,7 @@ class ServerTests(unittest.TestCase):
         user = self.user
         iso = bytes(32769) + b"CD001" + bytes(4096)
         user.do(user.get("images"), "Upload image", name="installer", disk_format="ISO", file=iso)
-        page = self.launch(imageRef="installer")
+        page = user.tab(self.launch(imageRef="installer"), "Disks")
         user.do(self.wait_for_row(page.url, "/dev/sdz", "installer"), "Eject")
         eventually(lambda: not user.get(page.url).row("/dev/sdz"), "the CD is gone", DEADLINE_SECONDS, pause=0.3)
 
@@ -266,7 +269,7 @@ class ServerTests(unittest.TestCase):
         self.assertNotIn("10.0.0.1", user.do(subnet, "Edit", dns_nameservers="").text)
         port = user.do(network, "Create port", ip_address="192.168.10.77").row("192.168.10.77")
         self.assertIn("192.168.10.77", user.do(port, "Edit", name="spare").row("spare").text)
-        server = self.launch()
+        server = user.tab(self.launch(), "Network")
         user.do(server, "Attach port", port_id="192.168.10.77")
         self.wait_for_row(server.url, "192.168.10.77")
 
@@ -302,7 +305,7 @@ class ServerTests(unittest.TestCase):
             self.assertEqual(len(user.click(page, "CSV").body.splitlines()), 2)
         self.wait(self.admin.do(self.admin.get(third.url), "Reset status", state="Error"), "Error")
 
-        page = user.click(user.get(first.url), "192.168.10.77")
+        page = user.click(user.tab(first, "Network"), "192.168.10.77")
         page = user.do(
             page, "Edit allowed address pairs", allowed_address_pairs="10.0.0.9\n10.1.0.0/24 02:00:00:00:00:01"
         )
@@ -324,7 +327,7 @@ class ServerTests(unittest.TestCase):
         self.assertIn("Shared Yes", admin.do(admin.get(network.url), "Edit", shared="on").text)
         self.assertIn("Shared No", admin.do(admin.get(network.url), "Edit", shared=[]).text)
         # First, because a port may get its address from any subnet, and the next one has no router.
-        server = self.launch(networks=[network.url[-36:]])
+        server = user.tab(self.launch(networks=[network.url[-36:]]), "Network")
         pools = {"allocation_pools": "10.3.0.50 10.3.0.60", "host_routes": "10.9.0.0/16 10.3.0.2"}
         subnet = user.do(user.get(network.url), "Create subnet", cidr="10.3.0.0/24", **pools).row("10.3.0.0/24")
         self.assertEqual([area.text for area in user.click(subnet, "Edit").all("textarea")], list(pools.values()))
@@ -373,9 +376,13 @@ class ServerTests(unittest.TestCase):
         self.assertEqual((refused.status, refused.result), (400, "resources: ["))
         page = user.submit(form, template=form.control("Use the example")["data-example"])
         page = self.wait(page, "Create complete")
-        self.assertIn(user.get("volumes").row("1 GiB")["data-key"], page.row("volume").text)
+        volume = user.get("volumes").row("1 GiB")["data-key"]
+        self.assertIn(volume, page.row("volume").text)
+        self.assertEqual(next(page.row("OS::Cinder::Volume").all("a"))["href"], f"/dashboard/volumes?id={volume}")
         form = user.click(user.get(page.url), "Update")
-        page = self.wait(user.submit(form, template=form.result.replace('"size": 1', '"size": 2')), "Update complete")
+        preview = user.submit(form, template=form.result.replace('"size": 1', '"size": 2'))
+        self.assertIn("Changed in place data (OS::Cinder::Volume)", preview.text)
+        page = self.wait(user.submit(preview), "Update complete")
         self.assertIsNotNone(user.get("volumes").row("2 GiB"))
         for title in ("Check", "Suspend", "Resume"):
             page = self.wait(user.do(user.get(page.url), title), f"{title} complete")

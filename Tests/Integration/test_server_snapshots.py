@@ -272,10 +272,10 @@ class ProtectionTests(ComputeTestCase):
         server = self.user.boot(self.image, networks=[{"uuid": self.user.network()}])
         visitor = self.visitor(self.user.name, "secret")
 
-        def page():
+        def page(tab="backups"):
             self.user.settle(server)
             self.assertEqual(self.user.last_result(server), "Success")
-            shown = visitor.get("servers", id=server)
+            shown = visitor.get("servers", id=server, tab=tab)
             self.assertEqual((shown.errors, [one for one in shown.all("img") if one["src"] == "x"]), ([], []))
             return shown
 
@@ -290,7 +290,7 @@ class ProtectionTests(ComputeTestCase):
         visitor.do(page(), "Back up")
         for title in ("Verify", "Restore", "Restore as a new server", "Restore a disk as a volume"):
             visitor.do(backup(), title)
-        visitor.do(page(), "Grow root disk", size=2)
+        visitor.do(page("disks"), "Grow root disk", size=2)
         page()
         for one in self.user("GET", "servers")["servers"]:
             self.assertEqual(list(self.user.settle(one["id"])["addresses"]), ["private"])

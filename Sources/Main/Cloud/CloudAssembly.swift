@@ -145,8 +145,8 @@ final class CloudAssembly: Sendable {
                 to: HealthEndpoint(before: application, monitor: health), among: started, directory: directory,
                 workers: workers, logger: logger)
             let dashboard = try Dashboard.open(
-                before: application, beside: proxy, directory: directory, http: configuration, group: group,
-                logger: logger)
+                before: application, beside: proxy, identity: identity, directory: directory, http: configuration,
+                group: group, logger: logger)
             (self.dashboard, opened) = (dashboard, dashboard)
             listener = try HTTPListener.bind(
                 host: places.listen, port: port, group: group, application: dashboard, configuration: configuration,

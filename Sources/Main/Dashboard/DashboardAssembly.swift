@@ -2,17 +2,22 @@ import Access
 import Dashboard
 import Glibc
 import HTTPServer
+import Identity
 import Logging
 import NIOCore
 
 extension Dashboard {
     /// The dashboard in front of the cloud's APIs. `http` is the configuration of the cloud port.
     static func open(
-        before cloud: any HTTPApplication, beside proxy: ProxyAssembly, directory: ClusterDirectory,
-        http: HTTPConfiguration, group: any EventLoopGroup, logger: Logger
+        before cloud: any HTTPApplication, beside proxy: ProxyAssembly, identity: IdentityService,
+        directory: ClusterDirectory, http: HTTPConfiguration, group: any EventLoopGroup, logger: Logger
     ) throws -> Dashboard {
+        let access = IdentityAccess(
+            renew: { try identity.renew($0, until: $1) }, memberName: { try identity.name(ofUser: $0, in: $1) },
+            providers: { try identity.browserProviders() })
         var configuration = DashboardConfiguration(
-            key: try directory.open().accessKey.derive("dashboard"), http: http, recorder: proxy.frontend.recorder)
+            key: try directory.open().accessKey.derive("dashboard"), http: http, recorder: proxy.frontend.recorder,
+            identity: access)
         configuration.publicOrigin = proxy.frontend.settings.cloudPublicURL
         configuration.storeOrigin = proxy.frontend.settings.publicURL
         #if DEBUG

@@ -24,6 +24,12 @@ final class APIClient {
     /// Responses to GETs, until something is changed.
     private var cache: [String: JSONValue] = [:]
 
+    /// Every response of this request, in which the names for ids are looked up.
+    private(set) var responses: [JSONValue] = []
+
+    static let missingKey = Fault(
+        409, "This setting belongs to the S3 API. Create an access key under API access first.")
+    private static let maxResponses = 100
     private static let timeout = Duration.seconds(60)
     private static let maxWait = Duration.seconds(10)
 
@@ -42,7 +48,9 @@ final class APIClient {
         }
         let response: JSONValue
         do {
-            response = try json(call.method, path, body: call.body?.value(in: scope), headers: headers)
+            let body = (call.body?.value(in: scope)).map { call.isXML ? JSONValue.string($0.xml) : $0 }
+            let received = try json(call.method, path, body: body, headers: headers)
+            response = call.isXML && !received.isEmpty ? try JSONValue(xml: Array(received.plain.utf8)) : received
         } catch let fault as Fault {
             guard Int(fault.status) == call.ignoredStatus, fault.message.hasPrefix(call.ignoredMessage) else {
                 throw fault
@@ -86,6 +94,7 @@ final class APIClient {
             value = .string(String(decoding: response.body, as: UTF8.self))
         }
         if method == "GET" { cache[path] = value }
+        if responses.count < Self.maxResponses { responses.append(value) }
         return value
     }
 
@@ -145,7 +154,10 @@ final class APIClient {
             var call = try? HTTPClientRequest(
                 method, url: site.loopback.origin + path.dropFirst(isS3 ? 3 : 0), headers: headers)
         else { throw Fault.invalid("The name is too long.") }
-        if isS3 { call.signing = try accessKey(createsIfMissing: request.method == "POST" || request.isScripted) }
+        // A page that merely updates itself creates nothing.
+        let isAction =
+            request.method == "POST" || request.isScripted && (request.isTransfer || request.query["action"] != nil)
+        if isS3 { call.signing = try accessKey(createsIfMissing: isAction) }
         return call
     }
 
@@ -161,7 +173,7 @@ final class APIClient {
             hasCreatedKey = true
         }
         guard let access = key?["access"]?.string, let secret = key?["secret"]?.string else {
-            throw Fault(409, "This setting belongs to the S3 API. Create an access key under API access first.")
+            throw Self.missingKey
         }
         return HTTPClientRequest.AWSSigning(accessKey: access, secretKey: secret, region: "us-east-1")
     }

@@ -47,7 +47,9 @@ package final class Dashboard: HTTPApplication {
     package func accept(_ head: RequestHead, exchange: HTTPExchange) -> any HTTPRequestHandler {
         let path = head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }
         if path.starts(with: Address.root.utf8) { return PageExchange(self, head, exchange) }
-        let isBrowserAtRoot = path.count == 1 && head.string("sec-fetch-dest") == "document"
+        // API clients ask the root for its versions, and do not accept HTML.
+        let isBrowserAtRoot =
+            path.count == 1 && head.method == .get && head.string("accept")?.hasPrefix("text/html") == true
         guard isBrowserAtRoot || path.elementsEqual(Address.root.utf8.dropLast()) else {
             return cloud.accept(head, exchange: exchange)
         }

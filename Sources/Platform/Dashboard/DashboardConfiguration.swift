@@ -7,6 +7,7 @@ package struct DashboardConfiguration: Sendable {
     let key: [UInt8]
     let http: HTTPConfiguration
     let recorder: RequestRecorder
+    let identity: IdentityAccess
     /// The origin at which browsers reach the cloud port, if it was configured.
     package var publicOrigin: String?
     /// The same for the object store, whose uploaded pages must not share the dashboard's origin.
@@ -15,9 +16,32 @@ package struct DashboardConfiguration: Sendable {
     package var assetDirectory: String?
 
     /// `http` is the configuration of the cloud port.
-    package init(key: [UInt8], http: HTTPConfiguration, recorder: RequestRecorder) {
+    package init(key: [UInt8], http: HTTPConfiguration, recorder: RequestRecorder, identity: IdentityAccess) {
         self.key = key
         self.http = http
         self.recorder = recorder
+        self.identity = identity
+    }
+}
+
+/// The three things that the dashboard asks the identity service directly, because its API has no route for them.
+package struct IdentityAccess: Sendable {
+    package typealias Provider = (id: String, protocolID: String, description: String?)
+
+    /// A token that lasts longer, though not past the limit in seconds since 1970; `nil` if there is none.
+    let renew: @Sendable (_ token: String, _ limit: Int64) throws -> String?
+    /// The name of a user who has a role in the project.
+    let memberName: @Sendable (_ user: String, _ project: String) throws -> String?
+    /// Where a browser can sign in.
+    let providers: @Sendable () throws -> [Provider]
+
+    package init(
+        renew: @escaping @Sendable (String, Int64) throws -> String?,
+        memberName: @escaping @Sendable (String, String) throws -> String?,
+        providers: @escaping @Sendable () throws -> [Provider]
+    ) {
+        self.renew = renew
+        self.memberName = memberName
+        self.providers = providers
     }
 }

@@ -3,7 +3,6 @@
 
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
-// Panels appear in the navigation in the order of their files.
 static const struct dashboard_asset assets[] = {
     {"templates/page.html", (const unsigned char[]){
 #embed "templates/page.html" suffix(,)
@@ -62,6 +61,24 @@ static const struct dashboard_asset assets[] = {
     {"templates/console.html", (const unsigned char[]){
 #embed "templates/console.html" suffix(,)
     0}},
+    {"templates/pieces.html", (const unsigned char[]){
+#embed "templates/pieces.html" suffix(,)
+    0}},
+    {"templates/tabs.html", (const unsigned char[]){
+#embed "templates/tabs.html" suffix(,)
+    0}},
+    {"templates/alert.html", (const unsigned char[]){
+#embed "templates/alert.html" suffix(,)
+    0}},
+    {"templates/ssh.html", (const unsigned char[]){
+#embed "templates/ssh.html" suffix(,)
+    0}},
+    {"templates/health.html", (const unsigned char[]){
+#embed "templates/health.html" suffix(,)
+    0}},
+    {"templates/access-key.html", (const unsigned char[]){
+#embed "templates/access-key.html" suffix(,)
+    0}},
     {"static/dashboard.css", (const unsigned char[]){
 #embed "static/dashboard.css" suffix(,)
     0}},
@@ -73,6 +90,9 @@ static const struct dashboard_asset assets[] = {
     0}},
     {"static/console.js", (const unsigned char[]){
 #embed "static/console.js" suffix(,)
+    0}},
+    {"static/templates.js", (const unsigned char[]){
+#embed "static/templates.js" suffix(,)
     0}},
     {"static/theme.js", (const unsigned char[]){
 #embed "static/theme.js" suffix(,)
@@ -91,6 +111,9 @@ static const struct dashboard_asset assets[] = {
     0}},
     {"panels/objects.json", (const unsigned char[]){
 #embed "panels/objects.json" suffix(,)
+    0}},
+    {"panels/bucket-rules.json", (const unsigned char[]){
+#embed "panels/bucket-rules.json" suffix(,)
     0}},
     {"panels/compute.json", (const unsigned char[]){
 #embed "panels/compute.json" suffix(,)
@@ -135,7 +158,7 @@ const struct dashboard_asset *dashboard_assets(size_t *count) {
     return assets;
 }
 
-// scripts/install-dependencies makes the archive from Debian's package.
+// scripts/install-dependencies makes the archives from Debian's packages.
 static const unsigned char novnc[] = {
 #if __has_embed("../../../.build/novnc.tar")
 #embed "../../../.build/novnc.tar" suffix(,)
@@ -145,4 +168,15 @@ static const unsigned char novnc[] = {
 const unsigned char *dashboard_novnc_archive(size_t *size) {
     *size = sizeof novnc - 1;
     return novnc;
+}
+
+static const unsigned char xterm[] = {
+#if __has_embed("../../../.build/xterm.tar")
+#embed "../../../.build/xterm.tar" suffix(,)
+#endif
+    0};
+
+const unsigned char *dashboard_xterm_archive(size_t *size) {
+    *size = sizeof xterm - 1;
+    return xterm;
 }

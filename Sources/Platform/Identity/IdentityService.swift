@@ -5,7 +5,7 @@ import SQL
 /// The identity API of OpenStack (Keystone v3): users, projects, roles, tokens, the catalog.
 package final class IdentityService: Sendable {
     let database: Database
-    private let authentication: Authentication
+    let authentication: Authentication
     private let credentials: Credentials
     /// Seal the secrets of others in the database.
     private let secrets: FernetKeys

@@ -8,6 +8,24 @@ struct Action: Sendable {
         case deleteObjects = "delete-objects"
         case shareObject = "share-object"
         case saveSettings = "save-settings"
+        case saveRule = "save-rule"
+        case removeRule = "remove-rule"
+    }
+
+    /// A dry run, whose result the user sees before the action is carried out.
+    struct Preview {
+        let call: APICall
+        let row: Template
+        /// Lists in the response: of what would be destroyed, and of the rest.
+        let losses, others: [Labeled]
+
+        init(_ definition: Definition) throws {
+            guard let call = try definition.call("do") else { throw DefinitionError("the preview does nothing") }
+            self.call = call
+            row = try Template(try definition.required("row"))
+            losses = try definition.labeled("losses")
+            others = try definition.labeled("others")
+        }
     }
 
     /// How much of a quota is used, and its limit, in the response to a call.
@@ -27,6 +45,12 @@ struct Action: Sendable {
     let isProminent: Bool
     /// Whether it deletes: it is confirmed first, and applies to several resources at once.
     let removes: Bool
+    /// Whether it applies to several resources at once.
+    let isBulk: Bool
+    /// The title of its menu on a detail page, if that is not the general one.
+    let menu: String?
+    /// The tab of a detail page on which it is a button.
+    let tab: String?
     /// Who is offered it. The API decides who may.
     let audience: Condition
     let condition: Condition
@@ -38,6 +62,9 @@ struct Action: Sendable {
     let fields: [Field]
     let calls: [APICall]
     let handler: Handler?
+    /// What `saveRule` saves.
+    let rule: BodyTemplate?
+    let preview: Preview?
     /// Where the form's file goes afterwards, with `$id` for the resource. Its `undo` follows a failure.
     let upload: APICall?
     let message: Template
@@ -56,6 +83,11 @@ struct Action: Sendable {
         isForList = definition.flag("list")
         isProminent = definition.flag("prominent")
         removes = definition.flag("removes")
+        isBulk = removes || definition.flag("bulk")
+        menu = definition.string("menu")
+        tab = definition.string("tab")
+        rule = try definition["rule"].map(BodyTemplate.init)
+        preview = try definition.object("preview", Preview.init)
         audience = try definition.condition("for", or: "$member")
         condition = try definition.condition("when")
         link = try definition.template("link")
@@ -74,6 +106,7 @@ struct Action: Sendable {
             return Quota(
                 call: try APICall(.string(parts[0])), used: try Template(parts[1]), limit: try Template(parts[2]))
         }
+        guard (rule != nil) == (handler == .saveRule) else { throw DefinitionError("save-rule and rule go together") }
         guard link != nil || handler != nil || upload != nil || !calls.isEmpty else {
             throw DefinitionError("the action does nothing")
         }
@@ -89,6 +122,8 @@ struct Field: Sendable {
         case text, password, number, date, checkbox, select, checks, textarea, file
         /// Lines of `key=value`, which become an object.
         case pairs
+        /// Text files that the page's script has read, as an object of names and contents.
+        case files
     }
 
     /// Choices that come from an API, or from a list that the page has.
@@ -137,7 +172,8 @@ struct Field: Sendable {
         } else {
             source = Source(
                 call: call, list: list, key: try definition.template("key", or: "{id}"),
-                label: try definition.template("option", or: "{name??id}"), filter: try definition.condition("where"),
+                label: try definition.template("option", or: "{name??id|unnamed}"),
+                filter: try definition.condition("where"),
                 preset: try definition.string("preset").map(Condition.init), order: try definition.template("order"))
         }
         let usual = source == nil && choices.isEmpty ? "text" : "select"
@@ -183,6 +219,11 @@ struct Field: Sendable {
                 throw .invalid("Enter a whole number from \(low) to \(high).")
             }
             return .integer(number)
+        case .files:
+            guard let files = (try? JSONValue(parsing: Array(text.utf8), depthLimit: 2))?.members,
+                files.allSatisfy({ $0.value.string != nil })
+            else { throw .invalid("The files could not be read. Choose them again.") }
+            return .object(files)
         case .pairs:
             var (members, names): ([JSONMember], Set<Substring>) = ([], [])
             for line in text.split(whereSeparator: \.isNewline) {

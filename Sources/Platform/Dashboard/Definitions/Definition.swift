@@ -71,9 +71,18 @@ final class Definition {
     }
     func call(_ name: String) throws -> APICall? { try self[name].map(APICall.init) }
 
-    /// An object whose members are labels and templates.
+    /// An object whose members are labels and templates, each alone or in an array with its detail.
     func labeled(_ name: String) throws -> [Labeled] {
-        try (self[name]?.members ?? []).map { Labeled(label: $0.name, template: try Template($0.value.plain)) }
+        try (self[name]?.members ?? []).map { member in
+            let templates = try (member.value.array ?? [member.value]).map { try Template($0.plain) }
+            guard 1...2 ~= templates.count else { throw DefinitionError("\(member.name) needs one or two templates") }
+            return Labeled(label: member.name, template: templates[0], detail: templates.dropFirst().first)
+        }
+    }
+
+    func object<Value>(_ name: String, _ make: (Definition) throws -> Value) throws -> Value? {
+        guard let json = self[name] else { return nil }
+        return try Self.read(json, make)
     }
 
     func list<Value>(_ name: String, _ make: (Definition) throws -> Value) throws -> [Value] {
@@ -84,6 +93,8 @@ final class Definition {
 struct Labeled: Sendable {
     let label: String
     let template: Template
+    /// Shown less prominently after a column's value.
+    var detail: Template?
 }
 
 /// A request to an API, written as `GET /volume/v3/volumes/{$id}#volume`; the part after `#` picks from the response.
@@ -108,6 +119,8 @@ struct APICall: Sendable {
     var each: Template?
     /// Whether the call is repeated for a while until its response is not empty.
     var isAwaited = false
+    /// Whether the body and the response are XML, which expressions see as JSON.
+    var isXML = false
 
     /// The request line alone, or an object that has it as `request`.
     init(_ json: JSONValue) throws {
@@ -124,6 +137,7 @@ struct APICall: Sendable {
                 call.undo = try definition.call("undo").map { [$0] } ?? []
                 call.each = try definition.template("each")
                 call.isAwaited = definition.flag("await")
+                call.isXML = definition.flag("xml")
                 return call
             }
             return

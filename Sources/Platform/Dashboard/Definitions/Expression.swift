@@ -1,3 +1,4 @@
+import Cryptography
 import Encoding
 import JSON
 import PlatformKit
@@ -20,8 +21,9 @@ struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
         case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer, segment
+        case last, upper, digest, unnamed, arn
         // These leave the value alone and say how it is shown, or put into a URL.
-        case status, time, code, link, meter, unit, prose, path
+        case status, time, code, link, meter, unit, prose, path, message, linkby
     }
 
     private enum Source {
@@ -45,7 +47,17 @@ struct Expression: Sendable {
         }
     }
 
-    func value(in scope: Scope) -> JSONValue {
+    func value(in scope: Scope) -> JSONValue { value(in: scope, through: filters[...]) }
+
+    /// The number before it is formatted; `nil` for text.
+    func number(in scope: Scope) -> Double? {
+        let formats: [Filter] = [.bytes, .mebibytes, .number, .duration, .meter, .unit]
+        let conversions = filters.prefix { !formats.contains($0.filter) }
+        let value = value(in: scope, through: conversions)
+        return conversions.count < filters.count ? value.quantity : value.double
+    }
+
+    private func value(in scope: Scope, through filters: ArraySlice<(filter: Filter, argument: String)>) -> JSONValue {
         var value = JSONValue.null
         for source in sources where value.isEmpty {
             switch source {
@@ -59,9 +71,17 @@ struct Expression: Sendable {
 
     private static func apply(_ filter: Filter, _ argument: String, to value: JSONValue, in scope: Scope) -> JSONValue {
         switch filter {
-        case .status, .time, .code, .link, .meter, .unit, .prose, .path: return value
+        case .status, .time, .code, .link, .meter, .unit, .prose, .path, .message, .linkby: return value
         case .text: return .string(value.plain)
         case .first: return value.elements.first ?? .null
+        case .last: return value.elements.last ?? .null
+        case .arn:
+            let fields = value.plain.split(separator: ":", omittingEmptySubsequences: false)
+            return JSONValue(fields.dropFirst(Int(argument) ?? 0).first.map(String.init))
+        case .upper: return JSONValue(value.string?.uppercased())
+        case .digest:
+            return .string(String(hex: Array(KeyedDigest.sha256.code(of: value.encoded, key: [0]).prefix(12))))
+        case .unnamed: return value.plain[...].isIdentifier ? .string("Unnamed (\(value.plain.prefix(8)))") : value
         case .count: return .integer(value.elements.count)
         case .yesno: return value.isTrue ? "Yes" : "No"
         case .bytes: return JSONValue(value.quantity.map(Format.bytes))
@@ -114,11 +134,21 @@ struct Expression: Sendable {
     }
 }
 
+extension Substring {
+    /// Whether it is a UUID, with or without its dashes.
+    var isIdentifier: Bool {
+        let groups = split(separator: "-", omittingEmptySubsequences: false)
+        let sizes = groups.map(\.utf8.count)
+        return (sizes == [32] || sizes == [8, 4, 4, 4, 12]) && groups.allSatisfy { $0.allSatisfy(\.isHexDigit) }
+    }
+}
+
 extension JSONValue {
-    /// Follows a path. A name applies to each element of an array, and `*` gives the values of an object.
+    /// Follows a path. A name applies to each element of an array, `0` is its first, and `*` gives an object's values.
     /// `**` gives its members, each with `key` and `value`, and `*_rule` the member whose name ends so.
     func at(_ path: ArraySlice<String>) -> JSONValue {
         guard let name = path.first else { return self }
+        if let array, name == "0" { return (array.first ?? .null).at(path.dropFirst()) }
         if let array { return .array(array.flatMap { $0.at(path).elements }) }
         if name == "**" { return .array((members ?? []).map { ["key": .string($0.name), "value": $0.value] }) }
         if name.count > 1, name.hasPrefix("*") {

@@ -4,8 +4,9 @@ import PlatformKit
 /// The panels of all services. Documentation/dashboard-panels.md describes their files.
 struct Panels: Sendable {
     private(set) var all: [Panel] = []
-    /// The headings of the navigation, in order.
-    private(set) var groups: [String] = []
+    private(set) var navigation: [NavigationGroup] = []
+    /// The panel for each word by which the APIs' messages and templates call a kind of resource.
+    private(set) var nouns: [String: String] = [:]
     /// The `OpenStack-API-Version` header for each first segment of a path.
     private(set) var versions: [String: String] = [:]
 
@@ -19,19 +20,30 @@ struct Panels: Sendable {
                     definition in
                     let service = definition.string("service")
                     for member in definition["versions"]?.members ?? [] { versions[member.name] = member.value.plain }
-                    groups += (definition["groups"]?.elements ?? []).map(\.plain)
+                    for member in definition["nouns"]?.members ?? [] { nouns[member.name] = member.value.plain }
+                    navigation += try definition.list("navigation", NavigationGroup.init)
                     all += try definition.list("panels") { try Panel($0, service: service) }
                     additions += try definition.list("additions") { try Self.addition($0, service: service) }
                 }
             } catch { throw DefinitionError("\(file.path): \(error)") }
         }
-        if let panel = all.first(where: { $0.group.map { !groups.contains($0) } ?? false }) {
-            throw DefinitionError("\(panel.id): unknown group")
-        }
+        let named = navigation.flatMap(\.entries).flatMap(\.panels) + Array(nouns.values)
+        if let id = named.first(where: { self[$0] == nil }) { throw DefinitionError("\(id): unknown panel") }
         if let panel = all.first(where: { panel in all.count { $0.id == panel.id } > 1 }) {
             throw DefinitionError("\(panel.id): two panels have this id")
         }
         all = all.map { panel in additions.reduce(panel) { $1($0) } }
+        for panel in all {
+            let tabs = panel.sections.compactMap(\.tab) + panel.actions.compactMap(\.tab)
+            if let tab = tabs.first(where: { tab in !panel.tabs.contains { $0.label == tab } }) {
+                throw DefinitionError("\(panel.id): unknown tab \(tab)")
+            }
+        }
+    }
+
+    /// The link in the navigation that leads to a panel. Without one, the panel is reached only from others.
+    func entry(of id: String) -> NavigationGroup.Entry? {
+        navigation.flatMap(\.entries).first { $0.panels.contains(id) }
     }
 
     subscript(id: String) -> Panel? { all.first { $0.id == id } }
@@ -47,7 +59,8 @@ struct Panels: Sendable {
             var panel = panel
             panel.actions.insert(contentsOf: actions, at: panel.actions.firstIndex(where: \.removes) ?? 0)
             panel.shortcuts += shortcuts
-            panel.sections.insert(contentsOf: sections, at: panel.sections.prefix { $0.service != nil }.count)
+            let place = panel.tabs.isEmpty ? panel.sections.prefix { $0.service != nil }.count : panel.sections.count
+            panel.sections.insert(contentsOf: sections, at: place)
             return panel
         }
     }
@@ -57,8 +70,6 @@ struct Panels: Sendable {
 struct Panel: Sendable {
     let id: String
     let title: String
-    /// The heading in the navigation; without one the panel is reached only from others.
-    let group: String?
     let icon: String
     let help: String?
     let emptyHelp: String?
@@ -95,13 +106,18 @@ struct Panel: Sendable {
     /// The columns of an export, if they differ.
     let exported: [Labeled]
     let isLive: Bool
+    /// What a detail page begins with, on every tab.
+    let lead: [Section]
+    /// The ids and titles of a detail page's tabs. The first has the facts, and the sections that name no tab.
+    let tabs: [Labeled]
+    /// With it, the overview reports on these resources.
+    let health: Health?
     var actions, shortcuts: [Action]
     var sections: [Section]
 
     init(_ definition: Definition, service: String?) throws {
         id = try definition.required("id")
         title = try definition.required("title")
-        group = definition.string("group")
         icon = definition.string("icon") ?? "list"
         help = definition.string("help")
         emptyHelp = definition.string("empty")
@@ -120,7 +136,7 @@ struct Panel: Sendable {
         filter = try definition.condition("where")
         order = try definition.template("order")
         key = try definition.template("key", or: "{id}")
-        name = try definition.template("name", or: "{name??id}")
+        name = try definition.template("name", or: "{name??id|unnamed}")
         link = try definition.template("link")
         status = try definition.template("status")
         owner = try definition.template("owner")
@@ -128,12 +144,38 @@ struct Panel: Sendable {
         columns = try definition.labeled("columns")
         facts = try definition.labeled("facts")
         isLive = definition["live"]?.bool ?? true
+        lead = try definition.list("lead") { try Section($0, service: nil) }
+        tabs = try definition.labeled("tabs")
+        health = try definition.object("health", Health.init)
         actions = try definition.list("actions") { try Action($0, service: nil) }
         shortcuts = try definition.list("shortcuts") { try Action($0, service: nil) }
         sections = try definition.list("sections") { try Section($0, service: nil) }
     }
 
     var hasDetails: Bool { !facts.isEmpty || !sections.isEmpty }
+
+    /// The title within a sentence. An abbreviation keeps its capitals.
+    var noun: String {
+        let isAbbreviation = title.prefix { $0 != " " }.dropFirst().contains(where: \.isUppercase)
+        return isAbbreviation ? title : title.prefix(1).lowercased() + title.dropFirst()
+    }
+}
+
+/// How the overview tells which resources of a panel work and which have failed.
+struct Health: Sendable {
+    /// Without it, a resource has failed if its status is a bad one.
+    let failed: Condition?
+    let cause: Template
+    /// Those that work are counted if `word` says what they do, such as "running".
+    let working: Condition
+    let word: String?
+
+    init(_ definition: Definition) throws {
+        failed = try definition.string("failed").map(Condition.init)
+        cause = try definition.template("cause", or: "")
+        working = try definition.condition("working")
+        word = definition.string("word")
+    }
 }
 
 /// A part of a detail page.
@@ -143,6 +185,8 @@ struct Section: Sendable {
         case table(panel: String)
         case meters([Meter])
         case text(Template)
+        /// The cause of a failure; nothing is shown while it is empty.
+        case alert(Template)
         case facts([Labeled])
         case plots([PlotDefinition])
         case bars(BarsDefinition)
@@ -153,14 +197,19 @@ struct Section: Sendable {
         let label: String
         let used, limit: Template
         let unit: String
+        /// For what is no quota: shown in place of the limit, which may be reached without harm.
+        let caption: Template
     }
 
     /// What is too particular to be described as data.
     enum CustomView: String {
-        case folder, preview, topology, console
+        case folder, preview, topology, console, health, ssh
     }
 
-    let title: String?
+    let title: Template?
+    let tab: String?
+    /// Whether a table is left out while it has no rows.
+    let isOptional: Bool
     let service: String?
     let condition: Condition
     /// Its response replaces the page's resource.
@@ -168,7 +217,9 @@ struct Section: Sendable {
     let content: Content
 
     init(_ definition: Definition, service: String?) throws {
-        title = definition.string("title")
+        title = try definition.template("title")
+        tab = definition.string("tab")
+        isOptional = definition.flag("optional")
         self.service = service
         condition = try definition.condition("when")
         call = try definition.call("request")
@@ -176,14 +227,17 @@ struct Section: Sendable {
             content = .table(panel: panel)
         } else if let text = try definition.template("text") {
             content = .text(text)
+        } else if let cause = try definition.template("alert") {
+            content = .alert(cause)
         } else if definition["facts"] != nil {
             content = .facts(try definition.labeled("facts"))
         } else if let meters = definition["meters"]?.members {
             content = .meters(
                 try meters.map { meter in
-                    let parts = meter.value.elements.map(\.plain) + ["", "", ""]
+                    let parts = meter.value.elements.map(\.plain) + ["", "", "", ""]
                     return Meter(
-                        label: meter.name, used: try Template(parts[0]), limit: try Template(parts[1]), unit: parts[2])
+                        label: meter.name, used: try Template(parts[0]), limit: try Template(parts[1]), unit: parts[2],
+                        caption: try Template(parts[3]))
                 })
         } else if let view = definition.string("view").flatMap(CustomView.init) {
             content = .custom(view)

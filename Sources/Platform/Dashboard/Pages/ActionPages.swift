@@ -6,6 +6,10 @@ struct ActionPages {
     private let page: Page
     private let resources: Resources
     private let action: Action
+    /// The scope of each resource that the action applies to; never none.
+    private var targets: [Scope] = []
+    /// The names of the chosen resources whose state rules the action out.
+    private var skipped: [String] = []
 
     private static let maxTargets = 100
     private var request: WebRequest { page.request }
@@ -18,11 +22,11 @@ struct ActionPages {
         self.page = page
         self.action = action
         resources = try Resources(page: page, panel: panel)
+        if request.method != "PUT" { try findTargets() }
     }
 
     func respond() throws -> WebResponse {
         if request.method == "PUT" { return try upload() }
-        let targets = try targets()
         guard request.method == "POST" else { return try form(targets) }
         var (values, errors): ([JSONMember], [String: String]) = ([], [:])
         for field in action.fields where field.condition.holds(in: targets[0]) {
@@ -38,6 +42,7 @@ struct ActionPages {
             } catch { errors[field.name] = error.message }
         }
         guard errors.isEmpty else { return try form(targets, errors: errors, status: 400) }
+        if let changes = try unconfirmedPreview(of: values) { return changes }
         var (done, failed): ([Scope], [(scope: Scope, fault: Fault)]) = ([], [])
         for (index, var scope) in targets.enumerated() {
             scope["$form"] = .object(values)
@@ -52,12 +57,34 @@ struct ActionPages {
             }
         }
         guard let fault = failed.first?.fault else { return try finish(done) }
-        guard action.hasForm else { throw fault }
+        guard action.hasForm || targets.count > 1 else { throw fault }
         let text = failed.map { (targets.count > 1 ? "\($0.scope["$name"].plain): " : "") + $0.fault.message }
-        let (deleted, chosen) = (doneEarlier + done.count, doneEarlier + targets.count)
-        let note = deleted == 0 ? [] : ["\(deleted) of \(chosen) were deleted. These were not:"]
+        let (finished, chosen) = (doneEarlier + done.count, doneEarlier + targets.count)
+        let note = finished == 0 ? [] : ["This worked for \(finished) of \(chosen), but not for these:"]
         let refusal = [culprit(of: fault.message, among: values): (note + text).joined(separator: "\n")]
         return try form(failed.map(\.scope), errors: refusal, status: fault.status == 401 ? 403 : fault.status)
+    }
+
+    /// The form again with what the action would change, unless the user has seen just that for just these values.
+    private func unconfirmedPreview(of values: [JSONMember]) throws -> WebResponse? {
+        guard let preview = action.preview else { return nil }
+        var scope = targets[0]
+        scope["$form"] = .object(values)
+        do { scope = scope.with(try page.api.perform(preview.call, in: scope)) } catch let fault as Fault {
+            let refusal = [culprit(of: fault.message, among: values): fault.message]
+            return try form(targets, errors: refusal, status: fault.status == 401 ? 403 : fault.status)
+        }
+        var (groups, seen): ([View], [JSONValue]) = ([], [scope["$form"]])
+        for (index, group) in (preview.losses + preview.others).enumerated() {
+            let names = group.template.value(in: scope).elements.map { preview.row.text(in: scope.with($0)) }.sorted()
+            seen.append(.array(names.map { .string($0) }))
+            guard !names.isEmpty else { continue }
+            let rows = names.map { name -> View in ["name": name] }
+            groups.append(["label": group.label, "rows": rows, "isLoss": index < preview.losses.count])
+        }
+        let digest = page.visit.dashboard.cookies.digest(of: JSONValue.array(seen).text)
+        guard request.form["previewed"] != digest else { return nil }
+        return try form(targets, preview: ["digest": digest, "groups": groups])
     }
 
     /// Tells the page's script how many objects are gone, and where to send the form for the others.
@@ -73,25 +100,27 @@ struct ActionPages {
     /// How many of the chosen rows the requests before a continuation have finished.
     private var doneEarlier: Int { Int(UInt8(request.query["done"] ?? "") ?? 0) }
 
-    /// The scope of each resource that the action applies to; never none.
-    private func targets() throws -> [Scope] {
-        guard !action.isForList else { return [resources.scope] }
+    private mutating func findTargets() throws {
+        guard !action.isForList else {
+            targets = [resources.scope]
+            return
+        }
         let isSingle = panel.list == nil && !action.removes
         let ids = isSingle ? [request.query["id"] ?? ""] : request.query.values("id")
-        guard 1...(action.removes ? Self.maxTargets : 1) ~= ids.count else {
-            throw Fault.invalid(action.removes ? "Select 1 to \(Self.maxTargets) rows first." : "Select one row first.")
+        guard 1...(action.isBulk ? Self.maxTargets : 1) ~= ids.count else {
+            throw Fault.invalid(action.isBulk ? "Select 1 to \(Self.maxTargets) rows first." : "Select one row first.")
         }
-        return try ids.map { id in
+        for id in ids {
             var scope = resources.scope.with(try resources.item(id))
+            let name = resources.name(of: scope.item)
             scope["$item"] = scope.item
             scope["$id"] = .string(id)
-            scope["$name"] = .string(resources.name(of: scope.item))
-            guard action.condition.holds(in: scope) else {
-                throw Fault.conflict(
-                    "\(action.title) is not possible for \(scope["$name"].plain) in its current state.")
-            }
-            return scope
+            scope["$name"] = .string(name)
+            if action.condition.holds(in: scope) { targets.append(scope) } else { skipped.append(name) }
         }
+        guard targets.isEmpty else { return }
+        let state = skipped.count == 1 ? "its current state" : "their current states"
+        throw Fault.conflict("\(action.title) is not possible for \(skipped.joined(separator: ", ")) in \(state).")
     }
 
     /// Makes the calls. If one fails, those before it are undone.
@@ -103,6 +132,10 @@ struct ActionPages {
             scope["$result"] = try ObjectBrowser(page: page).share(scope.item, seconds: scope["$form"]["seconds"])
         case .saveSettings:
             page.headers.append(try page.visit.dashboard.cookies.header(.settings, scope["$form"].text, for: request))
+        case .saveRule, .removeRule:
+            let old: JSONValue? = action.isForList ? Optional.none : scope.item
+            try BucketRules(api: page.api, panel: panel, scope: scope).replace(
+                old, with: action.rule?.value(in: scope, depth: 1))
         case nil: break
         }
         for call in action.calls where call.condition?.holds(in: scope) ?? true {
@@ -134,8 +167,8 @@ struct ActionPages {
     private func finish(_ done: [Scope]) throws -> WebResponse {
         var scope = done[0]
         let count = doneEarlier + done.count
-        if count > 1 { scope["$name"] = .string("\(count) items") }
-        let message = action.message.text(in: scope) + keyNote
+        if count > 1 { scope["$name"] = .string("\(count) \(action.removes ? "items" : panel.noun)") }
+        let message = action.message.text(in: scope) + keyNote + (skippedNote.map { " " + $0 } ?? "")
         var address = try action.destination?.url(in: scope) ?? back
         // An action with a next page goes straight there if it has nothing to show.
         let isShown = action.results.contains { action.destination == nil || !$0.template.value(in: scope).isEmpty }
@@ -176,11 +209,15 @@ struct ActionPages {
 
     private var keyNote: String { page.api.hasCreatedKey ? " An S3 access key has been created for you." : "" }
 
+    private var skippedNote: String? {
+        skipped.isEmpty ? nil : "Skipped because of their state: \(skipped.joined(separator: ", "))."
+    }
+
     /// The page on which the user chose the action.
     private var back: String {
         let address = Address.local(request.form["back"]) ?? request.referrer
         return address.flatMap { $0.contains("action=") || $0.contains("sign-in") ? nil : $0 }
-            ?? (panel.group == nil ? Address.root : Address.of(panel.id))
+            ?? (page.visit.site.panels.entry(of: panel.id) == nil ? Address.root : Address.of(panel.id))
     }
 
     private func isPage(of id: String, _ address: String) -> Bool {
@@ -199,7 +236,9 @@ struct ActionPages {
         return field?.name ?? ""
     }
 
-    private func form(_ targets: [Scope], errors: [String: String] = [:], status: UInt16 = 200) throws -> WebResponse {
+    private func form(_ targets: [Scope], errors: [String: String] = [:], preview: View? = nil, status: UInt16 = 200)
+        throws -> WebResponse
+    {
         var scope = targets[0]
         if let load = action.load, request.method == "GET" { scope["$loaded"] = try page.api.perform(load, in: scope) }
         let fields = action.fields.filter { $0.condition.holds(in: scope) }
@@ -217,13 +256,18 @@ struct ActionPages {
                 "isOpen": fields.contains { $0.isAdvanced && errors[$0.name] != nil },
             ],
         ]
+        let listsNames = action.removes || names.count > 1
+        let isFirstStep = action.preview != nil && preview == nil
+        let submit = isFirstStep ? "Preview changes" : action.title.hasPrefix("Edit") ? "Save" : action.title
         let form: View = [
-            "template": "form", "title": action.title, "subject": action.removes ? nil : names.first,
-            "help": action.help.map { $0.text(in: scope) + keyNote }, "error": errors[""], "removes": action.removes,
+            "template": "form", "title": action.title, "subject": listsNames ? nil : names.first,
+            "help": action.help.map { $0.text(in: scope) + keyNote }, "removes": action.removes,
+            "error": errors[""].map { error -> View in ["pieces": page.pieces(of: error)] },
+            "listsNames": listsNames, "skipped": skippedNote, "preview": preview,
             "names": names.map { name -> View in ["name": name] }, "csrf": page.csrfToken, "back": back,
             "href": Address.of(panel.id, [("action", action.id), ("parent", resources.parent)] + ids),
             "groups": Array(groups.prefix(fields.contains(where: \.isAdvanced) ? 2 : 1)),
-            "submit": action.title.hasPrefix("Edit") ? "Save" : action.title,
+            "submit": submit,
         ]
         return try page.render(["title": panel.title], [form], panel: panel, status: status)
     }

@@ -22,7 +22,8 @@ struct FieldView {
 
     func view(error: String?) -> View {
         var view: View = [
-            "name": field.name, "label": field.label, "help": field.help, "error": error,
+            "name": field.name, "label": field.label, "help": field.help,
+            "error": error.map { error -> View in ["pieces": page.pieces(of: error)] }, "isInvalid": error != nil,
             "isRequired": field.isRequired, "value": entered.first, "example": field.example?.text(in: scope),
         ]
         // Otherwise a browser could fill in the password of the dashboard, even in a folded field.
@@ -37,10 +38,17 @@ struct FieldView {
         case .textarea, .pairs:
             view.set("isTextarea", true)
             view.set("value", entered.joined(separator: "\n"))
+        case .files:
+            view.set("isFiles", true)
+            // The names of the files that the resource already has.
+            let stored = (try? choices()) ?? []
+            view.set("stored", JSONValue.array(stored.map { .string($0.value) }).text)
         case .select, .checks:
             view.set(field.kind == .select ? "isSelect" : "isChecks", true)
             var listed: [Choice] = []
-            do { listed = try choices() } catch { view.set("error", page.visit.dashboard.fault(of: error).message) }
+            do { listed = try choices() } catch {
+                view.set("error", ["pieces": page.pieces(of: page.visit.dashboard.fault(of: error).message)] as View)
+            }
             let options = options(listed)
             view.set("options", options)
             if options.isEmpty, let link = field.noneLink {

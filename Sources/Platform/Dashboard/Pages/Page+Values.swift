@@ -21,6 +21,8 @@ extension Page {
     /// The pieces of a table cell or a fact: one for each element of an array.
     func parts(of template: Template, in scope: Scope) -> [View] {
         let display = template.only?.filters.last
+        /// What the filter's argument names in the resource.
+        func argument() -> JSONValue { (try? Expression((display?.argument ?? "")[...]))?.value(in: scope) ?? .null }
         return template.value(in: scope).elements.compactMap { value -> View? in
             let text = value.plain
             switch display?.filter {
@@ -34,6 +36,8 @@ extension Page {
                 ]
             case .code: return ["text": text, "class": "code"]
             case .link: return link(to: text, in: display?.argument ?? "")
+            case .linkby: return link(to: text, ofKind: argument().plain)
+            case .message: return ["pieces": pieces(of: text)]
             case .time:
                 guard let seconds = value.integer.map(Int64.init) ?? Moment.seconds(text), 0..<1 << 37 ~= seconds else {
                     break
@@ -41,9 +45,9 @@ extension Page {
                 return time(seconds)
             case .unit:
                 guard let amount = value.quantity else { break }
-                return ["text": Format.amount(amount, unit: scope[display?.argument ?? ""].plain)]
+                return ["text": Format.amount(amount, unit: argument().plain)]
             case .meter:
-                guard let limit = scope[display?.argument ?? ""].quantity, limit > 0 else { return nil }
+                guard let limit = argument().quantity, limit > 0 else { return nil }
                 let percent = (min(max((value.quantity ?? 0) / limit, 0), 1) * 100).rounded()
                 return ["text": "\(Int(percent))%", "percent": "\(Int(percent))"]
             default: break
@@ -72,23 +76,6 @@ extension Page {
         guard isPassing || Self.busyStates.contains(state) else { return "neutral" }
         isBusy = true
         return "busy"
-    }
-
-    /// The name of another resource, linked to its page if the user can see it.
-    private func link(to id: String, in panelID: String) -> View {
-        let panel = try? panel(panelID)
-        if linkedNames[[panelID, id]] == nil {
-            let name = panel.flatMap { panel in
-                (try? Resources(page: self, panel: panel, scope: scope).item(id)).map {
-                    panel.name.text(in: scope.with($0))
-                }
-            }
-            linkedNames[[panelID, id]] = .some(name)
-        }
-        guard let name = linkedNames[[panelID, id]] ?? nil else {
-            return ["text": id.count > 20 ? String(id.prefix(8)) : id, "class": "code", "hint": id]
-        }
-        return ["text": name, "href": panel?.hasDetails == true ? Address.of(panelID, [("id", id)]) : nil]
     }
 
     func facts(_ facts: [Labeled], in scope: Scope) -> [View] {
@@ -122,17 +109,22 @@ extension Page {
         ]
     }
 
-    /// Buttons, of which the first stands out, and a menu for the rest.
+    /// Buttons, of which the first stands out, and menus for the rest. A table's row has only one menu.
     func toolbar(
         buttons: [Action], menu: [Action], _ panel: Panel, in scope: Scope, query: [(String, String?)],
-        isPrimary: Bool = false
+        isPrimary: Bool = false, isRow: Bool = false
     ) -> View {
         let buttons = buttons.enumerated().map { index, action in
             view(
                 of: action, panel, in: scope, query: query, style: index == 0 && isPrimary ? "button primary" : "button"
             )
         }
-        let items = menu.map { view(of: $0, panel, in: scope, query: query) }
-        return ["buttons": buttons, "items": items, "menu": items.isEmpty ? nil : menuID()]
+        var titles: [String?] = []
+        for title in isRow ? [] : menu.compactMap(\.menu) where !titles.contains(title) { titles.append(title) }
+        let menus = (titles + [nil]).compactMap { title -> View? in
+            let items = menu.filter { isRow || $0.menu == title }.map { view(of: $0, panel, in: scope, query: query) }
+            return items.isEmpty ? nil : ["id": menuID(), "title": title, "items": items]
+        }
+        return ["buttons": buttons, "menus": menus]
     }
 }

@@ -5,6 +5,7 @@ import PlatformKit
 final class Page {
     let visit: Visit
     let session: Session
+    let credentials: Credentials
     /// The session's variables.
     let scope: Scope
     /// Whether something on the page is in a passing state, so that the browser looks again soon.
@@ -19,11 +20,12 @@ final class Page {
     var request: WebRequest { visit.request }
     var api: APIClient { visit.api }
     var pageSize: Int { min(max(Int(scope["$settings"]["rows"]?.plain ?? "") ?? 50, 1), 200) }
-    var csrfToken: String { visit.dashboard.cookies.csrfToken(for: session.token) }
+    var csrfToken: String { credentials.csrfToken }
 
-    init(visit: Visit, session: Session) {
+    init(visit: Visit, session: Session, credentials: Credentials) {
         self.visit = visit
         self.session = session
+        self.credentials = credentials
         var scope = session.scope
         let settings = visit.dashboard.cookies.read(.settings, in: visit.request)
         scope["$settings"] = (try? JSONValue(parsing: Array((settings ?? "").utf8))) ?? JSONValue.null
@@ -49,7 +51,8 @@ final class Page {
     func failure(_ fault: Fault) throws -> WebResponse {
         let title = fault.status == 404 ? "Not found" : fault.status == 403 ? "Not allowed" : "That did not work"
         let status = fault.status == 401 ? 403 : fault.status
-        return try render(["title": title], [["template": "notice", "text": fault.message]], status: status)
+        return try render(
+            ["title": title], [["template": "notice", "pieces": pieces(of: fault.message)]], status: status)
     }
 
     /// `heading` has the title, crumbs and actions; `blocks` each name their template.
@@ -76,16 +79,30 @@ final class Page {
     private func navigation(current: Panel?) -> [View] {
         // A panel without an entry belongs to the one that its pages lead up to.
         let above = (try? current?.up.last?.url(in: scope))?.dropFirst(Address.root.count).prefix { $0 != "?" }
-        return visit.site.panels.groups.compactMap { group in
-            let links = visit.site.panels.all.filter { $0.group == group && isOffered($0) }.map { panel -> View in
-                [
-                    "title": panel.title, "icon": panel.icon,
-                    "href": Address.of(panel.id == "overview" ? "" : panel.id),
-                    "isCurrent": panel.id == current?.id || panel.id[...] == above,
+        return visit.site.panels.navigation.compactMap { group -> View? in
+            let links = group.entries.compactMap { entry -> View? in
+                guard let first = panels(of: entry).first else { return nil }
+                return [
+                    "title": entry.title, "icon": entry.icon,
+                    "href": Address.of(first.id == "overview" ? "" : first.id),
+                    "isCurrent": entry.panels.contains { $0 == current?.id || $0[...] == above },
                 ]
             }
-            return links.isEmpty ? nil : ["title": group, "links": links]
+            return links.isEmpty ? nil : ["title": group.title, "links": links]
         }
+    }
+
+    /// Tabs for the panels that share an entry in the navigation with this one.
+    func siblings(of panel: Panel) -> View? {
+        let panels = visit.site.panels.entry(of: panel.id).map { self.panels(of: $0) } ?? []
+        let tabs = panels.map { other -> View in
+            ["title": other.title, "href": Address.of(other.id), "isCurrent": other.id == panel.id]
+        }
+        return tabs.count > 1 ? ["tabs": tabs] : nil
+    }
+
+    private func panels(of entry: NavigationGroup.Entry) -> [Panel] {
+        entry.panels.compactMap { visit.site.panels[$0] }.filter(isOffered)
     }
 
     /// The projects and domains that the user can switch to.

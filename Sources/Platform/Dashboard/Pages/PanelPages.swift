@@ -24,18 +24,25 @@ struct PanelPages {
         let chosen = filters.compactMap { field in query[field.name].map { JSONMember(field.name, .string($0)) } }
         resources.scope["$filter"] = .object(chosen)
         if query["format"] == "csv" { return try resources.csv(search: search) }
-        let (items, next) = try resources.list(after: query["marker"], search: search)
+        let (order, marker) = (query["sort"], query["marker"])
+        let (items, next) =
+            try order.map { try resources.list(sortedBy: $0, after: marker, search: search) }
+            ?? resources.list(after: marker, search: search)
         let days: [(String, String?)] = [("from", period?.from), ("to", period?.to)]
         var kept: [(String, String?)] = [("q", search), ("all", all), ("parent", resources.parent)] + days
         kept += chosen.map { ($0.name, $0.value.string) }
         let isSearch = search != nil || !chosen.isEmpty
         var table = resources.table(items)
+        let columns = sortLinks(for: resources.columns, order: order, keeping: kept)
+        table.set("columns", columns)
+        kept.append(("sort", order))
         if period == nil, !items.isEmpty || isSearch || canListAll {
             let inputs = filters.map {
                 FieldView(field: $0, page: page, scope: resources.scope, isFilter: true).view(error: nil)
             }
             let form: View = [
                 "text": search, "all": all, "parent": resources.parent, "hint": "Search by name", "filters": inputs,
+                "columns": columns, "isSortable": true,
             ]
             table.set("search", form)
         }
@@ -58,12 +65,25 @@ struct PanelPages {
             let form: View = ["from": period.from, "to": period.to, "parent": resources.parent, "all": all]
             heading.set("period", form)
         }
-        if panel.group == nil {
+        heading.set("siblings", resources.parent == nil ? page.siblings(of: panel) : nil)
+        if page.visit.site.panels.entry(of: panel.id) == nil {
             heading.set("crumbs", views(of: crumbs(in: resources.scope, id: "").filter { $0.title != panel.title }))
         }
-        let summary = try blocks(of: panel.summary, in: resources.loadedScope(), id: "")
+        let summary = try blocks(
+            of: panel.summary, in: panel.summary.isEmpty ? resources.scope : resources.loadedScope(for: items), id: "")
         let starters = items.isEmpty && !isSearch ? try emptyTable(in: resources.scope) : []
         return try page.render(heading, summary + [table] + starters, panel: panel, isLive: panel.isLive)
+    }
+
+    /// The headings of the columns. Each sorts by its column, and reverses the order if it already does.
+    private func sortLinks(for columns: [Labeled], order: String?, keeping kept: [(String, String?)]) -> [View] {
+        columns.map { column in
+            let (isAscending, isDescending) = (order == column.label, order == "-" + column.label)
+            return [
+                "label": column.label, "isAscending": isAscending, "isDescending": isDescending,
+                "href": Address.of(panel.id, kept + [("sort", (isAscending ? "-" : "") + column.label)]),
+            ]
+        }
     }
 
     private func emptyTable(in scope: Scope) throws -> [View] {
@@ -77,7 +97,57 @@ struct PanelPages {
     private func details(_ resources: Resources) throws -> WebResponse {
         let id = query["id"] ?? ""
         let item = try resources.item(id)
-        let scope = resources.scope.with(item)
+        var scope = resources.scope.with(item)
+        let (first, tab) = (panel.tabs.first?.label, try currentTab())
+        scope["$item"] = item
+        scope["$tab"] = JSONValue(tab)
+        let actions = page.offered(panel.actions.filter { !$0.isForList }, in: scope)
+        func toolbar(buttons: [Action], menu: [Action]) -> View {
+            page.toolbar(buttons: buttons, menu: menu, panel, in: scope, query: [("id", query["id"])])
+        }
+        var blocks = try self.blocks(of: panel.lead, in: scope, id: id)
+        if let tab {
+            let buttons = actions.filter { $0.tab == tab }
+            blocks.append([
+                "template": "tabs", "tabs": tabs(current: tab, in: scope, id: id),
+                "toolbar": buttons.isEmpty ? nil : toolbar(buttons: buttons, menu: []),
+            ])
+        }
+        if tab == first { blocks += shortcutsAndFacts(in: scope) }
+        blocks += try self.blocks(of: panel.sections.filter { $0.tab ?? first == tab }, in: scope, id: id)
+        let (name, general) = (resources.name(of: item), actions.filter { $0.tab == nil })
+        let heading: View = [
+            "title": name.isEmpty ? panel.title : name, "help": id.isEmpty ? panel.help : nil,
+            "parts": panel.status.map { page.parts(of: $0, in: scope) },
+            "crumbs": views(of: crumbs(in: scope, id: id)), "siblings": id.isEmpty ? page.siblings(of: panel) : nil,
+            "toolbar": toolbar(buttons: general.filter(\.isProminent), menu: general.filter { !$0.isProminent }),
+        ]
+        return try page.render(heading, blocks, panel: panel, isLive: panel.isLive)
+    }
+
+    /// `nil` for a page without tabs. An address with only the range of the plots leads to them.
+    private func currentTab() throws -> String? {
+        let plots = panel.sections.first { if case .plots = $0.content { true } else { false } }
+        guard !panel.tabs.isEmpty, let wanted = query["tab"] ?? (query["range"] == nil ? nil : plots?.tab) else {
+            return panel.tabs.first?.label
+        }
+        guard panel.tabs.contains(where: { $0.label == wanted }) else { throw Fault(404, "There is no such tab.") }
+        return wanted
+    }
+
+    /// Those that have something to show.
+    private func tabs(current: String, in scope: Scope, id: String) -> [View] {
+        panel.tabs.enumerated().compactMap { index, tab -> View? in
+            guard index == 0 || panel.sections.contains(where: { $0.tab == tab.label && isShown($0, in: scope) })
+            else { return nil }
+            return [
+                "title": tab.template.text(in: scope), "isCurrent": tab.label == current,
+                "href": Address.of(panel.id, [("id", id), ("tab", index == 0 ? nil : tab.label)]),
+            ]
+        }
+    }
+
+    private func shortcutsAndFacts(in scope: Scope) -> [View] {
         var blocks: [View] = []
         let shortcuts = page.offered(panel.shortcuts, in: scope).map { action -> View in
             var view = page.view(of: action, panel, in: scope, query: [])
@@ -87,30 +157,29 @@ struct PanelPages {
         if !shortcuts.isEmpty { blocks.append(["template": "shortcuts", "shortcuts": shortcuts]) }
         let facts = page.facts(panel.facts, in: scope)
         if !facts.isEmpty { blocks.append(["template": "facts", "facts": facts]) }
-        blocks += try self.blocks(of: panel.sections, in: scope, id: id)
-        let actions = page.offered(panel.actions.filter { !$0.isForList }, in: scope)
-        let name = resources.name(of: item)
-        let heading: View = [
-            "title": name.isEmpty ? panel.title : name, "help": id.isEmpty ? panel.help : nil,
-            "parts": panel.status.map { page.parts(of: $0, in: scope) },
-            "crumbs": views(of: crumbs(in: scope, id: id)),
-            "toolbar": page.toolbar(
-                buttons: actions.filter(\.isProminent), menu: actions.filter { !$0.isProminent }, panel, in: scope,
-                query: [("id", query["id"])]),
-        ]
-        return try page.render(heading, blocks, panel: panel, isLive: panel.isLive)
+        return blocks
+    }
+
+    private func isShown(_ section: Section, in scope: Scope) -> Bool {
+        page.has(section.service) && section.condition.holds(in: scope)
     }
 
     private func blocks(of sections: [Section], in scope: Scope, id: String) throws -> [View] {
-        try sections.filter { page.has($0.service) && $0.condition.holds(in: scope) }.compactMap { section in
-            var block: View?
+        var blocks: [View] = []
+        for section in sections where isShown(section, in: scope) {
+            var (block, scope): (View?, Scope) = (nil, scope)
             // One service that fails does not take the page with it.
-            do { block = try view(of: section, in: scope, id: id) } catch let fault as Fault {
-                block = ["template": "notice", "text": fault.message]
+            do {
+                if let call = section.call { scope = scope.with(try page.api.perform(call, in: scope)) }
+                block = try view(of: section, in: scope, id: id)
+            } catch let fault as Fault {
+                if fault.message == APIClient.missingKey.message { return blocks + [["template": "access-key"]] }
+                block = ["template": "notice", "pieces": page.pieces(of: fault.message)]
             }
-            block?.set("title", section.title)
-            return block
+            block?.set("title", section.title?.text(in: scope))
+            if let block { blocks.append(block) }
         }
+        return blocks
     }
 
     private func views(of crumbs: [(title: String, href: String)]) -> [View] {
@@ -121,19 +190,19 @@ struct PanelPages {
     func crumbs(in scope: Scope, id: String) -> [(title: String, href: String)] {
         if panel.id == ObjectBrowser.panel { return ObjectBrowser.crumbs(id) }
         if panel.up.count == 2, let href = try? panel.up[1].url(in: scope) {
-            return [(panel.up[0].text(in: scope), href)]
+            return [(Resources(page: page, panel: panel, scope: scope).text(of: panel.up[0], in: scope), href)]
         }
         return panel.list == nil ? [] : [(panel.title, Address.of(panel.id))]
     }
 
     private func view(of section: Section, in scope: Scope, id: String) throws -> View? {
-        let scope = try section.call.map { scope.with(try page.api.perform($0, in: scope)) } ?? scope
         switch section.content {
         case .table(let name):
             guard let panel = try? page.panel(name) else { return nil }
             var resources = Resources(page: page, panel: panel, scope: page.scope)
             if !id.isEmpty { resources.belong(to: scope.item, "\(self.panel.id)/\(id)") }
             let (items, next) = try resources.list()
+            if section.isOptional, items.isEmpty { return nil }
             var table = resources.table(items)
             table.set("toolbar", resources.toolbar(isPrimary: false))
             table.set("isCompact", true)
@@ -142,14 +211,22 @@ struct PanelPages {
         case .facts(let facts): return ["template": "facts", "facts": page.facts(facts, in: scope)]
         case .text(let template): return ["template": "text", "text": Self.printable(template.text(in: scope))]
         case .meters(let meters):
-            return ["template": "meters", "meters": meters.compactMap { view(of: $0, in: scope) }]
-        case .plots(let plots): return try LinePlots(page: page, scope: scope).view(plots, at: panel, id: id)
+            let views = meters.compactMap { view(of: $0, in: scope) }
+            return views.isEmpty ? nil : ["template": "meters", "meters": views]
+        case .alert(let cause):
+            let text = cause.text(in: scope)
+            return text.isEmpty ? nil : ["template": "alert", "pieces": page.pieces(of: text)]
+        case .plots(let plots):
+            return try LinePlots(page: page, scope: scope).view(plots, at: panel, id: id, tab: section.tab)
         case .bars(let bars): return try BarPlots(bars, over: try Period(query), api: page.api, in: scope).view
         case .custom(.folder): return try ObjectBrowser(page: page).folder(scope.item)
         case .custom(.preview): return try ObjectBrowser(page: page).preview(scope.item)
         case .custom(.topology): return try Topology(page: page).view
+        case .custom(.health): return HealthView(page: page).view
+        case .custom(.ssh): return SSHCommand(page: page, server: scope.item).view
         case .custom(.console):
-            return ["template": "console", "id": id, "isSerial": query["serial"] != nil]
+            let address = Address.of(panel.id, [("id", id), ("tab", section.tab)])
+            return ["template": "console", "id": id, "href": address, "isSerial": query["serial"] != nil]
         }
     }
 
@@ -160,9 +237,11 @@ struct PanelPages {
             Format.amount(value, unit: meter.unit)
         }
         let percent = limit > 0 ? Int((min(max(used / limit, 0), 1) * 100).rounded(.up)) : limit == 0 ? 100 : 0
+        let caption = meter.caption.text(in: scope)
         return [
-            "label": meter.label, "used": amount(used), "limit": limit < 0 ? nil : amount(limit),
-            "percent": percent > 0 ? "\(percent)" : nil, "class": percent >= 90 ? "bad" : "",
+            "label": meter.label, "used": amount(used),
+            "limit": limit < 0 ? nil : caption.isEmpty ? amount(limit) : caption,
+            "percent": percent > 0 ? "\(percent)" : nil, "class": percent >= 90 && caption.isEmpty ? "bad" : "",
         ]
     }
 

@@ -5,14 +5,15 @@ extension Resources {
     private static let maxExportedRows = 10_000
 
     /// The first column leads to the resource.
-    private var columns: [Labeled] {
+    var columns: [Labeled] {
         guard let owner = panel.owner, scope["$all"].isTrue else { return panel.columns }
         return panel.columns + [Labeled(label: "Project", template: owner)]
     }
 
     /// With the response of the panel's `load`, whose failure does not take the list with it.
-    func loadedScope() -> Scope {
+    func loadedScope(for items: [JSONValue]) -> Scope {
         var scope = scope
+        scope["$rows"] = .array(items)
         if let load = panel.load, load.condition?.holds(in: scope) ?? true {
             scope["$loaded"] = (try? page.api.perform(load, in: scope)) ?? JSONValue.null
         }
@@ -27,39 +28,42 @@ extension Resources {
     }
 
     func table(_ items: [JSONValue]) -> View {
-        let scope = loadedScope()
-        let (columns, actions) = (columns, panel.actions.filter { !$0.isForList })
-        let removal = actions.first(where: \.removes).flatMap { action in
-            items.contains { !page.offered([action], in: scope.with($0)).isEmpty } ? action : nil
+        let scope = loadedScope(for: items)
+        // A panel with tabs has too many actions for a row's menu, which keeps the everyday ones.
+        let actions = panel.actions.filter {
+            !$0.isForList && (panel.tabs.isEmpty || $0.isProminent || $0.isBulk || $0.menu != nil)
         }
-        // An abbreviation keeps its capitals.
-        let isAbbreviation = panel.title.prefix { $0 != " " }.dropFirst().contains(where: \.isUppercase)
-        let noun = isAbbreviation ? panel.title : panel.title.prefix(1).lowercased() + panel.title.dropFirst()
-        let rows = items.map { item -> View in
-            let (scope, key) = (scope.with(item), key(of: item))
-            let offered = page.offered(actions, in: scope)
-            let link =
-                (try? panel.link?.url(in: scope)) ?? (panel.hasDetails ? Address.of(panel.id, [("id", key)]) : nil)
-            let cells = columns.enumerated().map { index, column -> View in
-                var parts = page.parts(of: column.template, in: scope)
-                if index == 0, link != nil, !parts.isEmpty { parts[0].set("href", link) }
-                return ["label": column.label, "parts": parts, "icon": index == 0 ? item["$icon"]?.string : nil]
-            }
-            return [
-                "key": key, "name": name(of: item), "cells": cells, "hasSelection": removal != nil,
-                "isSelectable": offered.contains { $0.id == removal?.id },
-                "toolbar": page.toolbar(
-                    buttons: [], menu: offered, panel, in: scope, query: [("id", key), ("parent", parent)]),
-            ]
+        let bulk = actions.filter { action in
+            action.isBulk && items.contains { !page.offered([action], in: scope.with($0)).isEmpty }
         }
+        let buttons = bulk.map { action -> View in
+            ["title": action.title, "action": action.id, "icon": action.icon, "removes": action.removes]
+        }
+        let selection: View = ["href": Address.of(panel.id), "parent": parent, "buttons": buttons]
+        let rows = items.map { row(of: $0, actions, in: scope.with($0), hasSelection: !bulk.isEmpty) }
         return [
             "template": "table", "id": panel.id, "icon": panel.icon, "rows": rows, "hasRows": !rows.isEmpty,
             "columns": columns.map { column -> View in ["label": column.label] },
-            "removal": removal.map { action -> View in
-                ["title": action.title, "action": action.id, "href": Address.of(panel.id), "parent": parent]
-            },
-            "emptyTitle": "No \(noun)",
+            "selection": bulk.isEmpty ? nil : selection, "emptyTitle": "No \(panel.noun)",
             "emptyHelp": panel.emptyHelp,
+        ]
+    }
+
+    private func row(of item: JSONValue, _ actions: [Action], in scope: Scope, hasSelection: Bool) -> View {
+        let (key, link, offered) = (key(of: item), address(of: item), page.offered(actions, in: scope))
+        let cells = columns.enumerated().map { index, column -> View in
+            var parts = page.parts(of: column.template, in: scope)
+            if index == 0, link != nil, !parts.isEmpty { parts[0].set("href", link) }
+            if let detail = column.detail?.text(in: scope), !detail.isEmpty {
+                parts.append(["text": detail, "class": "help detail"])
+            }
+            return ["label": column.label, "parts": parts, "icon": index == 0 ? item["$icon"]?.string : nil]
+        }
+        return [
+            "key": key, "name": name(of: item), "cells": cells, "hasSelection": hasSelection,
+            "isSelectable": offered.contains(where: \.isBulk),
+            "toolbar": page.toolbar(
+                buttons: [], menu: offered, panel, in: scope, query: [("id", key), ("parent", parent)], isRow: true),
         ]
     }
 
@@ -75,7 +79,11 @@ extension Resources {
         }
         let (items, next) = try list(search: search, limit: Self.maxExportedRows)
         guard next == nil else { throw Fault(413, "An export has at most 10,000 rows. Narrow it with a search.") }
-        let (scope, columns) = (loadedScope(), panel.exported.isEmpty ? columns : panel.exported)
+        var exported = panel.exported
+        if !exported.contains(where: { $0.label == "Project" }) {
+            exported += self.columns.dropFirst(panel.columns.count)
+        }
+        let (scope, columns) = (loadedScope(for: items), panel.exported.isEmpty ? self.columns : exported)
         let rows = items.map { item in line([key(of: item)] + columns.map { $0.template.text(in: scope.with(item)) }) }
         let text = line(["ID"] + columns.map(\.label)) + rows.joined()
         return .attachment("\(panel.id).csv", type: "text/csv; charset=utf-8", body: Array(text.utf8))

@@ -34,7 +34,22 @@ struct Resources {
     }
 
     func key(of item: JSONValue) -> String { panel.key.text(in: scope.with(item)) }
-    func name(of item: JSONValue) -> String { panel.name.text(in: scope.with(item)) }
+    func name(of item: JSONValue) -> String { text(of: panel.name, in: scope.with(item)) }
+
+    /// The page that a row leads to.
+    func address(of item: JSONValue) -> String? {
+        (try? panel.link?.url(in: scope.with(item)))
+            ?? (panel.hasDetails ? Address.of(panel.id, [("id", key(of: item))]) : nil)
+    }
+
+    /// With names in place of the ids of links.
+    func text(of template: Template, in scope: Scope) -> String {
+        guard let display = template.only?.filters.last, display.filter == .link else {
+            return template.text(in: scope)
+        }
+        let ids = template.value(in: scope).elements.map(\.plain)
+        return ids.map { page.name(of: $0, in: display.argument) ?? $0 }.joined(separator: ", ")
+    }
 
     func item(_ id: String) throws -> JSONValue {
         if panel.id == ObjectBrowser.panel { return try ObjectBrowser(page: page).item(id) }

@@ -1,20 +1,40 @@
-import JSON
+import Daemon
 import HTTPClient
+import JSON
+import Logging
 import PlatformKit
 
-/// Begins, continues and ends sessions. A session is a token of the identity service, and ends with it.
+/// Begins, continues and ends sessions. A session is a token of the identity service, which is renewed while it is used.
 struct SignIn {
     let visit: Visit
 
     private static let expiryMessage = "The password is expired and needs to be changed for user: "
     private static let receiptHeader = "openstack-auth-receipt"
     private static let tokens = "/identity/v3/auth/tokens"
+    private static let maxSessionSeconds: Int64 = 86_400
+    /// A token is renewed when it has less than this left of its hour.
+    private static let renewalSeconds: Int64 = 3300
     private var request: WebRequest { visit.request }
     private var api: APIClient { visit.api }
 
     /// The session of the request's cookie, if its token is still valid.
-    func resume() throws -> Session? {
-        try visit.dashboard.cookies.credentials(in: request).flatMap { try session(of: $0.token) }
+    func resume(_ credentials: Credentials) throws -> Session? { try session(of: credentials.token) }
+
+    /// The cookie with a new token, if one is due. A failure leaves the session as it is.
+    func renewal(of session: Session, _ credentials: Credentials) -> APIClient.Headers {
+        guard let began = credentials.began, let end = Moment.seconds(session.text("expires_at")),
+            end - WallClock.system.seconds < Self.renewalSeconds
+        else { return [] }
+        do {
+            let identity = visit.dashboard.configuration.identity
+            guard let token = try identity.renew(session.token, began + Self.maxSessionSeconds) else { return [] }
+            var renewed = credentials
+            renewed.token = token
+            return [try visit.dashboard.cookies.header(renewed, for: request)]
+        } catch {
+            visit.dashboard.logger.warning("Failed to renew a dashboard session", metadata: ["reason": "\(error)"])
+            return []
+        }
     }
 
     private func session(of token: String) throws -> Session? {
@@ -52,9 +72,9 @@ struct SignIn {
     }
 
     /// Replaces the token with one for another project or a domain.
-    func switchScope(_ session: Session) throws -> WebResponse {
+    func switchScope(_ session: Session, since began: Int64?) throws -> WebResponse {
         let kind = request.query["domain"] == nil ? "project" : "domain"
-        return try begin(try exchange(session, kind, JSONValue(request.query[kind])), at: Address.root)
+        return try begin(try exchange(session, kind, JSONValue(request.query[kind])), since: began, at: Address.root)
     }
 
     /// Asks for the password, for a new one if that has expired, or for the code if a second factor is needed.
@@ -72,22 +92,23 @@ struct SignIn {
             "isExpired": receipt == nil && (isExpired || request.form["new"] != nil),
             "user": request.form["user"], "domain": request.form["domain"] ?? "Default",
             "next": Address.local(request.form["next"] ?? request.query["next"]),
-            "provider": providerAddress(),
+            "providers": receipt == nil ? providers() : [],
             "isOpen": (request.form["domain"] ?? "Default") != "Default",
         ]
         return try visit.site.assets.render(
             "sign-in", view, status: fault.map { $0.status == 401 ? 403 : $0.status } ?? 200)
     }
 
-    /// Where sign-in at an identity provider begins: the one that the query names, or else the only one.
-    private func providerAddress() -> String? {
-        let named = request.query["provider"].map {
-            "identity_providers/\(RequestTarget.encoded($0))/protocols/openid/websso"
+    /// A button for each identity provider, or for the one that the query names.
+    private func providers() -> [View] {
+        let all = (try? visit.dashboard.configuration.identity.providers()) ?? []
+        let origin = RequestTarget.encoded(request.origin + Address.of("sign-in"))
+        return all.filter { $0.id == request.query["provider"] ?? $0.id }.map { provider -> View in
+            let (id, way) = (RequestTarget.encoded(provider.id), RequestTarget.encoded(provider.protocolID))
+            let path = "/identity/v3/auth/OS-FEDERATION/identity_providers/\(id)/protocols/\(way)/websso"
+            let name = provider.description.flatMap { 1...40 ~= $0.count ? $0 : nil } ?? provider.id
+            return ["name": name, "href": "\(path)?origin=\(origin)"]
         }
-        let path = "/identity/v3/auth/OS-FEDERATION/" + (named ?? "websso/openid")
-        // Without an origin the service asks no provider, and answers 400 only if there is one.
-        guard (try? api.send("GET", path)) == nil, api.refusal?.status == 400 else { return nil }
-        return path + "?origin=" + RequestTarget.encoded(request.origin + Address.of("sign-in"))
     }
 
     private func authenticate() throws -> Session {
@@ -120,6 +141,7 @@ struct SignIn {
 
     private func signIn() throws -> WebResponse {
         var session = try authenticate()
+        let began = Moment.seconds(session.text("issued_at"))
         // Without a default project the token has no scope yet.
         for kind in ["project", "domain"] where session.project == nil {
             api.token = session.token
@@ -127,7 +149,7 @@ struct SignIn {
             let choice = choices.first { $0["name"]?.string == session.userName } ?? choices.first
             if let id = choice?["id"] { session = try exchange(session, kind, id) }
         }
-        return try begin(session, at: Address.local(request.form["next"]) ?? Address.root)
+        return try begin(session, since: began, at: Address.local(request.form["next"]) ?? Address.root)
     }
 
     private func exchange(_ session: Session, _ kind: String, _ id: JSONValue) throws -> Session {
@@ -149,10 +171,12 @@ struct SignIn {
         try api.json("DELETE", Self.tokens, headers: [("X-Subject-Token", token)])
     }
 
-    private func begin(_ session: Session, at address: String) throws -> WebResponse {
+    private func begin(_ session: Session, since began: Int64?, at address: String) throws -> WebResponse {
         var response = try visit.proceed(to: address)
-        let cookie = "\(session.userID)\n\(session.token)"
-        response.headers.append(try visit.dashboard.cookies.header(.session, cookie, for: request))
+        let cookies = visit.dashboard.cookies
+        let credentials = Credentials(
+            user: session.userID, token: session.token, began: began, csrfToken: cookies.digest(of: session.token))
+        response.headers.append(try cookies.header(credentials, for: request))
         return response
     }
 }

@@ -21,9 +21,10 @@ final class Visit {
         try checkOrigin()
         let signIn = SignIn(visit: self)
         if request.name == "sign-in" { return try signIn.respond() }
-        guard let session = try signIn.resume() else { return signIn.required() }
+        guard let credentials = dashboard.cookies.credentials(in: request), let session = try signIn.resume(credentials)
+        else { return signIn.required() }
         api.session = session
-        let page = Page(visit: self, session: session)
+        let page = Page(visit: self, session: session, credentials: credentials)
         var response: WebResponse
         do {
             response = try route(page, session)
@@ -35,6 +36,10 @@ final class Visit {
             let isUpload = request.name == "upload" || request.method == "PUT"
             response = isUpload ? .text(fault) : try page.failure(fault)
         }
+        // The cookie of a long transfer could arrive after the user has switched projects or signed out.
+        if !request.isIdle, !request.isTransfer, !["switch", "sign-out"].contains(request.name) {
+            response.headers += signIn.renewal(of: session, credentials)
+        }
         response.user = session.userName
         return response
     }
@@ -42,14 +47,15 @@ final class Visit {
     private func route(_ page: Page, _ session: Session) throws -> WebResponse {
         if request.method != "GET" {
             let given = request.head.string("x-csrf-token") ?? request.form["csrf"] ?? ""
-            guard dashboard.cookies.isCSRFToken(given, for: session.token) else {
+            guard page.credentials.accepts(csrfToken: given) else {
                 throw Fault(403, "This page is from an earlier session or another project. Reload it and try again.")
             }
         }
         switch (request.method, request.name) {
         case ("GET", ""): return try PanelPages(page: page, panel: try page.panel("overview")).respond()
         case ("POST", "sign-out"): return try SignIn(visit: self).signOut(session)
-        case ("POST", "switch"): return try SignIn(visit: self).switchScope(session)
+        case ("POST", "switch"): return try SignIn(visit: self).switchScope(session, since: page.credentials.began)
+        case ("GET", "session"): return WebResponse(status: 204)
         case ("GET", "openrc"): return ClientSettings(session: session).openrc
         case ("GET", "clouds.yaml"): return ClientSettings(session: session).cloudsYAML
         case ("GET", "download"): return try ObjectTransfers(page: page).download()

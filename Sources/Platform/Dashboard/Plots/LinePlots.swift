@@ -18,7 +18,7 @@ struct LinePlots {
     /// Longer series are averaged down to this.
     private static let maxPoints = 200.0
 
-    func view(_ plots: [PlotDefinition], at panel: Panel, id: String) throws -> View {
+    func view(_ plots: [PlotDefinition], at panel: Panel, id: String, tab: String?) throws -> View {
         let range = Self.ranges.first { String($0.seconds) == page.request.query["range"] } ?? Self.ranges[0]
         let now = WallClock.system.seconds
         var scope = scope
@@ -44,7 +44,7 @@ struct LinePlots {
         let links = Self.ranges.map { other -> View in
             [
                 "name": other.name, "isCurrent": other.seconds == range.seconds,
-                "href": Address.of(panel.id, [("id", id), ("range", String(other.seconds))]),
+                "href": Address.of(panel.id, [("id", id), ("tab", tab), ("range", String(other.seconds))]),
             ]
         }
         return ["template": "plots", "plots": views, "ranges": plots.contains { !$0.measures.isEmpty } ? links : []]

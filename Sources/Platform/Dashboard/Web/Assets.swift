@@ -8,7 +8,8 @@ import PlatformKit
 struct Assets: Sendable {
     private(set) var panelFiles: [(path: String, text: String)] = []
     private var templates = MustacheLibrary()
-    private var files = Self.noVNC()
+    private var files = Self.unpack(dashboard_novnc_archive, into: "novnc/")
+        .merging(Self.unpack(dashboard_xterm_archive, into: "xterm/")) { first, _ in first }
     /// Changes with the browser files. Addresses that carry it are cached for good.
     private let version: String
 
@@ -53,17 +54,19 @@ struct Assets: Sendable {
         return WebResponse(type: "\(type); charset=utf-8", body: bytes, caching: caching, operation: "GET file")
     }
 
-    /// The regular files of the embedded ustar archive, below `novnc/`.
-    private static func noVNC() -> [String: [UInt8]] {
+    /// The regular files of an embedded ustar archive.
+    private static func unpack(_ archive: (UnsafeMutablePointer<Int>) -> UnsafePointer<UInt8>, into folder: String)
+        -> [String: [UInt8]]
+    {
         var size = 0
-        let start = dashboard_novnc_archive(&size)
+        let start = archive(&size)
         var rest = Array(UnsafeBufferPointer(start: start, count: size))[...]
         var files: [String: [UInt8]] = [:]
         func field(_ offset: Int, _ length: Int) -> String {
             String(decoding: rest.dropFirst(offset).prefix(length).prefix { $0 != 0 }, as: UTF8.self)
         }
         while let length = Int(field(124, 11), radix: 8), length >= 0 {
-            if field(156, 1) == "0" { files["novnc/" + field(0, 100)] = Array(rest.dropFirst(512).prefix(length)) }
+            if field(156, 1) == "0" { files[folder + field(0, 100)] = Array(rest.dropFirst(512).prefix(length)) }
             rest = rest.dropFirst(512 + (length + 511) / 512 * 512)
         }
         return files

@@ -4,7 +4,7 @@ import Encoding
 /// The dashboard's cookies. They are encrypted and hold all of a session, so no node keeps any.
 struct Cookies: Sendable {
     enum Kind: String {
-        /// The user's id and token.
+        /// The `Credentials`.
         case session
         /// A message for the next page.
         case message
@@ -33,9 +33,19 @@ struct Cookies: Sendable {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    func credentials(in request: WebRequest) -> (user: String, token: String)? {
-        guard let parts = read(.session, in: request)?.split(separator: "\n"), parts.count == 2 else { return nil }
-        return (String(parts[0]), String(parts[1]))
+    func credentials(in request: WebRequest) -> Credentials? {
+        guard let lines = read(.session, in: request)?.split(separator: "\n"), lines.count == 2 else { return nil }
+        // Earlier versions wrote only the user's id on the first line, and read the whole line as that.
+        let (words, token) = (lines[0].split(separator: " ").map(String.init), String(lines[1]))
+        guard words.count == 3, let began = Int64(words[1]) else {
+            return Credentials(user: String(lines[0]), token: token, began: nil, csrfToken: digest(of: token))
+        }
+        return Credentials(user: words[0], token: token, began: began, csrfToken: words[2])
+    }
+
+    func header(_ credentials: Credentials, for request: WebRequest) throws -> (name: String, value: String) {
+        let rest = credentials.began.map { " \($0) \(credentials.csrfToken)" } ?? ""
+        return try header(.session, "\(credentials.user)\(rest)\n\(credentials.token)", for: request)
     }
 
     /// The header that sets a cookie, or removes it if `value` is `nil`.
@@ -47,16 +57,26 @@ struct Cookies: Sendable {
         return ("Set-Cookie", "\(name(kind))=\(text); Path=\(Address.root); HttpOnly; SameSite=Lax\(attributes)")
     }
 
-    /// What forms must send back. It changes with the token, so a page of another project cannot act in this one.
-    func csrfToken(for token: String) -> String { String(hex: authenticator.code(Array(token.utf8))) }
-
-    func isCSRFToken(_ given: String, for token: String) -> Bool {
-        Array(given.utf8).withUnsafeBytes { given in
-            Array(csrfToken(for: token).utf8).withUnsafeBytes { equalInConstantTime(given, $0) }
-        }
-    }
+    /// A code that only the nodes of this cluster can compute.
+    func digest(of text: String) -> String { String(hex: authenticator.code(Array(text.utf8))) }
 
     private func name(_ kind: Kind) -> String { "ringfort-\(kind.rawValue)-\(suffix)" }
+}
+
+/// What the session's cookie holds.
+struct Credentials: Sendable {
+    let user: String
+    var token: String
+    /// When the user signed in, in seconds since 1970. A session of an earlier version has none, and is not renewed.
+    let began: Int64?
+    /// What forms must send back. It outlasts renewals but not a switch, so a page of another project cannot act here.
+    let csrfToken: String
+
+    func accepts(csrfToken given: String) -> Bool {
+        Array(given.utf8).withUnsafeBytes { given in
+            Array(csrfToken.utf8).withUnsafeBytes { equalInConstantTime(given, $0) }
+        }
+    }
 }
 
 extension String {

@@ -37,6 +37,8 @@ struct WebRequest: Sendable {
     var isTransfer: Bool { method == "PUT" || name == "download" || method == "POST" && name == ObjectBrowser.panel }
     /// Whether the page's script sent it, and not a link or a form.
     var isScripted: Bool { head.string("x-requested-with") != nil }
+    /// Whether a page sent it by itself to stay up to date, which does not count as use.
+    var isIdle: Bool { head.string("x-requested-with") == "idle" }
 
     /// The dashboard page that the user came from.
     var referrer: String? {

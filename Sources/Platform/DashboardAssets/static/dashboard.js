@@ -18,8 +18,10 @@ function toast(text, isError = false) {
   if (!isError) setTimeout(() => node.remove(), 6000);
 }
 
-async function send(url, options = {}) {
-  const response = await fetch(url, { ...options, headers: { "X-Requested-With": "fetch", "X-CSRF-Token": csrfToken } });
+// An idle request is one that the user did not cause. It does not keep the session alive.
+async function send(url, { isIdle, ...options } = {}) {
+  const headers = { "X-Requested-With": isIdle ? "idle" : "fetch", "X-CSRF-Token": csrfToken };
+  const response = await fetch(url, { ...options, headers });
   if (response.status === 401) location.reload();
   return response;
 }
@@ -42,11 +44,17 @@ function localizeTimes(page) {
 // Changes only what differs, so that focus, selection and scrolling survive.
 function morph(old, fresh) {
   if (old.nodeName !== fresh.nodeName || old.dataset?.key !== fresh.dataset?.key) return old.replaceWith(fresh);
-  if (old.isEqualNode(fresh)) return;
+  if (old.isEqualNode(fresh) || old.matches?.("[data-keep]")) return;
   if (old.nodeType !== Node.ELEMENT_NODE) return old.replaceWith(fresh);
   for (const { name } of [...old.attributes]) if (!fresh.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   const [olds, freshes] = [[...old.childNodes], [...fresh.childNodes]];
+  // An open console stays where it is, whatever appears or disappears above it.
+  const [kept, place] = [olds, freshes].map((nodes) => nodes.findIndex((node) => node.matches?.("[data-keep]")));
+  if (kept >= 0 && place >= 0 && kept !== place) {
+    olds.slice(0, kept).forEach((child) => child.remove());
+    return olds[kept].before(...freshes.slice(0, place));
+  }
   freshes.forEach((child, index) => (olds[index] ? morph(olds[index], child) : old.append(child)));
   olds.slice(freshes.length).forEach((child) => child.remove());
 }
@@ -54,7 +62,7 @@ function morph(old, fresh) {
 const isInUse = () => document.querySelector("main :popover-open, main td :checked, main .changed") || !getSelection().isCollapsed;
 
 async function refresh() {
-  const response = await send(location.href);
+  const response = await send(location.href, { isIdle: true });
   const page = await parse(response);
   if ((response.ok || response.status === 404) && !isInUse()) morph(main, page.getElementById("main"));
 }
@@ -67,10 +75,21 @@ async function keepFresh() {
   }
 }
 
+// Typing in a form or a console, and a long upload, are use although they load no page.
+let isUsed = false;
+for (const type of ["keydown", "pointerdown", "input", "wheel"]) addEventListener(type, () => (isUsed = true), { capture: true, passive: true });
+
+async function reportUse() {
+  if (!isUsed && !Transfer.active.size) return;
+  isUsed = false;
+  await send("/dashboard/session").catch(() => (isUsed = true));
+}
+
 function showDialog(page) {
   dialog.replaceChildren(page.querySelector("[data-content]"));
   if (!dialog.open) dialog.showModal();
-  const first = dialog.querySelector("[aria-invalid]") ?? dialog.querySelector(".field :is(input, select, textarea), [data-cancel]");
+  listTemplateFiles(dialog);
+  const first = dialog.querySelector("[aria-invalid], .changes") ?? dialog.querySelector(".field :is(input, select, textarea), [data-cancel]");
   first?.focus();
   if (first?.type === "text") first.select();
 }
@@ -105,7 +124,7 @@ document.addEventListener("submit", (event) => {
   event.preventDefault();
   document.querySelector(".menu:popover-open")?.hidePopover();
   if (form.classList.contains("rows")) {
-    return openDialog(`${form.getAttribute("action")}?${new URLSearchParams(new FormData(form))}`).catch(report);
+    return openDialog(`${form.getAttribute("action")}?${new URLSearchParams(new FormData(form, button))}`).catch(report);
   }
   if (button) button.disabled = true;
   submit(form, button).catch(report).finally(() => button && (button.disabled = false));
@@ -127,6 +146,12 @@ const clickHandlers = {
     button.closest(".field").querySelector("textarea").select();
     // The clipboard API is missing on pages without TLS.
     if (document.execCommand("copy")) button.textContent = "Copied";
+  },
+  "[data-copy-command]"(button) {
+    getSelection().selectAllChildren(button.parentNode.querySelector("code"));
+    if (!document.execCommand("copy")) return;
+    getSelection().removeAllRanges();
+    toast("Copied the command.");
   },
   "[data-save]"(button) {
     const text = button.closest(".field").querySelector("textarea").value;
@@ -187,6 +212,6 @@ dialog.addEventListener("close", () => {
 });
 
 for (const node of document.querySelectorAll(".toast")) setTimeout(() => node.remove(), 6000);
-document.querySelector("#navigation [aria-current]")?.scrollIntoView({ block: "nearest" });
 localizeTimes(document);
+setInterval(reportUse, 60_000);
 keepFresh();

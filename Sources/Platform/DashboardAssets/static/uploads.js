@@ -172,7 +172,7 @@ async function describeImage(form, file) {
 }
 
 document.addEventListener("change", ({ target }) => {
-  if (target.type !== "file" || !target.files.length) return;
+  if (target.type !== "file" || !target.files.length || target.closest(".files")) return;
   if (target.form) return describeImage(target.form, target.files[0]);
   uploadFiles(currentFolder(), [...target.files].map((file) => [file.webkitRelativePath || file.name, file]));
   target.value = "";

@@ -92,7 +92,10 @@ struct BrowserSignIn: Sendable {
         guard let origin = call.query("origin") else {
             throw Fault.invalid("Request must have an origin query parameter")
         }
-        guard way.client.dashboards.contains(origin) else {
+        // The provider sends the browser back to this host, so its own dashboard needs no further trust.
+        let host = call.base.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false).prefix(3)
+        let ownDashboard = host.joined(separator: "/") + "/dashboard/sign-in"
+        guard origin == ownDashboard || way.client.dashboards.contains(origin) else {
             throw Fault(401, "\(origin.prefix(200)) is not a trusted dashboard host")
         }
         let (client, issuer) = try identity(of: way)
