@@ -137,7 +137,8 @@ class ProxyTests(PackagedCloudTestCase):
             openstack console url show web -f value -c url
         """).strip()
         self.assertTrue(url.startswith(f"{cloud}/console?"), url)
-        self.assertIn("rfb.js", self.request(url)[1])
+        script = re.search(r'import RFB from "(\S+)"', self.request(url)[1])[1]
+        self.assertIn("class RFB", self.request(cloud + script)[1])
         options = {"timeout": 120, "subprotocols": ["binary"], "sslopt": {"context": self.tls}}
         console = websocket.create_connection(url.replace("https://", "wss://"), **options)
         self.addCleanup(console.close)
