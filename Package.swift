@@ -58,6 +58,8 @@ let package = Package(
         systemLibrary("CCurl", "libcurl", "libcurl4-openssl-dev"),
         systemLibrary("CPCRE2", "libpcre2-8", "libpcre2-dev"),
         systemLibrary("CLZ4", "liblz4", "liblz4-dev"),
+        // Only its headers: the library is loaded at run time.
+        systemLibrary("CLDAP", nil, "libldap-dev"),
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
@@ -128,6 +130,7 @@ let package = Package(
         .target(
             name: "Proxy",
             dependencies: [
+                "JSON",
                 "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
                 "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding",
                 nioCore, nioPosix, logging,
@@ -198,7 +201,7 @@ let package = Package(
             ]),
         target(
             "Identity", "Platform/Identity",
-            ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", nioCore]),
+            ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", "CLDAP", nioCore, logging]),
         target(
             "Images", "Platform/Images",
             [

@@ -18,6 +18,7 @@ import test_image_cache
 import test_image_details
 import test_image_stores
 import test_images
+import test_ldap
 from postgresql import PASSWORD, PostgreSQL
 from mode import assert_faster, full_only
 from ringfort import BINARY, call, ringfort, ringfort_json
@@ -68,6 +69,11 @@ class CommandTests(OnPostgreSQL, test_cloud_commands.CommandTests):
 
 @full_only
 class FederationTests(OnPostgreSQL, test_federation.FederationTests):
+    pass
+
+
+@full_only
+class DirectoryTests(OnPostgreSQL, test_ldap.MembershipTests):
     pass
 
 

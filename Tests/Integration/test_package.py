@@ -104,7 +104,7 @@ class PackageTests(unittest.TestCase):
         self.serves_objects("nobody", [f"{prefix}/bin/ringfort", "up"], "/var/tmp/ringfort-package-data")
 
     def test_the_debian_package(self):
-        self.assertRegex(run("dpkg-deb", "--field", self.package, "Depends"), r"libisal2.*liblz4-1.*libssl3")
+        self.assertRegex(run("dpkg-deb", "--field", self.package, "Depends"), r"libisal2.*liblz4-1.*libssl3.*libldap")
         self.machine.run("dpkg", "--no-triggers", "--install", self.package)
         unit = self.machine.run("cat", "/usr/lib/systemd/system/ringfort.service")
         unit = dict(re.findall(r"^(\w+)=(.*)$", unit, re.M))

@@ -17,6 +17,7 @@ final class CloudAssembly: Sendable {
     let identity: IdentityService
     /// What the store asks about tokens.
     let tokens: any IdentityProvider
+    private let directorySync: PeriodicTask
     private let images: ImagesService
     private let assemblies: [any ServiceAssembly]
     private let pages: ServicePages
@@ -140,6 +141,7 @@ final class CloudAssembly: Sendable {
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
             tell: events.tell)
         var opened: Dashboard?
+        var startedSync: PeriodicTask?
         do {
             let application = try HypervisorAssembly.addConsoles(
                 to: HealthEndpoint(before: application, monitor: health), among: started, directory: directory,
@@ -148,6 +150,8 @@ final class CloudAssembly: Sendable {
                 before: application, beside: proxy, identity: identity, directory: directory, http: configuration,
                 group: group, logger: logger)
             (self.dashboard, opened) = (dashboard, dashboard)
+            let directorySync = try identity.startDirectorySync(logger: logger)
+            (self.directorySync, startedSync) = (directorySync, directorySync)
             listener = try HTTPListener.bind(
                 host: places.listen, port: port, group: group, application: dashboard, configuration: configuration,
                 logger: logger
@@ -156,6 +160,8 @@ final class CloudAssembly: Sendable {
                 beside: listener, application: dashboard, configuration: configuration, group: group, logger: logger)
         } catch {
             opened?.close()
+            startedSync?.stop()
+            identity.close()
             for assembly in started.reversed() { assembly.close() }
             turns.close()
             events.close()
@@ -166,15 +172,18 @@ final class CloudAssembly: Sendable {
     }
 
     /// For `ringfort workers`.
-    var tasks: [PeriodicTask] { assemblies.flatMap(\.tasks) }
+    var tasks: [PeriodicTask] { [directorySync] + assemblies.flatMap(\.tasks) }
 
     /// Changes whenever a server, a volume or an image does.
     func changeMark() throws -> String {
-        try ([images.changeMark()] + assemblies.map { try $0.changeMark() }).filter { !$0.isEmpty }.joined(separator: " ")
+        try ([images.changeMark()] + assemblies.map { try $0.changeMark() }).filter { !$0.isEmpty }.joined(
+            separator: " ")
     }
 
     /// For `ringfort doctor`.
-    var healthChecks: [HealthCheck] { images.healthChecks + [events.healthCheck] + assemblies.flatMap(\.healthChecks) }
+    var healthChecks: [HealthCheck] {
+        identity.healthChecks + images.healthChecks + [events.healthCheck] + assemblies.flatMap(\.healthChecks)
+    }
 
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
 
@@ -343,6 +352,8 @@ final class CloudAssembly: Sendable {
         try? listener.drain(within: .seconds(10)).wait()
         try? virtual?.wait()
         dashboard.close()
+        directorySync.stop()
+        identity.close()
         for assembly in assemblies.reversed() { assembly.close() }
         pages.close()
         turns.close()

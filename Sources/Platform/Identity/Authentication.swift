@@ -10,19 +10,21 @@ struct Authentication: Sendable {
     let keys: FernetKeys
     let passwords: Passwords
     let oauth: OAuthTokens
+    let directories: Directories
     private let known = KnownTokens()
     let endpoints = LocalEndpoints()
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
     init(
-        database: Database, keys: FernetKeys, passwords: Passwords, oauth: OAuthTokens,
+        database: Database, keys: FernetKeys, passwords: Passwords, oauth: OAuthTokens, directories: Directories,
         now: @escaping @Sendable () -> Int64
     ) {
         self.database = database
         self.keys = keys
         self.passwords = passwords
         self.oauth = oauth
+        self.directories = directories
         self.now = now
     }
 
@@ -250,6 +252,10 @@ struct Authentication: Sendable {
         else { throw Fault.invalid("Invalid input: 'user' with its 'password' is required") }
         let known = try find(user)
         claimant = known?.text("id")
+        if let (directory, login) = try directories.login(of: user) {
+            guard let id = try directory.authenticate(login, password: password) else { throw Fault.unauthorized }
+            return Proof(user: id, methods: [.password])
+        }
         guard try passwords.isRight(password, of: known), let known, let id = known.text("id") else {
             throw Fault.unauthorized
         }
@@ -366,7 +372,7 @@ struct Authentication: Sendable {
     }
 
     /// What a domain or project is called by: its id, or a name.
-    private static func domain(_ json: JSONValue?, _ rows: SQLConnection) throws -> String? {
+    static func domain(_ json: JSONValue?, _ rows: SQLConnection) throws -> String? {
         if let id = json?[nonEmpty: "id"]?.string { return id }
         guard let name = json?["name"]?.string else { return nil }
         return try rows.row("SELECT id FROM project WHERE name = ? AND is_domain = 1", [.text(name)])?.text("id")

@@ -2,7 +2,7 @@ import JSON
 import PlatformKit
 import SQL
 
-/// What an operator says of one domain, in groups of options (`/v3/domains/{domain}/config`). It is kept and shown as Keystone does, and secrets are never shown. Nothing here goes by it: users come from this database, whatever `driver` says.
+/// What an operator says of one domain, in groups of options (`/v3/domains/{domain}/config`). It is kept and shown as Keystone does, and secrets are never shown. `DomainSettings` says what it means.
 struct DomainConfiguration: Sendable {
     let database: Database
     /// Seal secrets.
@@ -156,7 +156,9 @@ struct DomainConfiguration: Sendable {
             try expectDomain(call, rows)
             let removed = try rows.run("DELETE FROM domain_option WHERE domain_id = ?", [.text(call["domain"])])
             try store(options, of: call["domain"], rows)
-            return Reply(removed > 0 ? 200 : 201, ["config": try view(try find(call, rows).filter(Self.isShown))])
+            return Reply(
+                removed > 0 ? 200 : 201, ["config": try view(try find(call, rows).filter(Self.isShown))],
+                headers: try activate(call["domain"], rows))
         }
     }
 
@@ -175,7 +177,8 @@ struct DomainConfiguration: Sendable {
             guard try group.isEmpty || !find(call, rows).isEmpty else { throw Self.missing(call) }
             try store(options, of: call["domain"], rows)
             let all = try find(call.with(parameters: ["domain": call["domain"]]), rows)
-            return Reply(200, ["config": try view(all.filter(Self.isShown))])
+            return Reply(
+                200, ["config": try view(all.filter(Self.isShown))], headers: try activate(call["domain"], rows))
         }
     }
 
@@ -190,7 +193,20 @@ struct DomainConfiguration: Sendable {
                     "DELETE FROM domain_option WHERE domain_id = ? AND section = ? AND name = ?",
                     [.text(call["domain"]), row["section"], row["name"]])
             }
-            return .done
+            // Deleting a part must not put the rest into force, if an earlier version has stored it.
+            let isInForce = try rows.row("SELECT 1 FROM configured_domain WHERE domain_id = ?", [.text(call["domain"])])
+            return Reply(204, headers: isInForce == nil ? [] : try activate(call["domain"], rows))
+        }
+    }
+
+    /// Puts the stored options into force, and returns a header for each part of them that has no effect.
+    private func activate(_ domain: String, _ rows: SQLConnection) throws -> [(name: String, value: String)] {
+        do {
+            return try DomainSettings.activate(domain, rows, secrets: secrets, now: now()).warnings.map {
+                ("Warning", "299 - \"\($0)\"")
+            }
+        } catch let error as DirectoryError {
+            throw Self.refusal(error.description)
         }
     }
 
@@ -253,6 +269,8 @@ enum DomainOptions {
             ("pool_retry_max", 3), ("pool_retry_delay", .number(0.1)), ("pool_connection_timeout", -1),
             ("pool_connection_lifetime", 600), ("use_auth_pool", true), ("auth_pool_size", 100),
             ("auth_pool_connection_lifetime", 60),
+            // Keystone has these two only in its configuration files, and does not have the third.
+            ("group_ad_nesting", false), ("connection_timeout", -1), ("sync_interval", 60),
         ],
     ]
 }

@@ -1,4 +1,5 @@
 import JSON
+package import Logging
 package import PlatformKit
 import SQL
 
@@ -27,7 +28,8 @@ package final class IdentityService: Sendable {
         authentication = Authentication(
             database: database, keys: keys,
             passwords: Passwords(database: database, credentials: credentials, now: now),
-            oauth: OAuthTokens(database: database, secrets: secrets, now: now), now: now)
+            oauth: OAuthTokens(database: database, secrets: secrets, now: now),
+            directories: Directories(database: database, secrets: secrets, now: now), now: now)
         federation = FederatedSignIn(
             authentication: authentication, secrets: secrets, providers: OpenIDProviders(ask: ask, now: now))
     }
@@ -51,8 +53,21 @@ package final class IdentityService: Sendable {
             ]
         }
         service.events = IdentityEvents(now: authentication.now).events
+        service.slowQueue = { [authentication] in try authentication.directories.queue(for: $0, $1) }
         return service
     }
+
+    /// Starts the task that keeps the users and groups of LDAP directories up to date.
+    package func startDirectorySync(logger: Logger) throws -> PeriodicTask {
+        try PeriodicTask("directory-sync", everySeconds: 2, logger: logger) { [authentication] _ in
+            try authentication.directories.syncDue()
+        }
+    }
+
+    package var healthChecks: [HealthCheck] { [authentication.directories.healthCheck] }
+
+    /// Ends all connections to directories.
+    package func close() { authentication.directories.close() }
 
     /// Who had a token that has expired, for other services' `Service.formerCaller`. This one takes none: they would make credentials that last.
     package func formerCaller(_ token: String) throws -> Caller? { try authentication.expired(token)?.caller }
@@ -78,7 +93,8 @@ package final class IdentityService: Sendable {
     private var routes: [Route] {
         let rights = DomainRights(database: database)
         let rules = IdentityRules(database: database)
-        let routes = allRoutes.map { rules.apply(to: rights.extend(Self.openToReaders($0))) }
+        let routes = allRoutes.map(authentication.directories.apply)
+            .map { rules.apply(to: rights.extend(Self.openToReaders($0))) }
         return About(others: routes).routes + routes
     }
 

@@ -236,5 +236,6 @@ enum Schema {
         """,
         DatabaseOwner.migration,
         SharedKeys.migration,
+        DirectoryCopy.migration,
     ]
 }

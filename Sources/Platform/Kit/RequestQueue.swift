@@ -1,4 +1,4 @@
-import Daemon
+package import Daemon
 import Synchronization
 
 /// The requests of one service that wait for a thread or have one.
@@ -6,7 +6,7 @@ import Synchronization
 /// A request's project is known only after its token is checked, which needs a thread. So each request gets a thread in
 /// the order of arrival, and gives it back if its project already uses its share. It is run again from its start when
 /// one of that project's requests ends.
-final class RequestQueue: Sendable {
+package final class RequestQueue: Sendable {
     /// Requests of all projects, running ones included.
     static let maxRequests = 1000
     /// Requests of one project that wait for its share.
@@ -81,7 +81,7 @@ final class RequestQueue: Sendable {
     /// Threads that one project may use at a time: three quarters of them.
     private let share: Int
 
-    init(_ workers: WorkerPool, clock: MonotonicClock) {
+    package init(_ workers: WorkerPool, clock: MonotonicClock) {
         self.workers = workers
         self.clock = clock
         share = max(1, workers.threads * 3 / 4)

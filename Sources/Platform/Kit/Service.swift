@@ -29,6 +29,8 @@ package struct Service: Sendable {
     package var versions: Microversions?
     /// Threads of its own for requests; `nil`: those that the services share.
     package var workers: WorkerPool?
+    /// Moves an authorized request that will wait for a remote server to threads of its own; `nil`: it stays.
+    package var slowQueue: @Sendable (Route, Call) throws -> RequestQueue? = { _, _ in nil }
     /// What others are to hear when a change has succeeded.
     package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
     /// The body of an error.
@@ -143,6 +145,11 @@ package final class ServiceApplication: HTTPApplication {
         (isOpen ? queue.open : queue.signedIn).submit(inBackground: isOpen, refuse: refuse) { [self] turn in
             guard let (route, call) = try prepare(head, target, body, pipe, from: address, service, router, trace, turn)
             else { return }
+            if pipe == nil, let slow = try service.slowQueue(route, call) {
+                return slow.submit(refuse: refuse) { [self] _ in
+                    then(try response(to: call, by: route, of: service, trace))
+                }
+            }
             guard pipe != nil else { return then(try response(to: call, by: route, of: service, trace)) }
             let transfer = try transfers.begin(for: call.caller)
             movers.submit { [self] activity in
