@@ -108,7 +108,9 @@ private final class LoopRouter: @unchecked Sendable {
     private func routeByPath(
         _ received: RequestHead, _ loop: ProxyLoop, _ exchange: HTTPExchange, requestedPath: [UInt8]? = nil
     ) -> GatewayRequest {
-        if S3Entry.isFormUpload(received) { return s3.accept(received, loop, exchange) }
+        if S3Entry.isFormUpload(received) || ServiceRequest.isUnsigned(received) {
+            return s3.accept(received, loop, exchange)
+        }
         let head = received.withoutEmptySwiftHeaders
         do throws(OperationError) {
             return try swift.accept(head, loop, exchange, requestedPath: requestedPath)

@@ -13,10 +13,12 @@ import pathlib
 import re
 import subprocess
 import sys
+import time
 import xml.etree.ElementTree as ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
+from openid_provider import Provider  # noqa: E402
 from ringfort import Store, ringfort  # noqa: E402
 
 REPOSITORY = "https://github.com/ceph/s3-tests"
@@ -24,15 +26,15 @@ COMMIT = "8f0ae7b"
 WORK = ROOT / ".build/conformance"
 PYTHON = WORK / "s3-venv/bin/python"
 FILES = [f"s3tests/functional/test_{name}.py" for name in ("s3", "headers", "iam", "sts", "sns")]
-# By their marks: other clouds, and Ceph's own extensions. Those with web identities want roles of a tenant, whose names have no account.
-LEFT_OUT = "cloud_transition or cloud_restore or appendobject or webidentity_test or (bucket_logging and fails_on_aws)"
+# By their marks: other clouds, Ceph's own extensions, and session tags.
+LEFT_OUT = "cloud_transition or cloud_restore or appendobject or abac_test or (bucket_logging and fails_on_aws)"
 # More of Ceph's own, by how their names begin: usage, unordered listings, tenants, the condition `sts:authentication`.
 CEPH_ONLY = {
     "s3": (
         "account_usage", "head_bucket_usage", "bucket_head_extended", "bucket_list_unordered", "bucket_listv2_unordered",
         "bucket_policy_different_tenant", "bucket_policy_tenanted_bucket",
     ),
-    "sts": ("assume_role_", "get_session_token"),
+    "sts": ("assume_role_allow", "assume_role_deny", "assume_role_creds_expiry", "get_session_token"),
 }
 # Seconds that lifecycle rules take for a day.
 DAY = 5
@@ -43,6 +45,7 @@ SUITES = {
     "transitions": ("lifecycle_transition and not encryption", {"s3 main": {"storage_classes": ", ".join(CLASSES)}}),
     # There the second user is one whom the first one manages.
     "users": ("iam_tenant", {"s3 alt": {"user_id": "alt", "access_key": "iam:alt"}}),
+    "web-identity": ("webidentity_test", {}),
 }
 SUITES["rest"] = (" and ".join(f"not ({marks})" for marks, _ in SUITES.values()), {})
 USERS = {"s3 main": "main", "s3 alt": "alt", "s3 tenant": "tenant", "iam": "iam", "iam root": "root", "iam alt root": "other"}
@@ -111,6 +114,15 @@ def settings(store, differences):
     return "\n".join(lines) + "\n"
 
 
+def web_identity(store, issuer):
+    """Lets an issuer of our own stand in for Keycloak. Returns its section of the settings."""
+    ringfort("settings", "set", "s3.openid-networks", "127.0.0.1", "--data", store.data)
+    token = issuer.token("user", azp="client", exp=int(time.time()) + 3600)
+    values = {"token": token, "user_token": token, "aud": "cloud", "sub": "id-of-user", "azp": "client"}
+    values.update(thumbprint="0" * 40, KC_REALM="test")
+    return "[webidentity]\n" + "".join(f"{name} = {value}\n" for name, value in values.items())
+
+
 def report(paths):
     """A line per area, and one for all. Returns whether tests ran, and none failed that is not expected to."""
     expected = (ROOT / "Tests/Conformance/s3-expected-failures.txt").read_text().splitlines()
@@ -140,17 +152,21 @@ def run(source, suite):
     """The file with its results."""
     marks, differences = SUITES[suite]
     store = Store()
+    issuer = Provider({"user": []}) if suite == "web-identity" else None
     store.arguments += ["--replicate-every", "1" if suite in ("expirations", "transitions") else "5"]
     try:
         prepare(store.start())
         configuration, results = store.scratch / "s3.conf", WORK / f"s3-{suite}.xml"
-        configuration.write_text(settings(store, differences))
+        configuration.write_text(settings(store, differences) + (web_identity(store, issuer) if issuer else ""))
         results.unlink(missing_ok=True)
         command = [PYTHON, "-m", "pytest", "-p", "no:cacheprovider", "-q", "--tb=line", "--show-capture=no", "--timeout", "180"]
         for file, names in CEPH_ONLY.items():
             command += [f"--deselect=s3tests/functional/test_{file}.py::test_{name}" for name in names]
         # A proxy or a key of the surroundings is not meant for this.
         environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
+        if issuer:
+            command += ["-p", "s3_web_identity"]
+            environment.update(PYTHONPATH=str(ROOT / "Tests/Conformance/plugins"), S3TEST_ISSUER=issuer.issuer)
         subprocess.run(
             [*command, "-m", f"({marks}) and not ({LEFT_OUT})", f"--junitxml={results}", *FILES, *sys.argv[1:]],
             cwd=source,
@@ -158,6 +174,8 @@ def run(source, suite):
         )
     finally:
         store.remove()
+        if issuer:
+            issuer.close()
     return results
 
 

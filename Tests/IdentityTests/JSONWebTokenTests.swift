@@ -1,3 +1,4 @@
+import Access
 import PlatformKit
 import Ring
 import Testing

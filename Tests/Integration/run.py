@@ -28,6 +28,7 @@ FULL_ONLY = (
     "test_tool_examples", "test_join", "test_volume_export", "test_erasure", "test_encryption", "test_compute_hosts",
     "test_rebalance", "test_settings", "test_operations", "test_s3_classes", "test_simulation_membership",
     "test_manual_cloud", "test_manual_proxy",
+    "test_ldap", "test_iam_web_identity",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
@@ -61,6 +62,7 @@ PARTS = {
         "test_alarms", "test_cloud", "test_compute", "test_dashboard", "test_database", "test_federation",
         "test_identity", "test_image", "test_kubernetes", "test_launch", "test_messaging", "test_metering", "test_network",
         "test_placement", "test_released", "test_secrets", "test_server", "test_stack", "test_volume",
+        "test_ldap",
     ),
     "s3": ("test_s3", "test_iam"),
     "cluster": (

@@ -50,6 +50,7 @@ extension UserFile.User {
         lines += groups.map { Self.group + $0 }
         lines += attached.map { Self.managed + $0.rawValue.utf8 }
         if let terms { lines.append(terms.text) }
+        if let provider { lines.append(provider.text) }
         return lines.reduce(key) { $0 + [UInt8(ascii: "\n")] + $1 }
     }
 
@@ -72,6 +73,8 @@ extension UserFile.User {
                 attached.append(policy)
             } else if let read = RoleTerms(line) {
                 terms = read
+            } else if let read = WebIdentityProvider(line) {
+                provider = read
             } else {
                 return false
             }
@@ -94,6 +97,7 @@ extension UserFile.User {
 
     /// The first one of the users file that has everything for the line.
     var version: Int {
+        if kind == .provider { return 6 }
         if accessKeys.contains(where: \.isImported) { return 5 }
         guard kind == .user, groups.isEmpty, attached.isEmpty else { return 4 }
         return accessKeys.isEmpty && policies.isEmpty && path == Self.root ? Self.plainVersion : 3

@@ -1,8 +1,13 @@
 /// What a line of the users file is about. Groups and roles are called `group/NAME` and `role/NAME` there, as no user can be, and have no keys that sign.
 ///
 /// Source: AWS Identity and Access Management User Guide, "IAM Identities".
-package enum PrincipalKind: String, CaseIterable, Sendable {
+package enum PrincipalKind: String, Sendable {
     case user, group, role
+    /// A `WebIdentityProvider`, which has neither keys nor policies.
+    case provider = "oidc-provider"
+
+    /// The kinds that have policies.
+    package static let identities: [PrincipalKind] = [.user, .group, .role]
 
     /// What such a one is called in the file.
     package func name(_ name: some Sequence<UInt8>) -> [UInt8] { prefix + name }
@@ -11,7 +16,10 @@ package enum PrincipalKind: String, CaseIterable, Sendable {
 
     /// Of a name in the file.
     package init(of name: [UInt8]) {
-        self = name.starts(with: "role/".utf8) ? .role : name.starts(with: "group/".utf8) ? .group : .user
+        self =
+            name.starts(with: "role/".utf8)
+            ? .role
+            : name.starts(with: "group/".utf8) ? .group : name.starts(with: "oidc-provider/".utf8) ? .provider : .user
     }
 }
 

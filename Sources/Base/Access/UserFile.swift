@@ -31,6 +31,8 @@ package struct UserFile: Sendable {
         package var groups: [[UInt8]] = []
         /// Of a role.
         package var terms: RoleTerms?
+        /// Of an OpenID Connect provider.
+        package var provider: WebIdentityProvider?
 
         package static let root = [UInt8(ascii: "/")]
 
@@ -286,7 +288,7 @@ package struct UserFile: Sendable {
 
     private static let magic = "ringfort-users "
     /// The newest one. A file has the oldest that does for what is in it, so that earlier programs can read it.
-    private static let version = 5
+    private static let version = 6
     /// Seconds instead of ticks, and no removed users.
     private static let oldestVersion = 1
 

@@ -18,13 +18,6 @@ final class ServicePages: WebPages, ImageDownloads {
     private static let refusalDelay = Duration.seconds(11)
     private static let providerTimeout = Duration.seconds(10)
 
-    /// Not reachable from the internet (IANA IPv4 and IPv6 Special-Purpose Address Registries).
-    private static let internalNetworks = [
-        "0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24",
-        "192.168.0.0/16", "198.18.0.0/15", "224.0.0.0/3", "::/127", "64:ff9b::/96", "64:ff9b:1::/48", "2002::/16",
-        "fc00::/7", "fe80::/10", "fec0::/10", "ff00::/8",
-    ].compactMap { AddressRange($0) }
-
     /// - Parameter allowedNetworks: internal networks that downloads may come from as well.
     init(allowedNetworks: @escaping @Sendable () -> [AddressRange]) { self.allowedNetworks = allowedNetworks }
 
@@ -62,7 +55,7 @@ final class ServicePages: WebPages, ImageDownloads {
     ) throws -> Result {
         var request = try Self.downloadRequest(address)
         request.headers = token.map { [HTTPField("X-Auth-Token", $0)] } ?? []
-        request.allowsAddress = { [allowed = allowedNetworks()] in Self.isAllowed($0, allowed) }
+        request.allowsAddress = { [allowed = allowedNetworks()] in AddressRange.isPublic($0, orIn: allowed) }
         let url = request.url
         let start = ContinuousClock.now
         let stream = try reportingImportFailure(of: url, since: start) { try client.open(request) }
@@ -90,14 +83,8 @@ final class ServicePages: WebPages, ImageDownloads {
     func post(_ body: [UInt8], to url: HTTPURL, requestID: String) throws -> Int {
         let headers = [HTTPField("Content-Type", "application/json"), HTTPField("X-OpenStack-Request-ID", requestID)]
         var request = HTTPClientRequest("POST", url, headers: headers, deadline: .now + Self.providerTimeout)
-        request.allowsAddress = { [allowed = allowedNetworks()] in Self.isAllowed($0, allowed) }
+        request.allowsAddress = { [allowed = allowedNetworks()] in AddressRange.isPublic($0, orIn: allowed) }
         return try client.open(request, body: .bytes(body)).head.status
-    }
-
-    /// An address that cannot be parsed, such as one with a zone, is refused.
-    private static func isAllowed(_ address: String, _ allowed: [AddressRange]) -> Bool {
-        guard AddressRange(address) != nil else { return false }
-        return !internalNetworks.contains { $0.contains(address) } || allowed.contains { $0.contains(address) }
     }
 
     private func reportingImportFailure<Value>(

@@ -15,6 +15,7 @@ package final class Gateway: Sendable {
     let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
     let policySubjects: PolicySubjects
+    let issuerKeys = IssuerKeys()
     let storedDocuments: StoredDocumentReports
     let accessLog = AccessLog()
     package let metrics: ProxyMetrics

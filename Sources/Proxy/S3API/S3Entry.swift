@@ -57,7 +57,7 @@ final class S3Entry {
                 gateway: gateway, loop: loop, head: head, exchange: exchange, transactionID: transactionID,
                 endpoint: .info, call: call)
         }
-        if ServiceRequest.isMeant(by: received) {
+        if ServiceRequest.isMeant(by: received) || bucket == nil && ServiceRequest.isUnsigned(received) {
             let request = make(ServiceRequest.self, received, S3Call())
             request.run()
             return request

@@ -46,6 +46,8 @@ struct PolicyCondition: Sendable {
 
     /// In lower case.
     let key: String
+    /// Whether the key names a claim of a web identity token, as in `login.example.org:sub`.
+    let isClaim: Bool
     private let comparison: Comparison
     private let isNegated: Bool
     /// Without a value it holds.
@@ -62,7 +64,7 @@ struct PolicyCondition: Sendable {
     private static let stepsPerByte = 8
 
     /// - Throws: `MalformedPolicy`
-    static func all(_ document: JSONDocument?) throws(S3Error) -> [PolicyCondition] {
+    static func all(_ document: JSONDocument?, allowsClaims: Bool = false) throws(S3Error) -> [PolicyCondition] {
         guard let document else { return [] }
         guard case .object(let operators) = document else {
             throw BucketPolicy.malformed("Invalid condition: Condition must be an object")
@@ -73,13 +75,14 @@ struct PolicyCondition: Sendable {
                 throw BucketPolicy.malformed("Invalid condition: \(SavedText.quoted(name)) must be an object")
             }
             for (key, values) in keys {
-                conditions.append(try PolicyCondition(String(decoding: name, as: UTF8.self), key, values))
+                let name = String(decoding: name, as: UTF8.self)
+                conditions.append(try PolicyCondition(name, key, values, allowsClaims: allowsClaims))
             }
         }
         return conditions
     }
 
-    private init(_ name: String, _ key: [UInt8], _ values: JSONDocument) throws(S3Error) {
+    private init(_ name: String, _ key: [UInt8], _ values: JSONDocument, allowsClaims: Bool) throws(S3Error) {
         var name = name[...]
         func take(prefix: String) -> Bool {
             guard name.hasPrefix(prefix) else { return false }
@@ -101,7 +104,8 @@ struct PolicyCondition: Sendable {
         }
         self.key = String(decoding: key, as: UTF8.self).lowercased()
         self.wanted = self.key == "aws:principalarn" ? wanted.flatMap(ARNAccount.spellings) : wanted
-        guard self.key.hasPrefix("aws:") || self.key.hasPrefix("s3:") || self.key.hasPrefix("sts:") else {
+        isClaim = !(self.key.hasPrefix("aws:") || self.key.hasPrefix("s3:") || self.key.hasPrefix("sts:"))
+        guard !isClaim || allowsClaims else {
             throw BucketPolicy.malformed("Policy has an invalid condition key: \(SavedText.quoted(key))")
         }
         for text in wanted where comparison == .ipAddress {
@@ -113,7 +117,7 @@ struct PolicyCondition: Sendable {
 
     /// Sets `patterns`, and `problem` to the first thing that could never work as it is written.
     private mutating func compile(operator name: String, key shownKey: String) {
-        let kind = ConditionKeys.kind(of: key)
+        let kind = isClaim ? .string : ConditionKeys.kind(of: key)
         isKeyKnown = kind != nil
         if !isKeyKnown { problem = "The condition key \(shownKey) is not supported" }
         if let kind, !canCompare(kind) {

@@ -8,6 +8,8 @@ package struct PolicyCaller: Sendable {
     package var user: [UInt8]
     /// When it is no user, but a part of this store that acts for one: `logging.s3.amazonaws.com`.
     package var service: [UInt8]?
+    /// When it is no user, but the holder of a token of this provider.
+    package var provider: FederatedPrincipal?
 
     package init(accounts: [[UInt8]], user: [UInt8]) {
         self.accounts = accounts
@@ -17,6 +19,11 @@ package struct PolicyCaller: Sendable {
     package init(service: String) {
         self.init(accounts: [], user: [])
         self.service = Array(service.utf8)
+    }
+
+    package init(provider: FederatedPrincipal) {
+        self.init(accounts: [], user: [])
+        self.provider = provider
     }
 
     /// The account that he is a user of, whether he owns it or not.
@@ -48,13 +55,17 @@ struct PolicyPrincipals: Sendable {
         case account([UInt8])
         case user(account: [UInt8], name: [UInt8])
         case service([UInt8])
+        case federated(FederatedPrincipal)
     }
 
     private let principals: [Principal]
     private let isInverse: Bool
     private let isDenial: Bool
 
-    init(_ plain: JSONDocument?, not inverse: JSONDocument?, isDenial: Bool) throws(S3Error) {
+    /// - Parameter allowsFederated: only trust policies can name OpenID Connect providers.
+    init(
+        _ plain: JSONDocument?, not inverse: JSONDocument?, isDenial: Bool, allowsFederated: Bool = false
+    ) throws(S3Error) {
         guard let document = plain ?? inverse, (plain == nil) != (inverse == nil) else {
             throw BucketPolicy.malformed("Missing required field Principal")
         }
@@ -73,6 +84,15 @@ struct PolicyPrincipals: Sendable {
                 switch String(decoding: kind, as: UTF8.self) {
                 case "AWS", "CanonicalUser": for text in texts { principals.append(try Self.principal(text)) }
                 case "Service": principals += texts.map { .service($0) }
+                case "Federated" where allowsFederated:
+                    for text in texts {
+                        guard let provider = FederatedPrincipal(arn: text) else {
+                            throw BucketPolicy.malformed(
+                                "A Federated principal is the ARN of an OpenID Connect provider, not \(SavedText.quoted(text))"
+                            )
+                        }
+                        principals.append(.federated(provider))
+                    }
                 default: throw BucketPolicy.malformed("Invalid principal in policy: \(SavedText.quoted(kind))")
                 }
             }
@@ -104,7 +124,9 @@ struct PolicyPrincipals: Sendable {
         principals.contains { principal in
             switch principal {
             // Services do only what is said of them.
-            case .everybody: caller?.service == nil
+            // A provider's users are admitted only by the provider's name.
+            case .everybody: caller?.service == nil && (isDenial || caller?.provider == nil)
+            case .federated(let provider): caller?.provider == provider
             case .service(let name): caller?.service == name
             // What an account is given its owners have. What it is denied, or spared, concerns all of its users.
             case .account(let account):
@@ -117,10 +139,17 @@ struct PolicyPrincipals: Sendable {
 
     var isEverybody: Bool { !isInverse && principals.contains(.everybody) }
 
+    var providers: [FederatedPrincipal] {
+        principals.compactMap { principal in
+            guard case .federated(let provider) = principal else { return nil }
+            return provider
+        }
+    }
+
     var named: [NamedPrincipal] {
         principals.compactMap { principal in
             switch principal {
-            case .everybody, .service: nil
+            case .everybody, .service, .federated: nil
             case .account(let account): (account, nil)
             case .user(let account, let name): (account, name)
             }

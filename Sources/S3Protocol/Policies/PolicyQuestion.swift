@@ -115,7 +115,10 @@ struct PolicyStatement: Sendable {
     /// - Parameters:
     ///   - others: fields that the policy has beside those of all.
     ///   - hasResources: without them it is about what the policy belongs to.
-    init(_ members: Members, others: [String] = [], hasResources: Bool = true) throws(S3Error) {
+    ///   - allowsClaims: whether conditions can look at the claims of a web identity token.
+    init(
+        _ members: Members, others: [String] = [], hasResources: Bool = true, allowsClaims: Bool = false
+    ) throws(S3Error) {
         let known = (Self.fields + others + (hasResources ? ["Resource", "NotResource"] : [])).map { Array($0.utf8) }
         if let unknown = members.members.first(where: { !known.contains($0.key) }) {
             throw BucketPolicy.malformed("Unknown field \(String(decoding: unknown.key, as: UTF8.self))")
@@ -138,7 +141,7 @@ struct PolicyStatement: Sendable {
         }
         actions = try patterns("Action") { [$0.lowercased] }
         resources = hasResources ? try patterns("Resource", ARNAccount.spellings) : Patterns([], isInverse: true)
-        conditions = try PolicyCondition.all(members["Condition"])
+        conditions = try PolicyCondition.all(members["Condition"], allowsClaims: allowsClaims)
         unknownAction = (members["Action"] ?? members["NotAction"])?.texts?.first {
             $0.lowercased.starts(with: "s3:") && !S3Actions.hasAny(like: $0.lowercased)
         }

@@ -1,3 +1,4 @@
+import Access
 import JSON
 import PlatformKit
 import Synchronization

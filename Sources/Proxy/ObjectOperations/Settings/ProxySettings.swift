@@ -31,6 +31,8 @@ package final class ProxySettings: Sendable {
     /// Of accounts that services keep, with its underscore; `nil` when there are none.
     let servicePrefix: [UInt8]?
     let operators: [AddressRange]
+    /// Where the OpenID Connect providers of accounts may be, besides public addresses.
+    let openIDNetworks: [AddressRange]
     /// Who hears what OpenStack's services do; `nil`: nobody.
     package let cloudBroker: BrokerAddress?
     package let cloudBrokerQueues: BrokerQueueType
@@ -78,6 +80,7 @@ package final class ProxySettings: Sendable {
         }
         servicePrefix = prefix.isEmpty ? nil : prefix + [UInt8(ascii: "_")]
         operators = try values.networks(.operatorAddresses)
+        openIDNetworks = try values.networks(.openIDNetworks)
         let broker = values.text(.cloudBroker)
         cloudBroker = broker.isEmpty ? nil : BrokerAddress(broker)
         // What was typed may have a password in it, and is not repeated.

@@ -18,6 +18,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case logSeconds = "s3.log-seconds"
     case lifecycleDay = "s3.lifecycle-day"
     case emails = "s3.emails"
+    case openIDNetworks = "s3.openid-networks"
     case notificationTargets = "notifications.targets"
     case nameCheckForbidden = "name-check.forbidden"
     case nameCheckLongest = "name-check.longest"
@@ -103,6 +104,8 @@ package enum Setting: String, CaseIterable, Sendable {
         case .lifecycleDay:
             (.seconds, "86400", "The length of a lifecycle day. Shorten it only for tests: objects expire sooner.")
         case .emails: (.emails, "", "Email addresses by which ACLs can name accounts.")
+        case .openIDNetworks:
+            (.addresses, "", "Non-public addresses that accounts' OpenID Connect providers can have, also with http.")
         case .notificationTargets:
             (.targets, "", "Named targets for bucket notifications. Shows tokens and passwords.")
         case .nameCheckForbidden: (.characters, "", "Characters that new names must not contain.")

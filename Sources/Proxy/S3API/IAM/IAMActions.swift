@@ -12,7 +12,7 @@ extension ServiceRequest {
             throw ServiceError(
                 "AccessDenied", 403, "Keys of GetSessionToken are not for IAM: sign with the user's own.")
         }
-        for kind in PrincipalKind.allCases where try perform(for: kind) { return }
+        for kind in PrincipalKind.identities where try perform(for: kind) { return }
         switch action {
         case "GetUser": try get(.user)
         case "UpdateUser": try rename(.user, to: "NewUserName")
@@ -27,8 +27,14 @@ extension ServiceRequest {
         case "CreateAccessKey", "UpdateAccessKey", "DeleteAccessKey", "ListAccessKeys": try performForKey()
         case "ListPolicies": try listManagedPolicies()
         case "GetAccountSummary": try summarize()
+        case "CreateOpenIDConnectProvider": try createProvider()
+        case "GetOpenIDConnectProvider": try getProvider()
+        case "ListOpenIDConnectProviders": try listProviders()
+        case "DeleteOpenIDConnectProvider": try deleteProvider()
+        case "AddClientIDToOpenIDConnectProvider": try setClientID(isAccepted: true)
+        case "RemoveClientIDFromOpenIDConnectProvider": try setClientID(isAccepted: false)
+        case "UpdateOpenIDConnectProviderThumbprint": try updateThumbprints()
         // There are none, which tools want to know before they delete something.
-        case "ListOpenIDConnectProviders": try listNothing("OpenIDConnectProviderList", of: nil)
         case "ListInstanceProfilesForRole": try listNothing("InstanceProfiles", of: .role)
         case "ListMFADevices": try listNothing("MFADevices", of: .user)
         case "ListSigningCertificates": try listNothing("Certificates", of: .user)
@@ -93,7 +99,7 @@ extension ServiceRequest {
             ("AccessKeysPerUserQuota", UserFile.User.maximumAccessKeys),
             ("GroupsPerUserQuota", UserFile.User.maximumGroups),
         ]
-        for kind in PrincipalKind.allCases {
+        for kind in PrincipalKind.identities {
             figures.append(("\(kind.noun)s", users.principals(kind, of: place.account).count { !$0.isRoot }))
             figures.append(("\(kind.noun)sQuota", kind.quota))
             figures.append(("\(kind.noun)PolicySizeQuota", NamedPolicy.limit))
@@ -112,9 +118,8 @@ extension ServiceRequest {
 
     // MARK: Lists
 
-    /// - Parameter kind: `nil`: it is about the account.
-    private func listNothing(_ name: String, of kind: PrincipalKind?) throws(ServiceError) {
-        if let kind { _ = try subject(kind, orCaller: kind == .user) } else { try allow(on: [UInt8(ascii: "*")]) }
+    private func listNothing(_ name: String, of kind: PrincipalKind) throws(ServiceError) {
+        _ = try subject(kind, orCaller: kind == .user)
         try list(name, [])
     }
 
@@ -159,6 +164,7 @@ extension PrincipalKind {
         case .user: "UserName"
         case .group: "GroupName"
         case .role: "RoleName"
+        case .provider: "OpenIDConnectProviderArn"
         }
     }
 
@@ -168,6 +174,7 @@ extension PrincipalKind {
         case .user: 5000
         case .group: 300
         case .role: 1000
+        case .provider: 100
         }
     }
 

@@ -42,7 +42,7 @@ extension ServiceRequest {
         var policies =
             self["Scope"] == "Local" || !["", "/"].contains(self["PathPrefix"]) ? [] : ManagedPolicy.allCases
         if self["OnlyAttached"] == "true" {
-            let owners = PrincipalKind.allCases.flatMap { users.principals($0, of: place.account) }
+            let owners = PrincipalKind.identities.flatMap { users.principals($0, of: place.account) }
             policies = policies.filter(Set(owners.flatMap(\.attached)).contains)
         }
         try list("Policies", policies, arnIn: "Arn")

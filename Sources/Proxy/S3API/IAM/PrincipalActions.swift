@@ -117,9 +117,14 @@ extension ServiceRequest {
 
     private func trust(_ field: StaticString) throws(ServiceError) -> [UInt8] {
         let document = TrustPolicy.storedText(try required(field))
-        do throws(S3Error) { try check(principals: TrustPolicy(document).named) } catch {
-            throw ServiceError(error)
-        }
+        do throws(S3Error) {
+            let policy = try TrustPolicy(document)
+            try check(principals: policy.named)
+            for provider in policy.providers where registeredProvider(provider) == nil {
+                let shown = SavedText.quoted(provider.arn)
+                throw S3Error(.malformedPolicy, "Invalid principal in policy: this account has no provider \(shown)")
+            }
+        } catch { throw ServiceError(error) }
         return document
     }
 

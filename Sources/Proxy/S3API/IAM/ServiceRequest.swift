@@ -63,11 +63,22 @@ final class ServiceRequest: WholeBodyRequest {
         }
     }
 
+    /// Whether it is a request for STS without a signature: a form, or the same fields in the query.
+    static func isUnsigned(_ head: RequestHead) -> Bool {
+        guard head.method == .post, !head.contains(.authorization) else { return false }
+        if head.withPathAndQuery({ $0.equals("/") }) {
+            return head.first(.contentType)?.hasPrefixIgnoringCase("application/x-www-form-urlencoded") ?? false
+        }
+        guard head.pathAndQuery.starts(with: "/?".utf8), let query = try? QueryParameters(head) else { return false }
+        return query.value(of: "Action")?.elementsEqual(webIdentityAction.utf8) ?? false
+    }
+
     override func run() { readBody() }
 
     override func received(_ body: ByteBuffer) {
         do throws(ServiceError) {
             let text = Array(body.readableBytesView)
+            guard head.contains(.authorization) else { return try performUnsigned(text) }
             do throws(S3Error) {
                 let signature = try S3Signature(SignableRequest(head), body: text, now: gateway.now())
                 try s3.identify(by: signature, token: head.value(of: "x-amz-security-token"), gateway)
@@ -81,6 +92,19 @@ final class ServiceRequest: WholeBodyRequest {
         } catch {
             fail(error)
         }
+    }
+
+    private func performUnsigned(_ body: [UInt8]) throws(ServiceError) {
+        service = .sts
+        let query = Array(head.pathAndQuery.dropFirst("/?".count))
+        let form = query.isEmpty || body.isEmpty ? query + body : query + [UInt8(ascii: "&")] + body
+        guard let fields = try? QueryParameters(parsing: form) else { throw .invalid("Too many parameters.") }
+        self.fields = fields
+        action = self["Action"]
+        guard action == Self.webIdentityAction else {
+            throw ServiceError("MissingAuthenticationToken", 403, "The request must be signed.")
+        }
+        try assumeRoleWithWebIdentity()
     }
 
     // MARK: What it says

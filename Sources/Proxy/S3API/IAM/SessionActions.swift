@@ -10,6 +10,7 @@ extension ServiceRequest {
         case "GetCallerIdentity": try getCallerIdentity()
         case "GetSessionToken": try getSessionToken()
         case "AssumeRole": try assumeRole()
+        case Self.webIdentityAction: try assumeRoleWithWebIdentity()
         default: throw unknownAction
         }
     }
@@ -45,8 +46,15 @@ extension ServiceRequest {
         answer { $0.add(credentials) }
     }
 
-    private func assumeRole() throws(ServiceError) {
-        try requireLastingKey()
+    /// What a request to assume a role asks for.
+    struct SessionTerms {
+        let name: [UInt8]
+        /// Seconds.
+        let lifetime: UInt64
+        let policy: [UInt8]
+    }
+
+    func sessionTerms() throws(ServiceError) -> SessionTerms {
         try refuse("PolicyArns.member.1.arn", "Tags.member.1.Key")
         let session = try required("RoleSessionName")
         guard 2...64 ~= session.count, session.allSatisfy({ $0 > 32 && $0 < 127 && !"/:*?".utf8.contains($0) }) else {
@@ -60,27 +68,45 @@ extension ServiceRequest {
         if !policy.isEmpty {
             do throws(S3Error) { try UserPolicy.check(policy) } catch { throw ServiceError(error) }
         }
-        let user = try assumed(try required("RoleArn"))
-        guard lifetime <= user.terms?.longestSession ?? lifetime else {
+        return SessionTerms(name: session, lifetime: lifetime, policy: policy)
+    }
+
+    private func assumeRole() throws(ServiceError) {
+        try requireLastingKey()
+        let terms = try sessionTerms()
+        try grant(try assumed(try required("RoleArn")), terms)
+    }
+
+    /// Responds with credentials for a role, and with what `details` writes.
+    func grant(
+        _ role: UserFile.User, _ terms: SessionTerms, details: (inout XMLWriter) -> Void = { _ in }
+    ) throws(ServiceError) {
+        guard terms.lifetime <= role.terms?.longestSession ?? terms.lifetime else {
             throw .invalid("DurationSeconds exceeds the MaxSessionDuration of the role.")
         }
-        let credentials = try begin(user.qualifiedName, name: session, policy: policy, lifetime)
+        let credentials = try begin(role.qualifiedName, name: terms.name, policy: terms.policy, terms.lifetime)
         answer { xml in
             xml.add(credentials)
             xml.add("AssumedRoleUser") { xml in
-                xml.add("AssumedRoleId", user.id + [UInt8(ascii: ":")] + session)
-                xml.add("Arn", Self.arn(of: session, user))
+                xml.add("AssumedRoleId", role.id + [UInt8(ascii: ":")] + terms.name)
+                xml.add("Arn", Self.arn(of: terms.name, role))
             }
+            details(&xml)
         }
     }
 
-    /// A role that trusts the sender. Or else a user of his account, if he owns that or a policy allows it.
-    private func assumed(_ arn: [UInt8]) throws(ServiceError) -> UserFile.User {
+    /// Splits the ARN of a role into its account, without `AUTH_`, and its name.
+    static func role(in arn: [UInt8]) throws(ServiceError) -> (account: [UInt8], name: [UInt8]) {
         let parts = arn.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
         guard parts.count == 6, case let id = ARNAccount.id(parts[4]), id.starts(with: StorageAccount.resellerPrefix),
             let name = parts[5].split(separator: UInt8(ascii: "/")).dropFirst().last.map({ Array($0) })
         else { throw .accessDenied }
-        let account = Array(id.dropFirst(StorageAccount.resellerPrefix.count))
+        return (Array(id.dropFirst(StorageAccount.resellerPrefix.count)), name)
+    }
+
+    /// A role that trusts the sender. Or else a user of his account, if he owns that or a policy allows it.
+    private func assumed(_ arn: [UInt8]) throws(ServiceError) -> UserFile.User {
+        let (account, name) = try Self.role(in: arn)
         if let role = try? users.user(account, PrincipalKind.role.name(name)) {
             guard isTrusted(by: role) else { throw .accessDenied }
             return role

@@ -1,13 +1,12 @@
-import Access
 internal import CCrypto
-import JSON
+package import JSON
 
 /// A public key with which an identity provider signs (RFC 7517).
-struct JSONWebKey: Sendable, Equatable {
-    enum Algorithm: String, Sendable { case rs256 = "RS256", es256 = "ES256" }
+package struct JSONWebKey: Sendable, Equatable {
+    package enum Algorithm: String, Sendable { case rs256 = "RS256", es256 = "ES256" }
 
-    let algorithm: Algorithm
-    let id: String?
+    package let algorithm: Algorithm
+    package let id: String?
     /// As X.509 has it (SubjectPublicKeyInfo).
     private let encoded: [UInt8]
 
@@ -19,12 +18,12 @@ struct JSONWebKey: Sendable, Equatable {
     private static let coordinateLength = 32
 
     /// The keys of a set that can be used here.
-    static func all(in set: JSONValue) -> [JSONWebKey] {
+    package static func all(in set: JSONValue) -> [JSONWebKey] {
         (set["keys"]?.array ?? []).prefix(most).compactMap { JSONWebKey($0) }
     }
 
     /// `nil` for a key of another kind, or for another purpose.
-    init?(_ key: JSONValue) {
+    package init?(_ key: JSONValue) {
         func number(_ name: String) -> [UInt8]? {
             (key[name]?.string).flatMap { ByteText.bytes(base64URL: $0.utf8) }.map { Array($0.drop { $0 == 0 }) }
         }
@@ -52,7 +51,7 @@ struct JSONWebKey: Sendable, Equatable {
     }
 
     /// Whether this key has signed a message.
-    func verify(_ signature: [UInt8], of message: [UInt8]) -> Bool {
+    package func verify(_ signature: [UInt8], of message: [UInt8]) -> Bool {
         var signature = signature
         if algorithm == .es256 {
             guard signature.count == 2 * Self.coordinateLength else { return false }
