@@ -30,6 +30,8 @@ NOT_RUN = {
     "terraform.md": "It downloads a provider. test_tool_examples.py applies the example with an installed one.",
     "ansible.md": "It installs from PyPI. test_tool_examples.py runs the playbook.",
     "packer.md": "It downloads a plugin. test_tool_examples.py builds the example.",
+    "ldap.md": "It needs an Active Directory. test_ldap.py connects a domain to OpenLDAP.",
+    "web-identity.md": "It needs an outside issuer. test_iam_web_identity.py registers one of its own.",
     "conformance.md": "It is a make target, which `make test-all` runs.",
     "simulation.md": "It is a make target, which `make test-all` runs.",
     "testing.md": "It runs the tests themselves.",
