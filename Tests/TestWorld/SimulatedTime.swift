@@ -41,6 +41,7 @@ package final class SimulatedTime: Sendable {
     package func schedule(
         after delay: Duration, in process: SimulatedProcess? = nil, _ work: @escaping @Sendable () -> Void
     ) {
+        guard process?.isAlive ?? true else { return }
         state.withLock { state in
             let due = state.now + delay.microseconds
             let index = state.events.firstIndex { $0.due <= due } ?? state.events.count
@@ -66,6 +67,11 @@ package final class SimulatedTime: Sendable {
         return true
     }
 
+    /// Forgets the events of a process. One that is due in an hour would keep its database files open until then.
+    fileprivate func clear(_ process: SimulatedProcess) {
+        _ = state.withLock { state in exchange(&state.events, with: state.events.filter { $0.process !== process }) }
+    }
+
     /// Forgets all events, and with them what they hold.
     package func clear() { _ = state.withLock { state in exchange(&state.events, with: []) } }
 }
@@ -83,7 +89,10 @@ package final class SimulatedProcess: WorldExecutor, TaskPool {
 
     package var isAlive: Bool { !ended.isSet.load(ordering: .relaxed) }
 
-    package func end() { ended.isSet.store(true, ordering: .relaxed) }
+    package func end() {
+        ended.isSet.store(true, ordering: .relaxed)
+        time.clear(self)
+    }
 
     /// A world with signals of its own.
     package func makeWorld() -> World {
