@@ -20,6 +20,12 @@ package struct DiskLimits: Sendable {
     package var smallBatches = 8192
     /// Extents in one MiB of the disk before it is rewritten. Aligned 4 KiB writes make at most 256.
     package var extentsPerRegion = 288
+    /// A batch with fewer bytes of one MiB of the disk holds a scattered part of it.
+    package var gatheredBytes = 128 << 10
+    /// So many such batches have their parts gathered into one.
+    package var scatteredBatches = 8
+    /// What is fetched at once ahead of a sequential reader. A disk keeps up to 12 such windows.
+    package var readAheadBytes = 1 << 20
     /// Bytes that a disk's owner may write into the reserve of a full store: enough to boot and to delete files.
     package var reserveBytes = 64 << 20
 

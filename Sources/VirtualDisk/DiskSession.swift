@@ -47,11 +47,14 @@ package final class DiskSession {
     package func maintain() throws -> Bool {
         let snapshots = record.snapshots
         try checkOwnership()
+        disk.dropUnusedReadAhead()
         guard !disk.isReadOnly else { return false }
         let changes = disk.update { $0.changeCount }
         let policy = MaintenancePolicy(limits: limits, isIdle: changes == changesAtLastRound)
         changesAtLastRound = changes
-        if policy.isIdle, isSettled, record.snapshots == snapshots { return false }
+        if policy.isIdle, isSettled, record.snapshots == snapshots, !disk.update({ $0.scattered.hasReads }) {
+            return false
+        }
         isSettled = false
         try flush()
         let hasMoved = try compact(policy)
@@ -91,12 +94,39 @@ package final class DiskSession {
     private func compact(_ policy: MaintenancePolicy) throws -> Bool {
         guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
         let (key, isStoreFull) = (record.key, disk.update { $0.reserve.isInUse })
-        var pieces = policy.piecesToRewrite(disk.update { $0.map }) { batch in
+        let scattered = piecesToGather(isIdle: policy.isIdle) { batch in
+            !isStoreFull && batch.disk == key && !pinned.contains(batch.position)
+        }
+        try move(scattered, isOptional: true)
+        // Further rounds of gathering will empty the batches that compaction would choose now.
+        if policy.isIdle, !scattered.isEmpty { return true }
+        let pieces = policy.piecesToRewrite(disk.update { $0.map }) { batch in
             // A little data must not keep a whole batch of a deleted ancestor alive.
             guard batch.id.disk == key else { return !isStoreFull && 4 * batch.liveBytes < batch.size }
             return !pinned.contains(batch.id.position)
-        }[...]
-        let hasWork = !pieces.isEmpty
+        }
+        try move(pieces, isOptional: false)
+        return !pieces.isEmpty || !scattered.isEmpty
+    }
+
+    private func piecesToGather(isIdle: Bool, isMovable: (ObjectID) -> Bool) -> [Piece] {
+        // In a rewind window the copies take space, so only what is read is worth it.
+        let includesWritten = isIdle && record.history == nil
+        let (map, regions) = disk.update { ($0.map, $0.scattered) }
+        var (pieces, bytes, examined): ([Piece], Int, [Int64]) = ([], 0, [])
+        for region in regions.candidates(isIdle: includesWritten) where bytes < limits.compactionBytes {
+            let found = ScatteredRegions.piecesToGather(in: region, of: map, limits: limits, isMovable: isMovable)
+            pieces += found
+            bytes += found.reduce(0) { $0 + $1.range.count }
+            examined.append(region)
+        }
+        disk.update { $0.scattered.forget(examined) }
+        return pieces
+    }
+
+    /// - Parameter isOptional: whether to stop when the store turns out to be full.
+    private func move(_ pieces: [Piece], isOptional: Bool) throws {
+        var pieces = pieces[...]
         while let first = pieces.popFirst() {
             var group = [first]
             var bytes = first.range.count
@@ -106,9 +136,10 @@ package final class DiskSession {
             }
             try rewrite(group.sorted { $0.range.lowerBound < $1.range.lowerBound })
             // On a full store, what was moved is freed before more is written.
-            if disk.update({ $0.reserve.isInUse }) { try checkpoint() }
+            guard disk.update({ $0.reserve.isInUse }) else { continue }
+            try checkpoint()
+            if isOptional { return }
         }
-        return hasWork
     }
 
     private func rewrite(_ pieces: [Piece]) throws {

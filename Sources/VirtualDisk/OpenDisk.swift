@@ -8,9 +8,11 @@ package final class OpenDisk: Sendable {
     package let isReadOnly: Bool
     private let store: any DiskStore
     private let log: Mutex<WriteLog>
+    private let readAhead: Mutex<ReadAhead>
     private let currentSize: Atomic<Int64>
 
     init(_ log: WriteLog, size: Int64, isReadOnly: Bool, store: any DiskStore) {
+        readAhead = Mutex(ReadAhead(windowBytes: log.limits.readAheadBytes))
         self.log = Mutex(log)
         currentSize = Atomic(size)
         self.isReadOnly = isReadOnly
@@ -26,23 +28,9 @@ package final class OpenDisk: Sendable {
     /// Yields the bytes of a range, in consecutive parts.
     package func read(_ range: Range<Int64>, then: @escaping DiskCompletion<[ByteBuffer]>) {
         guard contains(range), range.count <= DiskLimits.maximumRead else { return then(.failure(Self.outOfRange)) }
-        let planned: Result<ReadPlan, DiskError> = log.withLock { log in
-            if let ending = log.ending { return .failure(ending) }
-            return .success(ReadPlan(log.map.pieces(in: range)) { log.bufferedBytes(of: $0) })
-        }
-        switch planned {
-        case .failure(let error): then(.failure(error))
-        case .success(let plan):
-            StoreRead.run(plan, on: store) { [self] outcome in
-                // The batch was overwritten or compacted, and then deleted, while the request was in flight.
-                if case .missing(let batch) = outcome,
-                    !log.withLock({ $0.map.pieces(in: range) }).contains(where: { $0.batch == batch })
-                {
-                    return read(range, then: then)
-                }
-                then(outcome.result)
-            }
-        }
+        let ahead = readAhead.withLock { $0.note(range, diskSize: size) }
+        serve(range, then: then)
+        for window in ahead { fetch(window) }
     }
 
     /// Completes when reads see the bytes. They are durable after the next flush.
@@ -71,6 +59,9 @@ package final class OpenDisk: Sendable {
         StoreRead.run(plan, on: store) { then($0.result) }
     }
 
+    /// Frees what was read ahead, unless some of it has been used since the last call.
+    func dropUnusedReadAhead() { readAhead.withLock { $0.dropUnused() } }
+
     /// Changes the state machine, and carries out what it decided after the lock is released.
     func update<Value: Sendable>(_ body: (inout WriteLog) -> Value) -> Value {
         let (value, effects) = log.withLock { log in
@@ -85,6 +76,51 @@ package final class OpenDisk: Sendable {
     private static let outOfRange = DiskError.invalid("the range is outside the disk or too long")
 
     private func contains(_ range: Range<Int64>) -> Bool { range.lowerBound >= 0 && range.upperBound <= size }
+
+    private func serve(_ range: Range<Int64>, then: @escaping DiskCompletion<[ByteBuffer]>) {
+        switch readAhead.withLock({ $0.lookUp(range, retry: { [self] in serve(range, then: then) }) }) {
+        case .waiting: break
+        case .miss: readFromStore(range, then: then)
+        case .found(let windows):
+            let pieces = log.withLock { $0.ending == nil ? $0.map.pieces(in: range) : [] }
+            guard let parts = ReadAhead.Window.bytes(of: pieces, in: windows) else {
+                return readFromStore(range, then: then)
+            }
+            then(.success(parts))
+        }
+    }
+
+    private func readFromStore(_ range: Range<Int64>, then: @escaping DiskCompletion<[ByteBuffer]>) {
+        let planned: Result<ReadPlan, DiskError> = log.withLock { log in
+            if let ending = log.ending { return .failure(ending) }
+            return .success(log.planRead(of: range, log.map.pieces(in: range)))
+        }
+        switch planned {
+        case .failure(let error): then(.failure(error))
+        case .success(let plan):
+            StoreRead.run(plan, on: store) { [self] outcome in
+                // The batch was overwritten or compacted, and then deleted, while the request was in flight.
+                if case .missing(let batch) = outcome,
+                    !log.withLock({ $0.map.pieces(in: range) }).contains(where: { $0.batch == batch })
+                {
+                    return readFromStore(range, then: then)
+                }
+                then(outcome.result)
+            }
+        }
+    }
+
+    /// Reads a window ahead. After a failure, those who want its bytes ask the store themselves.
+    private func fetch(_ range: Range<Int64>) {
+        let (pieces, plan) = log.withLock { log in
+            let pieces = log.map.pieces(in: range)
+            return (pieces, log.planRead(of: range, pieces))
+        }
+        StoreRead.run(plan, on: store) { [self] outcome in
+            let window = (try? outcome.result.get()).map { ReadAhead.Window(pieces: pieces, parts: $0) }
+            for retry in readAhead.withLock({ $0.finish(range, with: window) }) { retry() }
+        }
+    }
 
     private func submit(_ change: WriteLog.Change, then: @escaping DiskCompletion<Void>) {
         guard !isReadOnly else { return then(.failure(.invalid("the disk is read-only"))) }

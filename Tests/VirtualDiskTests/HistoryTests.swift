@@ -252,6 +252,13 @@ private final class History {
     private func check(_ disk: Disk) throws {
         let found = try owner(of: disk).read(Self.window)
         try #require(found == disk.contents)
+        // A sequential reader that stops somewhere, and leaves what was read ahead to later checks.
+        let step = 1 + number(below: 5000)
+        for start in stride(from: number(below: Self.window.count), to: Self.window.count - step, by: step).prefix(6) {
+            let offset = Self.window.lowerBound + start
+            let part = try owner(of: disk).read(offset..<offset + step)
+            try #require(part == disk.contents.getSlice(at: disk.contents.readerIndex + start, length: step))
+        }
     }
 
     private func close(_ disk: Disk) throws {

@@ -45,6 +45,8 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
     /// While set, writes and reads wait in `delayed`.
     var isDelaying = false
     var delayed: [() -> Void] = []
+    /// So many further reads find no object.
+    var hidesObjects = 0
     private(set) var writeCount = 0
     private(set) var bytesRead = 0
 
@@ -64,6 +66,10 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
 
     func get(_ name: String, _ span: ByteSpan, then: @escaping DiskCompletion<ByteBuffer?>) {
         run(then) { [self] in
+            guard hidesObjects == 0 else {
+                hidesObjects -= 1
+                return then(.success(nil))
+            }
             base.get(name, span) { [self] result in
                 if case .success(let bytes?) = result { bytesRead += bytes.readableBytes }
                 then(result)
@@ -104,6 +110,9 @@ extension DiskLimits {
         limits.smallBatchBytes = 2 << 10
         limits.smallBatches = 4
         limits.extentsPerRegion = 96
+        limits.gatheredBytes = 4 << 10
+        limits.scatteredBatches = 3
+        limits.readAheadBytes = 8 << 10
         return limits
     }
 }

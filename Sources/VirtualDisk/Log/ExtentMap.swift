@@ -150,7 +150,7 @@ struct ExtentMap: Sendable {
         return regions.keys.filter { numbers.contains($0) }.sorted()
     }
 
-    private static func regionNumbers(of range: Range<Int64>) -> Range<Int64> {
+    static func regionNumbers(of range: Range<Int64>) -> Range<Int64> {
         guard !range.isEmpty else { return 0..<0 }
         let last = (range.upperBound - 1) / regionBytes
         return range.lowerBound / regionBytes..<last + 1

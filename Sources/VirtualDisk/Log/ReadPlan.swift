@@ -59,11 +59,12 @@ struct ReadPlan: Sendable {
     /// Takes the response to a request. Returns false if the batch is too short.
     mutating func receive(_ bytes: ByteBuffer, for number: Int) -> Bool {
         let request = requests[number]
+        // Small slices would keep the whole response in memory until the read is complete.
+        let usedBytes = request.targets.reduce(0) { $0 + $1.range.count }
+        let isWasteful = parts.count > 1 && bytes.storageCapacity > 4 * usedBytes
         for (part, range) in request.targets {
             let start = bytes.readerIndex + range.lowerBound - request.range.lowerBound
             guard let slice = bytes.getSlice(at: start, length: range.count) else { return false }
-            // A small slice would keep the whole response in memory until the read is complete.
-            let isWasteful = parts.count > 1 && slice.storageCapacity > 4 * range.count
             parts[part] = isWasteful ? ByteBuffer(buffer: slice) : slice
         }
         return true

@@ -24,7 +24,7 @@ final class StoreRead: Sendable {
         guard !requests.isEmpty else { return then(.parts(plan.parts)) }
         let read = StoreRead(plan, then: then)
         for (number, request) in requests.enumerated() {
-            store.get(request.batch.name(.batch), .range(request.range)) { read.receive($0, for: number) }
+            store.getImmutable(request.batch.name(.batch), request.range) { read.receive($0, for: number) }
         }
     }
 

@@ -39,9 +39,10 @@ struct WriteLog: Sendable {
     /// Data bytes in all batches sealed so far.
     private(set) var sealedBytes = 0
     var reserve: ReserveBudget
+    var scattered = ScatteredRegions()
 
     private let disk: Key
-    private let limits: DiskLimits
+    let limits: DiskLimits
     private var data = ByteBuffer()
     private var index = BatchIndex()
     /// Of the open batch; `nil` while that is empty.
@@ -78,6 +79,9 @@ struct WriteLog: Sendable {
     mutating func submit(_ change: Change, then: @escaping Completion) {
         if let ending { return effects.completions.append((then, .failure(ending))) }
         changeCount += 1
+        if case .write(let bytes, let offset) = change, bytes.readableBytes < limits.gatheredBytes {
+            scattered.noteWrite(at: offset)
+        }
         waiting.append((change, then))
         resendFailed()
         advance()
@@ -115,6 +119,16 @@ struct WriteLog: Sendable {
     mutating func beginCheckpoint() -> [ObjectID] {
         if ending == nil { seal() }
         return map.takeReleased()
+    }
+
+    /// Plans the read of a range from its pieces, and remembers the range if it is long and takes many requests.
+    mutating func planRead(of range: Range<Int64>, _ pieces: [Piece]) -> ReadPlan {
+        let plan = ReadPlan(pieces) { bufferedBytes(of: $0) }
+        let regions = max(1, range.count / Int(ExtentMap.regionBytes))
+        if range.count >= limits.gatheredBytes, plan.requests.count >= limits.scatteredBatches * regions {
+            scattered.noteRead(of: range)
+        }
+        return plan
     }
 
     /// A copy of a piece's bytes if its batch is still in memory.

@@ -15,6 +15,9 @@ package protocol DiskStore: Sendable {
     /// Yields the part of the object that lies in `span`, or `nil` if there is no such object.
     func get(_ name: String, _ span: ByteSpan, then: @escaping DiskCompletion<ByteBuffer?>)
 
+    /// As `get`, for an object of which every copy that has the range has the same bytes there. One replica is enough.
+    func getImmutable(_ name: String, _ range: Range<Int>, then: @escaping DiskCompletion<ByteBuffer?>)
+
     /// Yields up to `limit` objects in name order, starting after `marker`.
     func list(prefix: String, after marker: String, limit: Int, then: @escaping DiskCompletion<[ListedObject]>)
 
@@ -26,6 +29,10 @@ package protocol DiskStore: Sendable {
 }
 
 extension DiskStore {
+    package func getImmutable(_ name: String, _ range: Range<Int>, then: @escaping DiskCompletion<ByteBuffer?>) {
+        get(name, .range(range), then: then)
+    }
+
     /// A store without times can do everything but rewind.
     package func time(of name: String, then: @escaping DiskCompletion<Int64?>) {
         then(.failure(.invalid("the store does not record when objects were written")))

@@ -1,0 +1,115 @@
+import NIOCore
+import Testing
+
+@testable import VirtualDisk
+
+/// Read-ahead and the gathering of scattered blocks, with the real limits.
+@Suite struct AgedDiskTests {
+    static let (size, block, step) = (4 << 20, 4096, 128 << 10)
+    let store = FaultyStore(MemoryDiskStore())
+    let library: DiskLibrary
+    let session: DiskSession
+    var contents = ByteBuffer()
+
+    init() throws {
+        library = DiskLibrary(store: store)
+        try library.create("disk", size: Int64(Self.size))
+        session = try library.attach("disk")
+        for index in 0..<Self.size / Self.step { contents.writeImmutableBuffer(.pattern(index, count: Self.step)) }
+        try session.write(contents, at: 0)
+        try session.flush()
+    }
+
+    private mutating func overwrite(block number: Int) throws {
+        let bytes = ByteBuffer.pattern(1000 + number, count: Self.block)
+        try session.write(bytes, at: number * Self.block)
+        contents.setBuffer(bytes, at: number * Self.block)
+    }
+
+    /// Overwrites 160 blocks in 40 batches, too few for small batches to be merged.
+    private mutating func age() throws {
+        for batch in 0..<40 {
+            for region in 0..<4 { try overwrite(block: region * 256 + batch * 6) }
+            try session.flush()
+        }
+    }
+
+    private func requests(during work: () throws -> Void) rethrows -> Int {
+        var count = 0
+        store.beforeRequest = { count += 1 }
+        defer { store.beforeRequest = {} }
+        try work()
+        return count
+    }
+
+    private func readWhole(_ session: DiskSession) throws -> Int {
+        var found = ByteBuffer()
+        defer { #expect(found == contents) }
+        return try requests { found = try session.read(0..<Self.size) }
+    }
+
+    private func read(step index: Int) throws {
+        let start = index * Self.step
+        #expect(try session.read(start..<start + Self.step) == contents.getSlice(at: start, length: Self.step))
+    }
+
+    @Test func aSequentialReaderCausesFewRequestsAndARandomOneNoWaste() throws {
+        let before = store.bytesRead
+        for index in [9, 3, 20, 7, 30, 1] { try read(step: index) }
+        #expect(store.bytesRead - before == 6 * Self.step)
+        let count = try requests { for index in 0..<32 { try read(step: index) } }
+        #expect(count <= 13)
+    }
+
+    @Test mutating func whatWasReadAheadNeverHidesAWriteOrATrim() throws {
+        for index in 0..<8 { try read(step: index) }
+        try overwrite(block: 300)
+        try waitFor { session.disk.zero(1_500_000..<1_500_100, then: $0) }
+        contents.setBytes([UInt8](repeating: 0, count: 100), at: 1_500_000)
+        for index in 8..<32 { try read(step: index) }
+    }
+
+    @Test func aReadThatWaitsForAWindowOutlivesItsFailure() throws {
+        for index in 0..<3 { try read(step: index) }
+        store.isDelaying = true
+        let (first, second) = (Recorded<[ByteBuffer]>(), Recorded<[ByteBuffer]>())
+        session.disk.read(3 << 17..<4 << 17, then: first.completion)
+        let requested = store.delayed.count
+        session.disk.read(4 << 17..<5 << 17, then: second.completion)
+        #expect(store.delayed.count == requested && second.result == nil)
+        store.isDelaying = false
+        // The reader's own request comes first, and those of the window find the batch missing.
+        store.delayed.removeFirst()()
+        store.hidesObjects = store.delayed.count
+        while !store.delayed.isEmpty { store.delayed.removeFirst()() }
+        let parts = try #require(try second.result?.get())
+        #expect(ByteBuffer(joining: parts) == contents.getSlice(at: 4 << 17, length: Self.step))
+    }
+
+    @Test mutating func anIdleDiskGathersItsSmallWritesAndCopiesNothingElse() throws {
+        try age()
+        let before = session.disk.update { $0.sealedBytes }
+        try session.settle()
+        #expect(session.disk.update { $0.sealedBytes } - before == 160 * Self.block)
+        #expect(try readWhole(session) <= 12)
+    }
+
+    @Test mutating func aBusyDiskGathersWhatIsReadInFragments() throws {
+        try age()
+        try session.close()
+        let next = try library.attach("disk")
+        #expect(try readWhole(next) > 40)
+        try next.write(try next.read(0..<1), at: 0)
+        _ = try next.maintain()
+        #expect(try readWhole(next) <= 13)
+    }
+
+    @Test mutating func blocksThatASnapshotSharesAreNotCopied() throws {
+        try age()
+        try library.snapshot("disk", as: "snapshot")
+        let before = session.disk.update { $0.sealedBytes }
+        _ = try readWhole(session)
+        try session.settle()
+        #expect(session.disk.update { $0.sealedBytes } == before)
+    }
+}
