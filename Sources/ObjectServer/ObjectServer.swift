@@ -14,6 +14,7 @@ package final class ObjectServer: StorageHandler {
     let workers: WorkerPool
     let sinks: EventLoopSinks
     let rowsBeside: RowsBeside?
+    let shares: FairShares
     let logger: Logger
     /// Set while a replicator runs.
     let fetchers = Mutex<FetchDesk?>(nil)
@@ -41,13 +42,14 @@ package final class ObjectServer: StorageHandler {
     ///   - rowsBeside: of the container server with the same devices, if it is in this process.
     package init(
         devices: [UInt16: DeviceLog], nodes: any NodeDirectory, workers: WorkerPool, sinks: EventLoopSinks,
-        rowsBeside: RowsBeside? = nil, logger: Logger
+        rowsBeside: RowsBeside? = nil, shares: FairShares = FairShares(clock: .system), logger: Logger
     ) {
         open = Mutex(devices)
         self.nodes = nodes
         self.workers = workers
         self.sinks = sinks
         self.rowsBeside = rowsBeside
+        self.shares = shares
         self.logger = logger
     }
 

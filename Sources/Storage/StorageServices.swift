@@ -62,11 +62,14 @@ package final class StorageServices: Sendable {
         /// What keys of encrypted objects are locked with; `nil` where none are written.
         package var objectKeys: ObjectKeys?
         package var logger: Logger
+        /// A simulation has small bodies, and shrinks the sizes at which transfers pause for small requests.
+        package var largeTransferBytes: Int?
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: WallClock,
-            tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger
+            tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger, largeTransferBytes: Int? = nil
         ) {
+            self.largeTransferBytes = largeTransferBytes
             self.nodes = nodes
             self.group = group
             self.workers = workers
@@ -93,11 +96,13 @@ package final class StorageServices: Sendable {
         let clock = surroundings.clock
         let sinks = EventLoopSinks()
         let containers = ContainerServer(devices: logs, workers: workers, sinks: sinks, logger: logger)
+        var pauses = BulkPauses.Limits()
+        if let bytes = surroundings.largeTransferBytes { (pauses.busyBytes, pauses.smallReadBytes) = (bytes, bytes) }
         let objects = ObjectServer(
             devices: logs, nodes: nodes, workers: workers, sinks: sinks,
             rowsBeside: RowsBeside(
                 write: { containers.write($0, beside: $1, on: $2) }, stored: { containers.noteChange(of: $0) }),
-            logger: logger)
+            shares: FairShares(clock: clock, limits: pauses), logger: logger)
         handler = NodeHandler(
             objects: objects, containers: containers, process: process, logs: logs, names: names,
             ringsVersion: { rings.now.version })

@@ -147,7 +147,7 @@ final class SimulatedNode: @unchecked Sendable {
             logs: logs, names: [:], rings: CurrentRings(rings), times: times,
             surroundings: StorageServices.Surroundings(
                 nodes: table, group: loop, workers: workers, clock: clock, tieBreak: tieBreak(isOfWorkers: true),
-                logger: logger)
+                logger: logger, largeTransferBytes: 4 << 10)
         ) { _, call in call.reply(.failed(StorageFailure(.refused))) }
         let local = LocalNode(handler: services.handler)
         var byDevice: [UInt16: any StorageNode] = [:]

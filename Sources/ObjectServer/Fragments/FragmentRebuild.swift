@@ -75,7 +75,10 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
             if opened == sources.count { stage() }
         case .body(let bytes) where bytes.readableBytes == pieceLength && tag < pieces.count:
             pieces[tag] = bytes
-            if pieces.allSatisfy({ $0 != nil }) { append(pieces.compactMap { $0 }) }
+            guard pieces.allSatisfy({ $0 != nil }) else { return }
+            server.shares.admit(bytes: pieceLength, on: eventLoop) { [self] in
+                if !isOver { append(pieces.compactMap { $0 }) }
+            }
         case .failed(let failure): end(.failed(failure))
         default: fail(.busy, "a source of the fragment has changed")
         }

@@ -38,6 +38,17 @@ extension ObjectServer {
         guard read.length > 0, read.length <= ReadBody.maximumLength, read.offset >= 0,
             read.offset <= reader.length - Int64(read.length)
         else { return body.end(place, .failed(StorageFailure(.malformed, "beyond the body")), call) }
+        if shares.isSmall(read: read.length) {
+            shares.noteSmallRead()
+            return send(read, of: body, at: place, call: call)
+        }
+        shares.admit(bytes: read.length, on: call.eventLoop) { [self] in
+            if call.session === body { send(read, of: body, at: place, call: call) }
+        }
+    }
+
+    private func send(_ read: ReadBody, of body: OpenBody, at place: Int, call: ServerCall) {
+        let reader = body.reader
         do throws(DeviceLogError) {
             body.end(place, .body(try reader.read(offset: read.offset, length: read.length, mayBlock: false)), call)
         } catch .wouldBlock {
@@ -91,7 +102,9 @@ extension ObjectServer {
         case .live(let object):
             var body: ByteBuffer?
             switch object.body {
-            case .inline(let bytes): body = bytes
+            case .inline(let bytes):
+                body = bytes
+                shares.noteSmallRead()
             case .blob(let reader): if wanted == .body { call.session = OpenBody(reader: reader) }
             }
             call.reply(

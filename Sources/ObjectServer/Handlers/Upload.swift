@@ -76,7 +76,8 @@ final class Upload: @unchecked Sendable {
 
     private func answerChunks() {
         let others = server.earlyBytes.load(ordering: .relaxed) - countedEarly
-        let ahead = ChunkAnswers.ahead(uploads: server.uploads.load(ordering: .relaxed), others: others)
+        let uploads = server.uploads.load(ordering: .relaxed)
+        let ahead = server.shares.isContended ? 0 : ChunkAnswers.ahead(uploads: uploads, others: others)
         while !isAbandoned, let count = answers.next(ahead: ahead) { call.reply(.accepted(bytes: count)) }
         server.earlyBytes.add(answers.early - countedEarly, ordering: .relaxed)
         countedEarly = answers.early
@@ -126,8 +127,15 @@ final class Upload: @unchecked Sendable {
     }
 
     private func appendWaiting() {
-        let chunks = waiting
-        waiting = []
+        var (count, bytes) = (0, 0)
+        let limit = server.shares.isContended ? FairShares.contendedJobBytes : .max
+        while count < waiting.count, bytes < limit {
+            bytes += waiting[count].readableBytes
+            count += 1
+        }
+        guard !pauses(before: bytes) else { return }
+        let chunks = Array(waiting.prefix(count))
+        waiting.removeFirst(count)
         let workers = server.workers
         run({ blob in
             for chunk in chunks {
@@ -141,7 +149,21 @@ final class Upload: @unchecked Sendable {
         }
     }
 
+    /// Whether small requests have their turn. The work then goes on later.
+    private func pauses(before bytes: Int) -> Bool {
+        guard let delay = server.shares.delay(bytes: bytes) else { return false }
+        isWorking = true
+        call.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self, call] in
+            withExtendedLifetime(call) {
+                isWorking = false
+                if isAbandoned { discardIfIdle() } else { work() }
+            }
+        }
+        return true
+    }
+
     private func seal() {
+        guard !pauses(before: 0) else { return }
         run({ blob in try blob.seal() }) { [self] failure in isSealed = failure == nil }
     }
 

@@ -84,7 +84,10 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
             }
             self.object = object
             if let body = object.body { submit(.inline(body)) } else { stage(object) }
-        case .body(let bytes): append(bytes)
+        case .body(let bytes):
+            server.shares.admit(bytes: bytes.readableBytes, on: eventLoop) { [self] in
+                if !isOver { append(bytes) }
+            }
         case .failed(let failure): end(.failed(failure))
         default: end(.failed(StorageFailure(.malformed, "not an answer to a read")))
         }
