@@ -5,7 +5,7 @@ import Testing
 
 /// A device that was full takes writes again once objects are deleted.
 struct FullDeviceTests {
-    @Test(arguments: [(50, 8), (700, 43), (4096, 256), (1 << 24, 256)])
+    @Test(arguments: [(50, 8), (700, 10), (4096, 64), (16_384, 256), (1 << 24, 256)])
     func segmentsFitTheDevice(capacity: Int64, segment: Int) {
         #expect(Configuration().fitted(toCapacity: capacity << 20).segmentSize == segment << 20)
     }
@@ -35,6 +35,42 @@ struct FullDeviceTests {
         while try log.compact() {}
         #expect(log.put(count, at: 1, body).isStored)
         for number in 0..<count { #expect(try log.text(number) == (number % step == 0 ? nil : body)) }
+    }
+
+    /// No segment gets half empty before the device would reach its reserve.
+    @Test func overwritesOnANearlyFullDeviceAreNotRefused() throws {
+        let disk = FaultyFileSystem(seed: 1)
+        disk.plan.capacity = 8 << 20
+        var configuration = Configuration.test
+        configuration.segmentSize = 128 << 10
+        configuration.maximumInlineBody = 4 << 10
+        configuration.maximumMetadata = 256
+        configuration.reserve = 256 << 10
+        let log = try DeviceLog.open(
+            directory: "/device", identity: testIdentity, fileSystem: disk, configuration: configuration,
+            logger: quietLogger)
+        let (count, body): (UInt64, _) = (1500, String(repeating: "x", count: 4000))
+        var random: UInt64 = 1
+        for step in 0..<2 * count {
+            random = random &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            let outcome = log.put(step < count ? step : (random >> 33) % count, at: step + 1, body)
+            try #require(outcome.isStored, "write \(step): \(log.statistics()) \(disk.contents().map { ($0.path, $0.length) })")
+            outcome.confirm(log)
+            if step % 20 == 0 { while try log.compact() { log.tidyIndex() } }
+        }
+        #expect(log.statistics().objects == count)
+    }
+
+    @Test func aCommitWaitsForCompactionOnlyWhileThatPacesIt() {
+        let queue = WriteQueue(maximumWrites: 10, maximumBytes: 1000)
+        _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 100))
+        queue.waitForCompaction(milliseconds: 3_600_000)
+        #expect(queue.beginPacing() == 100)
+        _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 30))
+        #expect(queue.beginPacing() == 30)
+        // A compaction that is paused holds up one commit.
+        queue.waitForCompaction(milliseconds: 1)
+        queue.waitForCompaction(milliseconds: 3_600_000)
     }
 
     @Test func sparesGiveWayWhenSpaceIsShort() throws {

@@ -17,6 +17,8 @@ extension DeviceLog {
     private static let compactionNiceness: Int32 = 10
     /// For how long patient writes wait for clients to be written with, and how lately one must have written.
     private static let companyMilliseconds = 20
+    /// How long a commit on a nearly full device waits for compaction.
+    private static let pacingMilliseconds = 500
     /// Committed entries beyond which the commit thread waits for the index, in multiples of `memoryEntries`.
     private static let largestBacklog = 2
 
@@ -45,6 +47,7 @@ extension DeviceLog {
     /// What compaction copies and replicators bring is written and synced together with what clients write, if any do: a sync of its own would be one that
     /// they wait for.
     private func joinClients() {
+        if !stream.hasMore { queue.waitForCompaction(milliseconds: Self.pacingMilliseconds) }
         let since = Monotonic.nanoseconds() - stream.lastClientBatch
         guard since < UInt64(Self.companyMilliseconds) * 1_000_000, !stream.hasMore else { return }
         queue.waitForCompany(milliseconds: Self.companyMilliseconds)
@@ -90,6 +93,7 @@ extension DeviceLog {
                 try? flushIndex()
                 wantsTrim = true
             }
+            if hasLooked, !load.isQuiet, pressure > .none { compaction.raise() }
             let room = space.room()
             if !canAffordSpare(room: room) { removeSpares() }
             removal.takeTurn(

@@ -47,6 +47,9 @@ final class WriteQueue: Sendable {
         var urgent = 0
         var isClosed = false
         var isIdle = false
+        /// Bytes of writes since compaction last asked; `nil` unless it paces them.
+        var pacedBytes: Int?
+        var hasCopies = false
     }
 
     private let maximumWrites: Int
@@ -71,6 +74,8 @@ final class WriteQueue: Sendable {
                 if !state.operations.isEmpty { return (.busy, false) }
             }
             state.bytes += queued.size
+            state.pacedBytes? += queued.size
+            if case .relocate = queued.operation { state.hasCopies = true }
             if !queued.isPatient { state.urgent += 1 }
             state.operations.append(queued)
             defer { state.isIdle = false }
@@ -86,6 +91,36 @@ final class WriteQueue: Sendable {
             swap(&state.operations, &spare)
             state.bytes = 0
             state.urgent = 0
+            state.hasCopies = false
+        }
+    }
+
+    /// Makes the next commit wait for compaction's copies. Returns the bytes that were submitted since the last call.
+    func beginPacing() -> Int {
+        state.withLock { state in
+            defer { state.pacedBytes = 0 }
+            return state.pacedBytes ?? state.bytes
+        }
+    }
+
+    func endPacing() {
+        if state.withLock({ $0.pacedBytes.take() }) != nil { signal.raise() }
+    }
+
+    /// While compaction paces the writes, waits for its next copies. One that is paused loses that right.
+    func waitForCompaction(milliseconds: Int) {
+        var end: UInt64?
+        while true {
+            let waits = state.withLock { state in
+                state.isIdle = state.pacedBytes != nil && !state.hasCopies && !state.isClosed
+                return state.isIdle
+            }
+            guard waits else { return }
+            let now = Monotonic.nanoseconds()
+            let deadline = end ?? now + UInt64(milliseconds) * 1_000_000
+            guard now < deadline else { return endPacing() }
+            end = deadline
+            signal.wait(milliseconds: Int((deadline - now) / 1_000_000) + 1)
         }
     }
 

@@ -71,7 +71,7 @@ extension DeviceLog {
         let given = state.withLock { $0.stuckSegments }
         let floor = oldestUnconfirmedSegment
         let rewriteBefore = state.withLock { $0.rewriteBefore }
-        let isFull = space.isAtReserve()
+        let isFull = pressure > .none
         var oldest: UInt32?
         var best: (segment: UInt32, share: Double)?
         var garbage: Int64 = 0
@@ -96,6 +96,8 @@ extension DeviceLog {
         var group: [RecordHeader] = []
         var bytes = 0
         var isShort = isShortOfSpace(garbage)
+        var debt = CompactionDebt()
+        defer { queue.endPacing() }
         while liveBytes(of: segment) > 0 {
             let event = try scanner.next()
             if case .record(let header) = event {
@@ -104,13 +106,20 @@ extension DeviceLog {
             }
             let isEnd = event == .end
             if group.count == Self.stride || bytes >= (isShort ? Self.urgentStrideBytes : Self.strideBytes) || isEnd {
-                isShort = isShortOfSpace(garbage)
-                try relocate(group, isShort: isShort)
+                let pressure = pressure
+                isShort = pressure > .none || isShortOfSpace(garbage)
+                let counting = try stillCounting(group, isShort: isShort)
+                debt.note(scanned: bytes, copying: counting)
+                if pressure < .critical || debt.isPaid || isEnd {
+                    try relocateCounting(debt.takeCopies())
+                    if pressure == .critical { debt.owe(queue.beginPacing()) } else { queue.endPacing() }
+                }
                 group.removeAll(keepingCapacity: true)
                 bytes = 0
             }
             if isEnd { return }
         }
+        try relocateCounting(debt.takeCopies())
     }
 
     private func isShortOfSpace(_ garbage: Int64) -> Bool {
@@ -118,12 +127,12 @@ extension DeviceLog {
         return free < max(garbage, total / Self.shortShare)
     }
 
-    private func relocate(_ headers: [RecordHeader], isShort: Bool) throws(DeviceLogError) {
+    private func stillCounting(_ headers: [RecordHeader], isShort: Bool) throws(DeviceLogError) -> [RecordHeader] {
         let bytes = headers.reduce(0) { $0 + Int64($1.length) }
         guard configuration.compactionSteering?.advance(bytes, isShort) ?? true else { throw .closed }
         var counting: [RecordHeader] = []
         for header in headers where try mayCount(header) { counting.append(header) }
-        try relocateCounting(counting)
+        return counting
     }
 
     /// Whether a record may still count: those of objects that do not are told apart here, so that the commit stream, which clients wait for, has

@@ -2,8 +2,25 @@ internal import Logging
 
 /// Keeps the log's own overhead (spare segments and garbage) from filling a device.
 extension DeviceLog {
-    /// The share of garbage from which a segment is compacted when the device is at its reserve.
+    /// The share of garbage from which a segment is compacted when the device is near its reserve.
     private static let garbageWhenFull = 0.125
+
+    /// How close the device is to refusing writes.
+    enum Pressure: Comparable {
+        case none
+        /// Compaction settles for less garbage, and does not keep to its pace.
+        case high
+        /// Writes also wait until compaction has passed as much garbage as they add.
+        case critical
+    }
+
+    /// The headroom also covers what several devices on one file system copy before they free a segment.
+    var pressure: Pressure {
+        guard let total = try? space.fileSystem.space(at: space.directory).total else { return .none }
+        let headroom = min(max(total / 20, 8 * Int64(configuration.segmentSize)), total / 8)
+        let room = space.room()
+        return room > headroom ? .none : room > headroom * 3 / 4 ? .high : .critical
+    }
 
     /// Whether spare segments may stay on a device with `room` bytes free above the reserve.
     func canAffordSpare(room: Int64) -> Bool { room > Int64(configuration.segmentSize) }
@@ -30,7 +47,7 @@ extension DeviceLog {
 }
 
 extension Configuration {
-    private static let minimumSegmentsPerDevice: Int64 = 16
+    private static let minimumSegmentsPerDevice: Int64 = 64
     private static let minimumFittedSegmentSize = 8 << 20
 
     /// This configuration with segments small enough for a device of `capacity` bytes: the default reserve must hold
