@@ -367,13 +367,14 @@ bench-images:
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/Images/bench.py $(ARGS)
 
-# fio on a volume, beside qemu-nbd and Ceph RBD; then space, memory, snapshots, backups and rewinding. `make bench-volumes ARGS=--quick`.
+# fio on a volume, beside qemu-nbd and Ceph RBD; then space, memory, snapshots, backups, rewinding and fair shares. `make bench-volumes ARGS=--quick`.
 .PHONY: bench-volumes
 bench-volumes:
 	scripts/install-dependencies test
 	swift build $(RELEASE) --product ringfort
 	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
 	.venv/bin/python benchmarks/Volumes/protection.py $(ARGS)
+	.venv/bin/python benchmarks/Volumes/shares.py $(ARGS)
 
 # The dashboard in Chromium, and the real Horizon against our APIs.
 .PHONY: test-dashboard bench-dashboard

@@ -43,10 +43,13 @@ class Target(NamedTuple):
 WORKLOADS = [
     Workload("4 MiB write, depth 8", "--rw=write --bs=4M --iodepth=8 --end_fsync=1", "MB/s"),
     Workload("4 MiB read, depth 8", "--rw=read --bs=4M --iodepth=8", "MB/s"),
+    Workload("128 KiB read, depth 1", "--rw=read --bs=128k --iodepth=1", "MB/s"),
+    Workload("4 KiB random read, depth 1", "--rw=randread --bs=4k --iodepth=1", "IOPS"),
+    Workload("4 KiB random read, depth 32", "--rw=randread --bs=4k --iodepth=32", "IOPS"),
     Workload("4 KiB random write, depth 32", "--rw=randwrite --bs=4k --iodepth=32 --end_fsync=1", "IOPS"),
     Workload("4 KiB random write, flush after each", "--rw=randwrite --bs=4k --iodepth=1 --fsync=1", "IOPS"),
-    Workload("4 KiB random read, depth 32", "--rw=randread --bs=4k --iodepth=32", "IOPS"),
 ]
+AGED = [workload._replace(name=f"Aged: {workload.name}") for workload in WORKLOADS[1:3]]
 
 
 def nbd(name: str, uri: str) -> Target:
@@ -113,9 +116,31 @@ def exported(volumes: Volumes, volume: str) -> Iterator[Export]:
 def compare(targets: list[Target], mebibytes: int, seconds: int, runs: int) -> None:
     print("| median | " + " | ".join(target.name for target in targets) + " |")
     print("|---|" + "--:|" * len(targets))
-    for workload in WORKLOADS:
+    measure(WORKLOADS, targets, mebibytes, seconds, runs)
+    at_once = [f"{read_after_aging(target, mebibytes):,.0f}" for target in targets]
+    print(f"| {AGED[0].name}, the first pass without a pause, MB/s | " + " | ".join(at_once) + " |", flush=True)
+    for target in targets:
+        age(target, mebibytes)
+    time.sleep(min(10, mebibytes / 8))
+    measure(AGED, targets, mebibytes, seconds, runs)
+
+
+def age(target: Target, mebibytes: int) -> None:
+    """Writes the whole disk, and then a quarter of it in random 4 KiB blocks, as a database does."""
+    fio(target, mebibytes, WORKLOADS[0].options.split())
+    options = ["--rw=randwrite", "--bs=4k", "--iodepth=32", f"--io_size={mebibytes // 4}M", "--randseed=7"]
+    fio(target, mebibytes, [*options, "--end_fsync=1"])
+
+
+def read_after_aging(target: Target, mebibytes: int) -> float:
+    age(target, mebibytes)
+    return fio(target, mebibytes, AGED[0].options.split())["MB/s"]
+
+
+def measure(workloads: list[Workload], targets: list[Target], mebibytes: int, seconds: int, runs: int) -> None:
+    for workload in workloads:
         options = workload.options.split()
-        if workload.unit == "IOPS":
+        if workload is not WORKLOADS[0]:
             options += ["--time_based", f"--runtime={seconds}"]
         rounds = [[fio(target, mebibytes, options)[workload.unit] for target in targets] for _ in range(runs)]
         medians = [f"{statistics.median(rates):,.0f}" for rates in zip(*rounds, strict=True)]
@@ -188,8 +213,10 @@ def measure_backup(store: Cloud, volumes: Volumes, mebibytes: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true", help="check in a few seconds that it works, without Ceph")
-    quick = parser.parse_args().quick
-    mebibytes, seconds, runs, snapshot_sizes = (8, 1, 1, [8]) if quick else (1024, 5, 3, [1024, 10240])
+    parser.add_argument("--fio-only", action="store_true", help="leave out space, backups and snapshots")
+    arguments = parser.parse_args()
+    quick = arguments.quick
+    mebibytes, seconds, runs, snapshot_sizes = (8, 1, 1, [8]) if quick else (1024, 3, 3, [1024, 10240])
     tools = ("ceph-mon", "ceph-mgr", "ceph-osd", "radosgw", "rbd", "jq")
     has_ceph = os.geteuid() == 0 and all(shutil.which(tool) for tool in tools)
     with contextlib.ExitStack() as stack:
@@ -205,6 +232,8 @@ def main() -> None:
             elif not quick:
                 print(f"Skipping Ceph RBD: it needs root and {', '.join(tools)}\n")
             compare(targets, mebibytes, seconds, runs)
+        if arguments.fio_only:
+            return
         measure_space(volumes, export, mebibytes)
         measure_backup(store, volumes, mebibytes)
         for size in snapshot_sizes:

@@ -1,0 +1,173 @@
+"""Measures what small requests keep of their rate beside large transfers, and what the transfers keep of theirs.
+
+Each round measures the small requests alone, the transfers alone, and both together.
+"""
+
+import argparse
+import contextlib
+import functools
+import http.client
+import os
+import shutil
+import statistics
+import threading
+import time
+import urllib.parse
+from collections.abc import Callable, Iterator
+
+import boto3
+from bench import Target, exported, fio, nbd
+
+# isort: split
+from ringfort import ringfort_json
+from test_identity import Cloud
+from volume_export import Volumes
+
+TRANSFERS, LARGE = 4, 16 << 20
+
+
+class Transfers:
+    """Four S3 clients that each upload or download a 16 MiB object again and again."""
+
+    def __init__(self, store: Cloud) -> None:
+        keys = store.credentials()
+        self.s3 = boto3.client(
+            "s3",
+            endpoint_url=keys["AWS_ENDPOINT_URL"],
+            aws_access_key_id=keys["AWS_ACCESS_KEY_ID"],
+            aws_secret_access_key=keys["AWS_SECRET_ACCESS_KEY"],
+            region_name="us-east-1",
+        )
+        self.body = os.urandom(LARGE)
+        self.completed: list[bool] = []
+        self.s3.create_bucket(Bucket="bulk")
+        for number in range(TRANSFERS):
+            self.s3.put_object(Bucket="bulk", Key=str(number), Body=self.body)
+
+    def repeat(self, method: str, number: int, stop: threading.Event) -> None:
+        signed = self.s3.generate_presigned_url(f"{method.lower()}_object", {"Bucket": "bulk", "Key": str(number)})
+        url, buffer = urllib.parse.urlsplit(signed), bytearray(1 << 20)
+        with contextlib.closing(http.client.HTTPConnection(url.netloc)) as connection:
+            while not stop.is_set():
+                connection.request(method, f"{url.path}?{url.query}", self.body if method == "PUT" else None)
+                response = connection.getresponse()
+                while response.readinto(buffer):
+                    pass
+                self.completed.append(response.status == 200)
+
+    def beside(self, method: str, work: Callable[[], float]) -> tuple[float, float]:
+        """Returns the result of the work, and the transfers' MB/s meanwhile."""
+        stop = threading.Event()
+        threads = [threading.Thread(target=self.repeat, args=(method, number, stop)) for number in range(TRANSFERS)]
+        for thread in threads:
+            thread.start()
+        try:
+            time.sleep(1)
+            first, began = len(self.completed), time.monotonic()
+            result = work()
+            rate = (len(self.completed) - first) * LARGE / 1e6 / (time.monotonic() - began)
+        finally:
+            stop.set()
+            for thread in threads:
+                thread.join()
+        if not all(self.completed):
+            raise RuntimeError("a large transfer has failed")
+        return result, rate
+
+
+def flushes(volume: Target, seconds: int) -> float:
+    options = ["--rw=randwrite", "--bs=4k", "--iodepth=1", "--fsync=1", "--time_based", f"--runtime={seconds}"]
+    return fio(volume, 1024, options)["IOPS"]
+
+
+def small_requests(store: Cloud, load: str, seconds: int) -> float:
+    options = ["--size", "4KiB", "--concurrency", "4", "--objects", "16", "--duration", f"{seconds}s", "--quiet"]
+    return float(ringfort_json("bench", load, "--data", store.data, *options)["results"][0]["requests_per_second"])
+
+
+def wait(seconds: int) -> float:
+    time.sleep(seconds)
+    return 0
+
+
+def row(small: str, large: str, rounds: list[tuple[float, ...]]) -> None:
+    """Prints the medians of pairs of rates, alone and together."""
+    medians = [statistics.median(values) for values in zip(*rounds, strict=True)]
+    cells = [f"{alone:,.0f}; {both:,.0f} ({both / alone:.2f})" for alone, both in zip(medians[::2], medians[1::2])]
+    print(f"| {small} | {large} | " + " | ".join(cells) + " |", flush=True)
+
+
+@contextlib.contextmanager
+def backup(volumes: Volumes, volume: str) -> Iterator[None]:
+    made = volumes.request("POST", "backups", {"backup": {"volume_id": volume}})["backup"]["id"]
+    yield
+    if volumes.request("GET", f"backups/{made}")["backup"]["status"] != "creating":
+        print("The backup ended before the measurement did.")
+    while volumes.request("GET", f"backups/{made}")["backup"]["status"] == "creating":
+        time.sleep(0.2)
+
+
+@contextlib.contextmanager
+def rebuild(store: Cloud) -> Iterator[None]:
+    """Empties one of the four devices, which the replicator then fills again."""
+
+    def stored(device: str) -> int:
+        return sum(path.stat().st_size for path in (store.data / "devices" / device / "blobs").glob("*/*"))
+
+    store.stop()
+    before = stored("d1")
+    shutil.rmtree(store.data / "devices/d1")
+    (store.data / "devices/d1").mkdir()
+    store.start()
+    deadline = time.monotonic() + 60
+    while stored("d1") == 0:
+        if time.monotonic() > deadline:
+            raise RuntimeError("the rebuild does not begin")
+        time.sleep(0.1)
+    yield
+    print(f"The rebuild had copied {stored('d1') / before:.0%} when the measurement ended.")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--quick", action="store_true", help="check in a minute that it works")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--transfers-only", action="store_true", help="leave out the backup and the rebuild")
+    options = parser.parse_args()
+    seconds, rounds, mebibytes = (1, 1, 64) if options.quick else (4, options.rounds, 2048)
+    with contextlib.ExitStack() as stack:
+        store = Cloud()
+        stack.callback(store.remove)
+        volumes = Volumes(store.start(), store.cloud_port)
+        volume = nbd("Ringfort", stack.enter_context(exported(volumes, volumes.create())).uri)
+        transfers = Transfers(store)
+        flush = functools.partial(flushes, volume, seconds)
+        put, get = (functools.partial(small_requests, store, load, seconds) for load in ("put", "get"))
+        print("| Small requests | Beside | A second: alone; together | Transfers' MB/s: alone; together |")
+        print("|---|---|--:|--:|")
+        for name, small, method in (
+            ("A volume's flushes", flush, "PUT"),
+            ("4 KiB PUTs", put, "PUT"),
+            ("4 KiB GETs", get, "PUT"),
+            ("4 KiB GETs", get, "GET"),
+        ):
+            results: list[tuple[float, ...]] = []
+            for _ in range(rounds):
+                small_alone = small()
+                _, large_alone = transfers.beside(method, functools.partial(wait, seconds))
+                small_both, large_both = transfers.beside(method, small)
+                results.append((small_alone, small_both, large_alone, large_both))
+            row(name, f"Four 16 MiB {method}s", results)
+        if options.transfers_only:
+            return
+        full = volumes.create(-(-mebibytes // 1024))
+        with exported(volumes, full) as export:
+            fio(nbd("Ringfort", export.uri), mebibytes, ["--rw=write", "--bs=4M", "--refill_buffers", "--end_fsync=1"])
+        for name, work in (("A backup", backup(volumes, full)), ("A disk's rebuild", rebuild(store))):
+            alone = flush()
+            with work:
+                row("A volume's flushes", name, [(alone, flush())])
+
+
+if __name__ == "__main__":
+    main()
