@@ -3,6 +3,7 @@
 import unittest
 
 import isolation
+from ringfort import call
 from balanced import Identity
 from stack_api import Stack, ref, resource, template
 from test_stack_servers import NETWORK, ServerStackTestCase
@@ -144,6 +145,22 @@ class TypeTests(ServerStackTestCase):
         self.assertRegex(stack.outputs()["site"], f"^http://127.0.0.1:[0-9]+/v1/AUTH_{self.api.project}/site$")
         strict = resource("StructuredDeployment", config=ref("config"), input_values_validate="STRICT", **quiet)
         self.assertIn("has no value", stack.update(template(resources | {"three": strict}), "UPDATE_FAILED").reason)
+        last = resource("SoftwareDeployment", config="mistyped", actions=["DELETE"], **quiet)
+        self.assertIn("not the id of a", stack.update(template(resources | {"last": last}), "UPDATE_FAILED").reason)
+        stack.delete()
+
+    def test_an_update_does_not_lose_a_payload_that_was_uploaded_separately(self):
+        def document(name):
+            return template({"key": resource("Barbican::Secret", name=name)})
+
+        stack = Stack(self.api).create(document("a")).update(document("b"))
+        path = f"/key-manager/v1/secrets/{stack.resources()['key']}"
+        headers = {"X-Auth-Token": self.api.token, "Content-Type": "text/plain"}
+        self.assertEqual(call(self.api.port, "PUT", path, b"mine", headers).status, 204)
+        refusal = self.api.send("PUT", stack.path, {"template": document("c")})
+        self.assertEqual((refusal.status, b"would be lost" in refusal.body), (400, True), refusal.body)
+        stack.update(document("b"))
+        self.assertEqual(self.api.send("GET", f"{path}/payload").body, b"mine")
         stack.delete()
 
     def test_the_catalog_and_aggregates(self):

@@ -41,6 +41,7 @@ enum Deployment {
             "CFN_SIGNAL"),
     ]
 
+    private static let unknownConfig = Fault.invalid("config is not the id of a config resource.")
     private static let attributes = "deploy_stdout deploy_stderr deploy_status_code"
 
     static let type = ResourceType(
@@ -139,7 +140,12 @@ enum Deployment {
 
     private static func run(_ deployment: Resource) throws -> Bool {
         let (row, context) = (deployment.row, deployment.context)
-        guard try runs(on: row.action.rawValue, deployment) else { return true }
+        guard try runs(on: row.action.rawValue, deployment) else {
+            // One that runs only when it is deleted could not report a mistake then.
+            let config = try context.row(withID: deployment.string("config") ?? "", among: ResourceType.configs)
+            guard config == nil, row.action == .create || deployment.changed.contains("config") else { return true }
+            throw unknownConfig
+        }
         guard let server = try server(of: deployment),
             try Resource(server, context)["user_data_format"] == "SOFTWARE_CONFIG"
         else {
@@ -154,7 +160,7 @@ enum Deployment {
                 let source = try Resource(config, context)
                 deployment.data[given: "config"] = source.properties.with(source.data.entries)
             } else if deployment.data["config"] == .none || deployment.changed.contains("config") {
-                guard row.action == .delete else { throw Fault.invalid("config is not the id of a config resource.") }
+                guard row.action == .delete else { throw unknownConfig }
                 return true
             }
             try publish(entry(for: deployment), of: deployment, to: server)

@@ -16,7 +16,7 @@ extension ResourceType {
             ], attributes: "status"
         ) { secret in
             secret.properties.with([JSONMember("metadata", [marker: .string(secret.row.id)])])
-        },
+        }.with(keepUploadedPayload),
         secretContainer(
             "Generic", type: "generic", [.list("secrets", of: [.string("name").required, .string("ref").required])]),
         secretContainer(
@@ -28,6 +28,16 @@ extension ResourceType {
 
     /// The metadata key by which an interrupted creation finds its secret.
     private static let marker = "stack-resource"
+
+    /// A replacement would silently be empty where the payload was not in the template.
+    private static func keepUploadedPayload(_ type: inout ResourceType) {
+        type.claims = { $0["payload"] == .none ? [$0.succession] : [] }
+        type.yielding = { secret, _ in
+            guard try secret.show()["content_types"]?.entries.isEmpty == false else { return .setAside }
+            throw secret.cannotMakeRoom(
+                "Its payload was uploaded separately and would be lost. Add the new secret under another name.")
+        }
+    }
 
     private static func secretContainer(_ kind: String, type: JSONValue, _ properties: [Property]) -> ResourceType {
         keyManagerItem(
