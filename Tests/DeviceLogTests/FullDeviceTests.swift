@@ -54,7 +54,8 @@ struct FullDeviceTests {
         for step in 0..<2 * count {
             random = random &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
             let outcome = log.put(step < count ? step : (random >> 33) % count, at: step + 1, body)
-            try #require(outcome.isStored, "write \(step): \(log.statistics()) \(disk.contents().map { ($0.path, $0.length) })")
+            try #require(
+                outcome.isStored, "write \(step)")
             outcome.confirm(log)
             if step % 20 == 0 { while try log.compact() { log.tidyIndex() } }
         }

@@ -93,7 +93,8 @@ def wait(seconds: int) -> float:
 def row(small: str, large: str, rounds: list[tuple[float, ...]]) -> None:
     """Prints the medians of pairs of rates, alone and together."""
     medians = [statistics.median(values) for values in zip(*rounds, strict=True)]
-    cells = [f"{alone:,.0f}; {both:,.0f} ({both / alone:.2f})" for alone, both in zip(medians[::2], medians[1::2])]
+    pairs = zip(medians[::2], medians[1::2], strict=True)
+    cells = [f"{alone:,.0f}; {both:,.0f} ({both / alone:.2f})" for alone, both in pairs]
     print(f"| {small} | {large} | " + " | ".join(cells) + " |", flush=True)
 
 

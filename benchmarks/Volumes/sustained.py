@@ -62,7 +62,8 @@ def main() -> None:
     parser.add_argument("--percent", type=int, default=80, help="how full the file system is at the start")
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
-        mount = stack.enter_context(file_system(options.objects * BYTES_PER_OBJECT * 100 // options.percent >> 20 << 20))
+        mebibytes = options.objects * BYTES_PER_OBJECT * 100 // options.percent >> 20
+        mount = stack.enter_context(file_system(mebibytes << 20))
         store = Store(mount)
         store.start()
         stack.callback(store.kill)
