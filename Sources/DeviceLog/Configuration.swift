@@ -75,6 +75,8 @@ package struct Configuration: Sendable {
     package var maximumRowName = 1060
     /// Size of the checksummed blocks of a blob.
     package var blobBlock = 256 << 10
+    /// The same for uncompressed blobs of up to 512 such blocks. A virtual disk reads 4 KiB at a time from its batches.
+    package var shortBlobBlock = 16 << 10
     /// Bytes of a blob that are gathered and written at once, past the page cache; a multiple of 4096. A shorter blob goes through it.
     package var blobPiece = 512 << 10
     /// Bytes of blobs that the disk is given before a sync is due beside those that still come.
@@ -94,6 +96,11 @@ package struct Configuration: Sendable {
     package var maximumUnconfirmed = 262_144
 
     package init() {}
+
+    func blockSize(ofBlob expectedLength: Int64?, compresses: Bool) -> Int {
+        guard !compresses, let expectedLength, expectedLength <= 512 * shortBlobBlock else { return blobBlock }
+        return min(shortBlobBlock, blobBlock)
+    }
 
     /// The first record of a batch may be larger than all that others may have together.
     var longest: SegmentScanner.Longest {

@@ -435,10 +435,11 @@ package final class DeviceLog: Sendable {
     ) throws(DeviceLogError) -> StagedBlob {
         guard !state.withLock({ $0.isClosed }) else { throw .closed }
         guard space.room(with: reserveAccess, segmentSize: configuration.segmentSize) > 0 else { throw .full }
+        let compresses = policy.map(stream.compressedSpaces.contains) ?? false
         do {
             return try StagedBlob(
-                files: blobs, blockSize: configuration.blobBlock, pieceSize: configuration.blobPiece,
-                expectedLength: expectedLength, compresses: policy.map(stream.compressedSpaces.contains) ?? false)
+                files: blobs, blockSize: configuration.blockSize(ofBlob: expectedLength, compresses: compresses),
+                pieceSize: configuration.blobPiece, expectedLength: expectedLength, compresses: compresses)
         } catch {
             throw DeviceLogError(error)
         }
@@ -481,13 +482,13 @@ extension Configuration {
             return metadata.readableBytes + body.readableBytes
         case .put(_, _, let metadata, .blob(let blob), _):
             guard metadata.readableBytes <= maximumMetadata else { return nil }
-            return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blobBlock + 1)
+            return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blob.blockSize + 1)
         case .restore(_, _, _, let metadata, .inline(let body)):
             guard metadata.readableBytes <= maximumMetadata, body.readableBytes <= maximumInlineBody else { return nil }
             return metadata.readableBytes + body.readableBytes
         case .restore(_, _, _, let metadata, .blob(let blob)):
             guard metadata.readableBytes <= maximumMetadata else { return nil }
-            return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blobBlock + 1)
+            return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blob.blockSize + 1)
         case .pendingDone, .tableInfo, .evict, .reserve, .release, .giveUp, .forgetGivenUp:
             return 0
         case .delete(_, _, let metadata), .updateMetadata(_, _, _, let metadata), .renew(_, _, _, let metadata, _):

@@ -33,6 +33,7 @@ struct ColdReadTests {
         try workers.start()
         let body = (0..<Self.length).map { UInt8(truncatingIfNeeded: $0 / Self.piece &* 37 &+ $0) }
         let key = ObjectKey(policy: 0, hash: PathHash(high: 1, low: 2))
+        let small = ObjectKey(policy: 0, hash: PathHash(high: 3, low: 4))
         let blob = try log.stageBlob(expectedLength: Int64(Self.length))
         try blob.append(ByteBuffer(bytes: body))
         try blob.seal()
@@ -46,6 +47,21 @@ struct ColdReadTests {
         let found = try await read(key, LocalNode(handler: server), group.next())
         #expect(found == body, "seed \(seed)")
         #expect(files.coldReads > 0)
+        _ = log.perform(.put(small, timestamp: 5, metadata: ByteBuffer(), body: .inline(ByteBuffer(bytes: body[..<99]))))
+        for (key, offset, length, isThere) in [
+            (key, 16_380, 4096, true), (key, Self.length - 1, 1, true), (key, 7, Self.piece, true),
+            (key, Self.length - 1, 2, false), (small, 90, 9, true), (small, 90, 10, false), (small, 0, 0, false),
+            (ObjectKey(policy: 1, hash: key.hash), 0, 1, false),
+        ] {
+            let address = ObjectAddress(device: 0, policy: key.policy, hash: key.hash)
+            let request = StorageRequest.readRange(ReadRange(address: address, offset: Int64(offset), length: length))
+            let loop = group.next()
+            switch try await loop.flatSubmit({ LocalNode(handler: server).ask(request, within: .seconds(10), on: loop) }).get() {
+            case .object(let found): #expect(isThere && found.body == ByteBuffer(bytes: body[offset..<offset + length]))
+            case .absent: #expect(!isThere)
+            case let other: Issue.record("\(other)")
+            }
+        }
         log.close()
         workers.close()
         try await group.shutdownGracefully()

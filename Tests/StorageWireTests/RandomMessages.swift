@@ -23,7 +23,7 @@ struct RandomMessages {
 
     init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
-    static let requestKinds = 44
+    static let requestKinds = 45
     static let replyKinds = 36
 
     private mutating func putRow() -> PutRow {
@@ -99,6 +99,7 @@ struct RandomMessages {
                         put: timestamp())))
         case 42: .identity(buffer(500))
         case 43: .savings
+        case 44: .readRange(ReadRange(address: address(), offset: length(), length: below(ReadRange.maximumLength + 1)))
         case 35: .deleteAccount(DeleteAccount(table: table(), timestamp: timestamp(), account: bytes(256)))
         default: .replication(replication(kind))
         }

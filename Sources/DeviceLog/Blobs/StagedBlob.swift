@@ -36,7 +36,7 @@ package final class StagedBlob: Sendable {
     let compresses: Bool
     private let file: any File
     private let files: BlobFiles
-    private let blockSize: Int
+    let blockSize: Int
     private let pieceSize: Int
     /// Bytes that the file takes from the beginning on.
     private let allocated: Int64

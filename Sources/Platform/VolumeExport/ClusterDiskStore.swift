@@ -56,7 +56,14 @@ package final class ClusterDiskStore: DiskStore, @unchecked Sendable {
     }
 
     package func get(_ name: String, _ span: ByteSpan, then: @escaping DiskCompletion<ByteBuffer?>) {
-        let attempt: Attempt<ByteBuffer?> = { $0.get(name, range: span.clamped(toSize:), then: $1) }
+        read({ $0.get(name, range: span.clamped(toSize:), then: $1) }, then: then)
+    }
+
+    package func getImmutable(_ name: String, _ range: Range<Int>, then: @escaping DiskCompletion<ByteBuffer?>) {
+        read({ $0.getImmutable(name, range: range, then: $1) }, then: then)
+    }
+
+    private func read(_ attempt: @escaping Attempt<ByteBuffer?>, then: @escaping DiskCompletion<ByteBuffer?>) {
         onLoop { [self] in
             waitingReads.append { [self] in
                 retry(attempt) { [self] result in

@@ -100,6 +100,20 @@ extension ReadObject {
     }
 }
 
+extension ReadRange {
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.write(address)
+        buffer.writeInteger(offset)
+        buffer.writeInteger(UInt32(clamping: length))
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        address = try reader.objectAddress()
+        offset = try reader.number()
+        length = try reader.number(atMost: Self.maximumLength)
+    }
+}
+
 extension ReadBody {
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeInteger(offset)

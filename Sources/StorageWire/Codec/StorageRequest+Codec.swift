@@ -42,6 +42,7 @@ extension StorageRequest {
         case restoreTable = 46
         case identity = 47
         case savings = 48
+        case readRange = 49
     }
 
     private var kind: Kind {
@@ -52,6 +53,7 @@ extension StorageRequest {
         case .commitUpload: .commitUpload
         case .readObject: .readObject
         case .readBody: .readBody
+        case .readRange: .readRange
         case .deleteObject: .deleteObject
         case .updateObject: .updateObject
         case .putRow: .putRow
@@ -89,6 +91,7 @@ extension StorageRequest {
         case .commitUpload(let message): message.encode(into: &buffer)
         case .readObject(let message): message.encode(into: &buffer)
         case .readBody(let message): message.encode(into: &buffer)
+        case .readRange(let message): message.encode(into: &buffer)
         case .deleteObject(let message): message.encode(into: &buffer)
         case .updateObject(let message): message.encode(into: &buffer)
         case .putRow(let message): message.encode(into: &buffer)
@@ -128,6 +131,7 @@ extension StorageRequest {
         case .chunk: self = .chunk(try UploadChunk(from: &reader))
         case .commitUpload: self = .commitUpload(try CommitUpload(from: &reader))
         case .readObject: self = .readObject(try ReadObject(from: &reader))
+        case .readRange: self = .readRange(try ReadRange(from: &reader))
         case .readBody: self = .readBody(try ReadBody(from: &reader))
         case .deleteObject: self = .deleteObject(try DeleteObject(from: &reader))
         case .updateObject: self = .updateObject(try UpdateObject(from: &reader))

@@ -151,6 +151,21 @@ package struct ReadBody: Sendable {
     }
 }
 
+/// Reads a few bytes of whichever version one device has, in one round trip. The response is `object` with just these
+/// bytes as its body and without a head, or `absent` if the device lacks any of them.
+package struct ReadRange: Sendable {
+    package static let maximumLength = 256 << 10
+    package var address: ObjectAddress
+    package var offset: Int64
+    package var length: Int
+
+    package init(address: ObjectAddress, offset: Int64, length: Int) {
+        self.address = address
+        self.offset = offset
+        self.length = length
+    }
+}
+
 /// Writes a tombstone.
 package struct DeleteObject: Sendable {
     package var address: ObjectAddress

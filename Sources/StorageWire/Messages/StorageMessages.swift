@@ -11,6 +11,7 @@ package enum StorageRequest: Sendable {
     case readObject(ReadObject)
     /// Only on a call that `readObject` began and that was answered with an object without its body.
     case readBody(ReadBody)
+    case readRange(ReadRange)
     case deleteObject(DeleteObject)
     case updateObject(UpdateObject)
     case reserveObject(ReserveObject)

@@ -44,7 +44,7 @@ extension StorageRequest {
         case .updateTable(let update): update.metadata.contains(where: \.tellsDeletion) ? .version5 : .version2
         case .restoreTable: .version5
         case .identity: .version7
-        case .savings: .version9
+        case .savings, .readRange: .version9
         }
     }
 

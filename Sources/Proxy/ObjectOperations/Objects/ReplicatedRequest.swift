@@ -108,6 +108,7 @@ extension StorageRequest {
             update.row = nil
             return .updateObject(update)
         case .openUpload, .chunk, .commitUpload, .readObject, .readBody, .putRow, .updateTable, .deleteTable,
+            .readRange,
             .deleteAccount,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject, .replication,
             .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .reserveObject, .restoreTable,
