@@ -97,6 +97,7 @@ package struct BulkPauses: Sendable {
         beside.add(from: resumed, to: end)
         overall.add(from: start, to: end)
         let suffering = (alone.counts .>= Self.minimumCount) .& (beside.value .< Self.wantedShare * alone.value)
+        let wasContended = isContended
         isContended = any(suffering)
         guard isContended else {
             pauseShare = Self.pauseShares.lowerBound
@@ -106,7 +107,8 @@ package struct BulkPauses: Sendable {
         }
         nextSkip = 0
         let share = (overall.value / alone.value).replacing(with: 1, where: .!suffering).min()
-        let adjusted = pauseShare + (Self.wantedShare - share) / 3
+        // The first step is the whole way, since a burst of small requests may last only a second.
+        let adjusted = pauseShare + (Self.wantedShare - share) / (wasContended ? 3 : 1)
         pauseShare = min(max(adjusted, Self.pauseShares.lowerBound), Self.pauseShares.upperBound)
     }
 }
