@@ -35,7 +35,7 @@ struct Ringfort: ParsableCommand {
             InitCommand.self,
             UpCommand.self, TokenCommand.self, JoinCommand.self, NodeCommand.self, DeviceCommand.self,
             StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
-            WorkersCommand.self,
+            WorkersCommand.self, RemoteCommand.self, ReplicationCommand.self,
             VerifyCommand.self, DoctorCommand.self, BenchCommand.self, BackupCommand.self, CloudCommand.self,
             UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
             ObjectCommand.self,

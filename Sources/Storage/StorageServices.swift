@@ -47,6 +47,7 @@ package final class StorageServices: Sendable {
     private let lifecycle: LifecycleWorker
     private let notifications: NotificationWorker
     private let inventory: InventoryWorker
+    package let bucketReplication: ReplicationWorker
     /// Whether the rings have given a device something since its last run, or it has lost records.
     private let startsBehind: Bool
     private let eventLoop: any EventLoop
@@ -145,6 +146,7 @@ package final class StorageServices: Sendable {
         lifecycle = Self.lifecycle(of: containers, rings, times, surroundings)
         notifications = Self.notifications(of: containers, rings, times, surroundings)
         inventory = Self.inventory(of: containers, rings, times, surroundings)
+        bucketReplication = Self.bucketReplication(of: containers, rings, times, surroundings)
         reporter = AccountReporter(server: containers, nodes: nodes, eventLoop: group.next(), logger: logger) {
             rings.now.accountTarget(of: $0, table: $1)
         }
@@ -260,19 +262,39 @@ package final class StorageServices: Sendable {
                 cluster: { rings.now.cluster(nodes) }))
     }
 
+    private static func bucketReplication(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> ReplicationWorker {
+        // Containers of one page.
+        let limit = 64
+        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
+        return ReplicationWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            keys: surroundings.objectKeys,
+            source: TableSource(
+                devices: { Array(containers.devices.keys) },
+                page: {
+                    containers.containers(
+                        on: $0, from: $1, withItem: ReplicationWorker.item, limit: limit, eventLoop: eventLoop)
+                },
+                cluster: { rings.now.cluster(nodes) }))
+    }
+
     /// What operators have set for the proxies counts for workers too.
     package func use(_ settings: ProxySettings?, users: () -> UserDirectory? = { nil }) {
         sync.use(settings, users: users)
         notifications.use(settings)
         lifecycle.use(settings)
         inventory.use(settings)
+        bucketReplication.use(settings)
     }
 
     /// Of the workers, for operators.
     package var controls: [WorkerControl] {
         [
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
-            sweeper.control, lifecycle.control, notifications.control, inventory.control,
+            sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
         ]
     }
 
@@ -289,6 +311,7 @@ package final class StorageServices: Sendable {
         lifecycle.start()
         notifications.start()
         inventory.start()
+        bucketReplication.start()
         if startsBehind {
             catchUp()
             // The others may just be starting too.
@@ -313,6 +336,7 @@ package final class StorageServices: Sendable {
         lifecycle.stop()
         notifications.stop()
         inventory.stop()
+        bucketReplication.stop()
         updater.stop()
         reporter.stop()
     }

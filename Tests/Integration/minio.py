@@ -1,28 +1,45 @@
-"""A real MinIO, where `minio` is on PATH."""
+"""A real MinIO, from PATH or from `scripts/install-dependencies tools`."""
 
 import contextlib
+import pathlib
 import shutil
 import subprocess
 
 from ringfort import call, free_port
 from test_join import eventually
 
-PROGRAM = shutil.which("minio")
+PROGRAM = shutil.which("minio") or shutil.which(
+    "minio", path=pathlib.Path(__file__).parents[2] / ".build/tools/minio/bin"
+)
+
+
+class Server:
+    """It can be killed, and started again on the same port."""
+
+    def __init__(self, scratch, add_cleanup, user, password):
+        self.port = free_port()
+        self.variables = {"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password, "HOME": scratch}
+        self.variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1"}
+        self.command = [PROGRAM, "server", "--quiet", "--address", f"127.0.0.1:{self.port}", scratch / "minio"]
+        add_cleanup(self.kill)
+        self.start()
+
+    def start(self):
+        self.process = subprocess.Popen(
+            self.command, env=self.variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        )
+
+        def is_ready():
+            with contextlib.suppress(OSError):
+                return call(self.port, "GET", "/minio/health/cluster").status == 200
+
+        eventually(is_ready, "MinIO has started")
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
 
 
 def start_minio(scratch, add_cleanup, user, password):
     """Returns its port."""
-    port = free_port()
-    variables = {"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password, "HOME": scratch}
-    variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1"}
-    command = [PROGRAM, "server", "--quiet", "--address", f"127.0.0.1:{port}", scratch / "minio"]
-    process = subprocess.Popen(command, env=variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    add_cleanup(process.wait)
-    add_cleanup(process.kill)
-
-    def is_ready():
-        with contextlib.suppress(OSError):
-            return call(port, "GET", "/minio/health/cluster").status == 200
-
-    eventually(is_ready, "MinIO has started")
-    return port
+    return Server(scratch, add_cleanup, user, password).port

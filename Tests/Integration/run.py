@@ -25,6 +25,7 @@ FULL_ONLY = (
     "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
     "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
     "test_guest_snapshots", "test_cloud_locks", "test_network_proxies", "test_network_proxy_hosts",
+    "test_s3_remote_faults", "test_s3_remote_minio", "test_s3_remote_nodes",
     "test_tool_examples", "test_join", "test_volume_export", "test_erasure", "test_encryption", "test_compute_hosts",
     "test_rebalance", "test_settings", "test_operations", "test_s3_classes", "test_simulation_membership",
     "test_manual_cloud", "test_manual_proxy",
@@ -48,7 +49,7 @@ LONG = (
 PARTS = {
     "torture": ("test_torture",),
     "manual": ("test_manual_",),
-    "tools": ("test_tool_examples",),
+    "tools": ("test_tool_examples", "test_s3_remote_minio"),
     "packages": ("test_systemd",),
     "failover": ("test_machine_faults",),
     "cloud-upgrade": ("test_machine_upgrade",),

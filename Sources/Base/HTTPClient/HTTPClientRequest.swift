@@ -63,6 +63,8 @@ package struct HTTPClientRequest: Sendable {
     /// after redirects. A proxy is told to connect to an address that passed, instead of to the name.
     package var allowsAddress: (@Sendable (String) -> Bool)?
     package var signing: AWSSigning?
+    /// Whether the request may be sent once more if a reused connection is closed before any of the response arrives.
+    package var isRepeatable = true
 
     package init(
         _ method: String = "GET", _ url: HTTPURL, headers: [HTTPField] = [], deadline: ContinuousClock.Instant? = nil

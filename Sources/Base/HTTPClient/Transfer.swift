@@ -116,7 +116,10 @@ final class Transfer {
             },
             { context, _, address in Transfer.from(context)?.openSocket(address) ?? -1 },
             { context, _, _, _, _ in
-                Transfer.from(context)?.isConnected = true
+                guard let transfer = Transfer.from(context) else { return CURL_PREREQFUNC_OK }
+                // libcurl calls this before each attempt to send the request.
+                if transfer.isConnected, !transfer.request.isRepeatable { return CURL_PREREQFUNC_ABORT }
+                transfer.isConnected = true
                 return CURL_PREREQFUNC_OK
             })
     }

@@ -120,6 +120,7 @@ final class StorageAssembly: Sendable {
 
     func register(on metrics: MetricsRegistry) throws {
         try registry.register(on: metrics)
+        try services.bucketReplication.register(on: metrics)
         try registerAudit(on: metrics)
     }
 

@@ -85,6 +85,7 @@ struct DoctorCommand: ParsableCommand {
             let users = try? directory.users(directory.open()).load()
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
+                + ReplicationHealth.findings(map: map, data: options.data)
         }
     }
 }

@@ -211,6 +211,7 @@ extension GatewayRequest {
     }
 
     private func begin(_ entry: S3Operation.Entry, _ account: [UInt8]) {
+        if facts?.versioning == .kept, !acceptsReplicaOrigin(in: account) { return }
         switch entry {
         case .bucket(let action), .object(let action): return enterPipeline(for: action)
         case .home, .newBucket, .open, .owner: break

@@ -247,6 +247,7 @@ class S3ObjectGet: ObjectGet {
                 headers.append("x-amz-tagging-count", item.value.split(separator: UInt8(ascii: "&")).count)
             case S3Item.redirect: headers.append("x-amz-website-redirect-location", bytes: item.value)
             case S3Item.replication: headers.append("x-amz-replication-status", bytes: item.value)
+            case S3Item.replicaOrigin: headers.append("x-ringfort-origin", bytes: item.value)
             case S3Item.encryption: headers.add(object.bodyLock?.method, givenKey)
             case S3Item.retention, S3Item.legalHold: isLocked = true
             default:

@@ -14,7 +14,7 @@ final class S3ReplicationGet: GatewayRequest {
     }
 }
 
-/// PutBucketReplication. Both buckets keep versions, and belong to the same account.
+/// PutBucketReplication. Both buckets keep versions. The destination belongs to the same account, or is at a remote.
 final class S3ReplicationPut: S3DocumentRequest {
     override var longestBody: Int { 2 * CompressedItem.maxLength }
 
@@ -23,10 +23,7 @@ final class S3ReplicationPut: S3DocumentRequest {
         guard let account, owns(account) else { throw S3Error(.accessDenied) }
         let rules = try ReplicationRules(document)
         func check(_ rest: ArraySlice<ReplicationRules.Rule>) {
-            guard let rule = rest.first else {
-                let stored = Array(rules.document.written().readableBytesView)
-                return change(S3Item.replication, stored) { [self] in respond(.ok, headers()) }
-            }
+            guard let rule = rest.first else { return checkRemotes(of: rules) }
             findBucket(rule.bucket) { [self] result in
                 if case .failure(let error) = result { return fail(error) }
                 guard case .success(let facts?) = result, rule.bucket != container else {
@@ -52,7 +49,44 @@ final class S3ReplicationPut: S3DocumentRequest {
                         "Versioning must be 'Enabled' on the bucket to apply a replication configuration"))
             }
             var buckets = Set<[UInt8]>()
-            check(rules.rules.filter { buckets.insert($0.bucket).inserted }[...])
+            check(rules.rules.filter { $0.remote == nil && buckets.insert($0.bucket).inserted }[...])
+        }
+    }
+
+    /// Only new destinations are checked, so that rules can be changed while a remote is down.
+    private func checkRemotes(of rules: ReplicationRules) {
+        readBucket { [self] bucket in
+            let known = ReplicationStarts(of: bucket)
+            let added = rules.remoteDestinations.filter { known[$0] == nil }
+            check(added[...], account: bucket.account) { [self] in
+                let starts = known.updated(to: rules.remoteDestinations, now: loop.timestamps.next())
+                let item = ObjectHead.Header(name: S3Item.replicationStarts, value: starts.stored)
+                let stored = Array(rules.document.written().readableBytesView)
+                change(S3Item.replication, stored, beside: starts == known ? [] : [item]) { [self] in
+                    guard !added.isEmpty, loop.cluster.hasOtherProxies else { return respond(.ok, headers()) }
+                    // After this time every proxy queues its writes.
+                    loop.eventLoop.assumeIsolated().scheduleTask(in: ContainerFactsCache.lifetime) { [self] in
+                        if !isGone { respond(.ok, headers()) }
+                    }
+                }
+            }
+        }
+    }
+
+    private func check(_ rest: ArraySlice<RemoteDestination>, account: [UInt8], then: @escaping () -> Void) {
+        guard let destination = rest.first else { return then() }
+        let bucket: RemoteBucket
+        do throws(ReplicationFailure) {
+            bucket = try RemoteBucket(loop, destination, for: account, in: loop.settings?.remotes ?? [:])
+        } catch {
+            return fail(S3Error(.invalidRequest, "Cannot replicate to \(destination): \(error)."))
+        }
+        bucket.checkVersioning { [self] result in
+            guard !isGone else { return }
+            guard case .failure(let failure) = result else {
+                return check(rest.dropFirst(), account: account, then: then)
+            }
+            fail(S3Error(.invalidRequest, "Cannot replicate to \(destination): \(failure.summary)."))
         }
     }
 }
@@ -62,5 +96,25 @@ final class S3ReplicationDelete: GatewayRequest {
     override func run() {
         guard isOwner else { return fail(S3Error(.accessDenied)) }
         change(S3Item.replication, []) { [self] in respond(.noContent, headers()) }
+    }
+}
+
+extension GatewayRequest {
+    /// Takes note of a request from another site's replication. Responds and returns false if it may not be one.
+    ///
+    /// A replica is not replicated further, so only the bucket's own account and those its policy admits can write one.
+    func acceptsReplicaOrigin(in account: [UInt8]) -> Bool {
+        guard let origin = head.value(of: "x-ringfort-origin") else { return true }
+        guard s3.signed?.isPresigned != true, s3.home != nil, s3.isLetIn || owns(account) else {
+            fail(
+                S3Error(.accessDenied, "Only the bucket's account, or one that its policy admits, can write replicas."))
+            return false
+        }
+        guard ReplicaOrigin.isValid(origin) else {
+            fail(S3Error(.invalidArgument, "Invalid x-ringfort-origin."))
+            return false
+        }
+        call.replicaOrigin = origin
+        return true
     }
 }

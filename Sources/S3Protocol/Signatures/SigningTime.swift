@@ -26,6 +26,8 @@ struct SigningTime: Equatable, Sendable {
         }
     }
 
+    init(seconds: Int64) { self.init(seconds: seconds, text: Self.basicText(CivilDate(epochSeconds: seconds))) }
+
     /// - Throws: `RequestTimeTooSkewed`, or `AccessDenied` for a time before 1970.
     func check(now: UInt64) throws(S3Error) {
         guard seconds >= 0 else { throw Self.invalid }

@@ -61,7 +61,7 @@ package final class LifecycleWorker: @unchecked Sendable {
     private final class Turn {
         let bucket: TableTarget
         let head: TableHead
-        private let facts: ContainerFacts
+        let facts: ContainerFacts
         let rules: LifecycleRules
         /// Seconds since 1970.
         let now: Int64
@@ -387,9 +387,12 @@ package final class LifecycleWorker: @unchecked Sendable {
                 guard case .found(_, let object) = found, let tags = object.tagSet, version.isDue(tags) else {
                     return then()
                 }
-                ObjectRemoval.run(loop, target, version.id) { [self] outcome, _ in
-                    note(outcome, turn)
-                    then()
+                ReplicationLink.isAwaited(loop, turn.facts, version.object, version.id, object) { [self] isAwaited in
+                    guard !isAwaited else { return then() }
+                    ObjectRemoval.run(loop, target, version.id) { [self] outcome, _ in
+                        note(outcome, turn)
+                        then()
+                    }
                 }
             }
         }

@@ -9,6 +9,7 @@ extension GatewayRequest {
     func target(_ object: [UInt8], in facts: ContainerFacts) -> ObjectTarget? {
         var target = facts.target(object, in: loop.cluster)
         target?.isSuspended = call.replacesNullVersion && facts.hasVersions && facts.versioning == .off
+        target?.replicaOrigin = call.replicaOrigin
         target?.events = facts.events(
             by: EventSource.Origin(
                 principal: call.principal ?? identity?.user ?? Array("Anonymous".utf8),

@@ -50,6 +50,9 @@ class APICall {
 
     // MARK: What is requested
 
+    /// Set if the request comes from another site's replication; see `ReplicaOrigin`.
+    var replicaOrigin: [UInt8]?
+
     /// How links and large objects are read.
     func readOptions(of request: GatewayRequest) -> ReadOptions { ReadOptions() }
 

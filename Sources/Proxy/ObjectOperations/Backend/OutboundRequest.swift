@@ -13,6 +13,8 @@ final class OutboundRequest {
         /// Percent-encoded, with the query.
         var path: [UInt8]
         var fields: [MetadataItem]
+        /// See `HTTPClientRequest.isRepeatable`.
+        var isRepeatable = true
     }
 
     enum Body {
@@ -54,6 +56,7 @@ final class OutboundRequest {
             head.method, url, headers: head.fields.map { HTTPField(name: $0.name, value: $0.value) },
             deadline: timeout.map { .now + $0 })
         request.maxResponseBytes = Self.maxResponseBytes
+        request.isRepeatable = head.isRepeatable
         let content: HTTPDispatcher.Body
         switch body {
         case .none: content = .none

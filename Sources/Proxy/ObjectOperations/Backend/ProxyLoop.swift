@@ -57,6 +57,9 @@ package final class ProxyLoop {
         eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(1), action)
     }
 
+    /// The same for work that has many chains of steps at once.
+    lazy var turns = BackgroundTurns(eventLoop)
+
     let listings = ListingQueue()
 
     /// The hash of a container's path, which most requests want and few of them first.

@@ -32,6 +32,10 @@ enum S3Item {
     static let inventory = Array("s3-inventory".utf8)
     /// Of a bucket: where its objects are copied to. Of an object: what has come of that.
     static let replication = Array("s3-replication".utf8)
+    /// Of a bucket: since when its rules have named each bucket at a remote.
+    static let replicationStarts = Array("s3-replication-starts".utf8)
+    /// Of a version that another site has replicated here: which version it is a copy of.
+    static let replicaOrigin = Array("s3-replica-origin".utf8)
     /// Of a bucket: who pays for requests, where that is not its owner.
     static let payer = Array("s3-payer".utf8)
     /// When which inventory was written last.

@@ -41,7 +41,14 @@ final class EventSource: Sendable {
     }
 
     /// Whether new objects of this name go to other buckets too.
-    func isCopied(_ key: [UInt8]) -> Bool { !(replication?.rules(for: key) ?? []).isEmpty }
+    func isCopied(_ key: [UInt8]) -> Bool {
+        !(replication?.rules(for: key) ?? []).isEmpty || !remoteDestinations(of: key).isEmpty
+    }
+
+    /// The buckets at remotes that an object of this name may go to.
+    func remoteDestinations(of key: [UInt8]) -> [RemoteDestination] {
+        replication.map { Set($0.remoteRules(for: key).compactMap(\.remoteDestination)).sorted() } ?? []
+    }
 
     /// What has to be written down for an event: for those who want to hear of it, and to have it copied to other buckets.
     ///
@@ -71,9 +78,11 @@ final class EventSource: Sendable {
         _ event: NotificationRules.Event, of target: ObjectTarget, _ subject: Subject
     ) -> [ReplicaCopy.Order] {
         // Versions that are deleted stay in other buckets, and so does what rules of this one delete.
-        guard let replication, ![.deletion, .expiration, .expirationMark].contains(event) else { return [] }
+        guard let replication, ![.deletion, .expiration, .expirationMark].contains(event), target.replicaOrigin == nil
+        else { return [] }
+        let leavesStatus = replication.remoteRules(for: target.object).contains { $0.tags.isEmpty }
         return replication.rules(for: target.object).filter { event != .deletionMark || $0.copiesMarks }.map {
-            ReplicaCopy.Order($0, key: target.object, version: subject.version)
+            ReplicaCopy.Order($0, key: target.object, version: subject.version, leavesStatus: leavesStatus)
         }
     }
 
@@ -146,7 +155,8 @@ extension ObjectTarget {
         let all = events.events(event, of: self, subject, at: time) { loop.timestamps.next() }
         func write(_ rest: ArraySlice<WaitingEvent>) {
             guard let waiting = rest.first else {
-                then(nil)
+                // A deletion is announced before it happens, which is too early for replication to look at it.
+                if event == .deletion { then(nil) } else { queueForRemotes(loop, then: then) }
                 for waiting in all { loop.courier.hurry(waiting, beside: self, loop) }
                 return
             }

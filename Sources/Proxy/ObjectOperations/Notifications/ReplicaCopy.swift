@@ -17,8 +17,11 @@ final class ReplicaCopy {
         var bucket: [UInt8]
         /// If the rule wants any.
         var tags: [(key: [UInt8], value: [UInt8])] = []
+        /// The version also goes to a remote, and is not `COMPLETED` until it is there.
+        var leavesStatus: Bool
 
-        init(_ rule: ReplicationRules.Rule, key: [UInt8], version: VersionID?) {
+        init(_ rule: ReplicationRules.Rule, key: [UInt8], version: VersionID?, leavesStatus: Bool = false) {
+            self.leavesStatus = leavesStatus
             self.key = key
             self.version = version
             bucket = rule.bucket
@@ -31,6 +34,7 @@ final class ReplicaCopy {
             return JSONValue.object([
                 JSONMember("key", text(key)), JSONMember("version", text(version?.text ?? [])),
                 JSONMember("bucket", text(bucket)), JSONMember("tags", .array(tags)),
+                JSONMember("leavesStatus", .bool(leavesStatus)),
             ]).encoded
         }
 
@@ -41,6 +45,7 @@ final class ReplicaCopy {
             self.key = Array(key.utf8)
             self.bucket = Array(bucket.utf8)
             self.version = VersionID(parsing: version.utf8)
+            leavesStatus = order["leavesStatus"] == .bool(true)
             for tag in order["tags"]?.array ?? [] {
                 guard let pair = tag.array, pair.count == 2, let key = pair[0].string, let value = pair[1].string else {
                     return nil
@@ -279,6 +284,7 @@ final class ReplicaCopy {
 
     /// The version says itself that it is elsewhere too.
     private func note(_ version: VersionID) {
+        guard !order.leavesStatus else { return completion(.taken) }
         let place = source.version(version)
         let state = Array("COMPLETED".utf8)
         ObjectRemoval.find(loop, place) { [self] found in

@@ -171,7 +171,8 @@ enum ObjectRemoval {
                     if let failure { return completion(.unavailable(failure), nil) }
                     remove(loop, place, found) { outcome in
                         NameRemoval.run(loop, target, ifLeadsTo: id) { failure, current in
-                            completion(failure.map { .unavailable($0) } ?? outcome, current)
+                            if let failure { return completion(.unavailable(failure), current) }
+                            target.queueForRemotes(loop) { completion($0.map { .unavailable($0) } ?? outcome, current) }
                         }
                     }
                 }
@@ -205,7 +206,9 @@ enum DeletionMark {
     static let contentType = Array("application/x-deleted;swift_versions_deleted=1".utf8)
 
     static func write(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (StorageFailure?) -> Void) {
-        EmptyObject.write(loop, target, ObjectMetadata(contentType: contentType), then: completion)
+        var metadata = ObjectMetadata(contentType: contentType)
+        if let origin = target.replicaOrigin { ReplicaOrigin.mark(&metadata, origin) }
+        EmptyObject.write(loop, target, metadata, then: completion)
     }
 
     /// What is left to do once the name of the object is gone.

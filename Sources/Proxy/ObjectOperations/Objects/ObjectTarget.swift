@@ -33,6 +33,8 @@ package struct ObjectTarget {
     var reserveAccess = ReserveAccess.none
     /// Who hears of what becomes of it; `nil`: nobody.
     var events: EventSource?
+    /// Set if another site's replication writes it; see `ReplicaOrigin`.
+    var replicaOrigin: [UInt8]?
     /// What it is called when the object is made.
     var creation = NotificationRules.Event.put
 
@@ -61,7 +63,9 @@ package struct ObjectTarget {
 
     /// Where a version of the object is kept.
     package func version(_ id: VersionID) -> ObjectTarget {
-        ObjectTarget(self, object: VersionName.encode(object, id))
+        var version = ObjectTarget(self, object: VersionName.encode(object, id))
+        version.replicaOrigin = replicaOrigin
+        return version
     }
 
     /// An object of the same container of which no versions are kept.

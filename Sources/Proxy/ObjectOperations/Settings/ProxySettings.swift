@@ -51,12 +51,15 @@ package final class ProxySettings: Sendable {
     let sync: SyncSettings?
     /// `nil` when events of buckets can be sent nowhere.
     let notifications: NotificationTargets?
+    /// The other sites that buckets can be replicated to, by name.
+    let remotes: [String: Remote]
 
     /// - Parameters:
     ///   - values: by the names of `Setting`.
     ///   - proxies: how many the cluster has.
     /// - Throws: `SettingError` for the first one that is unknown or makes no sense.
     package init(_ values: [String: String], proxies: Int) throws(SettingError) {
+        remotes = try Remote.all(in: values)
         let values = try SettingValues(values)
         readOnly = try ReadOnlyMode(values)
         rateLimits = try RateLimits(values, proxies: proxies)

@@ -31,8 +31,12 @@ extension ObjectUpload {
         var metadata = metadata
         let completion = target.events == nil ? completion : telling(loop, target, metadata, completion)
         // A copy is not encrypted as its source was.
-        metadata.items.removeAll { $0.name == S3Item.replication || $0.name == S3Item.encryption && !isPointer }
-        if let events = target.events, events.isCopied(target.object) {
+        metadata.items.removeAll {
+            $0.name == S3Item.replication || $0.name == S3Item.replicaOrigin || $0.name == S3Item.encryption && !isPointer
+        }
+        if let origin = target.replicaOrigin {
+            ReplicaOrigin.mark(&metadata, origin)
+        } else if let events = target.events, events.isCopied(target.object) {
             metadata.items.append(MetadataItem(name: S3Item.replication, value: Array("PENDING".utf8)))
         }
         guard let method = target.encryption, !isPointer else {

@@ -5,12 +5,16 @@ import StorageWire
 
 /// POST: new metadata for an object.
 final class ObjectPost: ObjectRequest {
+    /// The object under its own name, while one of its versions is updated.
+    private var named: ObjectTarget?
+
     override func run() {
         guard let target = target() else { return }
         guard head.value(of: "x-symlink-target") == nil else {
             return fail(OperationError(.invalid, "A PUT request is required to set a symlink target"))
         }
         do throws(OperationError) {
+            named = target
             update(target, try ObjectHeaders(head, now: loop.timestamps.wallTicks(), constraints: gateway.constraints))
         } catch {
             fail(error)
@@ -46,9 +50,12 @@ final class ObjectPost: ObjectRequest {
                         return update(target.version(version), lasting)
                     }
                     if let link { return redirect(along: link, from: target.account) }
-                    var headers = headers()
-                    headers.append("Content-Type", "text/html; charset=UTF-8")
-                    respond(.accepted, headers, body: ByteBuffer(bytes: SwiftErrorBody.html(202)))
+                    (named ?? target).queueForRemotes(loop) { [self] failure in
+                        if let failure { return fail(failure) }
+                        var headers = headers()
+                        headers.append("Content-Type", "text/html; charset=UTF-8")
+                        respond(.accepted, headers, body: ByteBuffer(bytes: SwiftErrorBody.html(202)))
+                    }
                 }
             })
     }

@@ -97,12 +97,15 @@ final class VersionPut: WholeBodyRequest {
             case .gone: fail(Self.missingVersion)
             case .unavailable(let failure): fail(failure)
             case .stored:
-                versionID = version.id.text
-                var headers = headers()
-                headers.append("Content-Type", "text/html; charset=UTF-8")
-                headers.append("Etag", bytes: ByteText.hex(object.etag))
-                headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
-                respond(.created, headers)
+                target.queueForRemotes(loop) { [self] failure in
+                    if let failure { return fail(failure) }
+                    versionID = version.id.text
+                    var headers = headers()
+                    headers.append("Content-Type", "text/html; charset=UTF-8")
+                    headers.append("Etag", bytes: ByteText.hex(object.etag))
+                    headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
+                    respond(.created, headers)
+                }
             }
         }
     }

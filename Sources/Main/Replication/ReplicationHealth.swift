@@ -1,0 +1,48 @@
+import ClusterMap
+import PlatformKit
+import Proxy
+
+/// What `ringfort doctor` says about replication to remotes.
+enum ReplicationHealth {
+    /// A longer lag is a problem even if nothing fails.
+    private static let maxLagSeconds: Int64 = 15 * 60
+
+    static func findings(map: ClusterMap, data: String) -> [Finding] {
+        guard map.settings.keys.contains(where: { $0.hasPrefix(Remote.settingPrefix) }) else { return [] }
+        do {
+            return try ReplicationClient(data: data).reports().compactMap {
+                finding(for: $0, data: Quoting.shell(data))
+            }
+        } catch {
+            return [
+                .problem(
+                    "replication-unknown", "The state of bucket replication cannot be read: \(error).",
+                    fix: "Fix the other problems first.")
+            ]
+        }
+    }
+
+    private static func finding(for report: ReplicationReport, data: String) -> Finding? {
+        guard report.backlog > 0 else { return nil }
+        let message =
+            "Bucket \(report.bucket) has \(report.backlogText) change(s) waiting for \(report.destination), "
+            + "the oldest for \(Terminal.duration(report.lagSeconds))"
+        guard report.problem.isEmpty else {
+            return .problem(
+                "replication-failing", "\(message): \(report.problem).",
+                fix: "Check the remote, and `ringfort remote list --data \(data)`. The changes are kept and retried.")
+        }
+        guard report.lagSeconds <= maxLagSeconds else {
+            return .problem(
+                "replication-lag", message + ".",
+                fix: "Check the link's bandwidth, and bucket-replication in `ringfort workers --all --data \(data)`.")
+        }
+        return .note(
+            "replication-backlog", message + ".", fix: "Wait for it: `ringfort replication status --data \(data)`.")
+    }
+}
+
+extension ReplicationReport {
+    var destination: String { "\(remote)/\(remoteBucket)" }
+    var backlogText: String { "\(backlog)\(backlog >= Self.maxBacklog ? "+" : "")" }
+}

@@ -1,0 +1,174 @@
+import NIOCore
+import S3Protocol
+import StorageWire
+
+/// Compares a bucket with its remote destinations, by merging the listings of both sides. Bound to its event loop.
+///
+/// It never writes to a remote. To repair a key it queues it for the worker, which holds the lease.
+package final class BucketComparison {
+    package struct Finding: Sendable {
+        package var key: String
+        package var version: String
+        package var difference: ReplicationDifference
+        /// Why the version has failed; empty otherwise.
+        package var reason: String
+    }
+
+    package struct Summary: Sendable {
+        /// `REMOTE/BUCKET`
+        package var destination: String
+        /// Versions and delete markers here that the rules cover.
+        package var versions = 0
+        /// Those at the remote that are no copy of one here. They are left alone.
+        package var onlyAtRemote = 0
+        package var differences = 0
+        /// The differences that no repair can remove.
+        package var failed = 0
+        /// The first `maxFindings` differences.
+        package var findings: [Finding] = []
+        package var queuedKeys = 0
+    }
+
+    private let link: ReplicationLink
+    private let bucket: RemoteBucket
+    private let repairs: Bool
+    private let cursor: KeyCursor
+    private let listing: RemoteListing
+    /// `nil` after the end.
+    private var local: ArraySlice<KeyRows>? = []
+    private var remote: ArraySlice<RemoteListing.Key>? = []
+    private var summary: Summary
+
+    private static let maxFindings = 1000
+
+    private init(_ link: ReplicationLink, _ bucket: RemoteBucket, repairs: Bool) {
+        self.link = link
+        self.bucket = bucket
+        self.repairs = repairs
+        cursor = KeyCursor(link)
+        listing = RemoteListing(bucket)
+        summary = Summary(destination: link.destination.description)
+    }
+
+    /// - Parameter only: the name of the one remote to compare with; `nil` for all.
+    package static func run(
+        _ loop: ProxyLoop, account: [UInt8], bucket: [UInt8], remotes: [String: Remote], only: String?, repairs: Bool,
+        then: @escaping (Result<[Summary], ReplicationFailure>) -> Void
+    ) {
+        ReplicationLink.read(loop, account, bucket) { result in
+            result.orFail(then) { all in
+                guard let links = all?.filter({ only == nil || $0.destination.remote == only }), !links.isEmpty else {
+                    let reason = all == nil ? "there is no such bucket" : "no enabled rule names \(only ?? "a remote")"
+                    return then(.failure(ReplicationFailure(.permanent, reason)))
+                }
+                var summaries: [Summary] = []
+                loop.forEach(links[...]) { link, next in
+                    do throws(ReplicationFailure) {
+                        let other = try RemoteBucket(loop, link.destination, for: account, in: remotes)
+                        BucketComparison(link, other, repairs: repairs).proceed {
+                            next($0.map { summaries.append($0) })
+                        }
+                    } catch {
+                        next(.failure(error))
+                    }
+                } then: { result in
+                    then(result.map { summaries })
+                }
+            }
+        }
+    }
+
+    private func proceed(then: @escaping ReplicationCallback<Summary>) {
+        let again: ReplicationCallback<Void> = { [self] in
+            $0.orFail(then) { link.loop.turns.take { [self] in proceed(then: then) } }
+        }
+        while true {
+            if local?.isEmpty == true {
+                return cursor.next { [self] in again($0.map { local = $0.isEmpty ? nil : $0[...] }) }
+            }
+            if remote?.isEmpty == true {
+                return listing.next { [self] in again($0.map { remote = $0.isEmpty ? nil : $0[...] }) }
+            }
+            let heads = [local?.first?.key, remote?.first?.key].compactMap { $0 }
+            guard let key = heads.min(by: { $0.lexicographicallyPrecedes($1) }) else { return then(.success(summary)) }
+            let rows = local?.first?.key == key ? local?.popFirst() : nil
+            let theirs = (remote?.first?.key == key ? remote?.popFirst()?.versions : nil) ?? []
+            guard let scope = link.scope(of: key) else { continue }
+            let history = KeyHistory(rows ?? KeyRows(key: key), now: link.now)
+            guard isClearlyEqual(history, theirs, scope) else { return examine(key, scope, then: again) }
+            count(history, theirs, scope)
+        }
+    }
+
+    private func isClearlyEqual(_ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope) -> Bool {
+        let (claimed, etags) = (history.claimed, Set(history.receipts.map(\.receipt.etag)))
+        let mayHaveDuplicate = theirs.contains { !$0.isMarker && !claimed.contains($0.id) && etags.contains($0.etag) }
+        return !mayHaveDuplicate && history.differences(from: theirs, scope, origin: link.origin).isEmpty
+    }
+
+    private func count(_ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope) {
+        let copies = Set(history.versions.compactMap { $0.receipt?.copy })
+        summary.versions += history.versions.count {
+            history.isDue($0, scope) || ($0.receipt?.state ?? .skipped) != .skipped
+        }
+        summary.onlyAtRemote += theirs.count { !copies.contains($0.id) }
+    }
+
+    /// Reads both sides of one key again, because the two listings were not taken at the same moment.
+    private func examine(_ key: [UInt8], _ scope: KeyHistory.Scope, then: @escaping ReplicationCallback<Void>) {
+        link.history(of: key) { [self] result in
+            result.orFail(then) { history in
+                excludeUnwanted(from: history, key, scope) { [self] result in
+                    result.orFail(then) { history in
+                        RemoteListing.versions(of: key, in: bucket, claimed: history.claimed) { [self] result in
+                            result.orFail(then) { report(key, history, $0, scope, then: then) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Only a version's metadata tells that it is a replica or that its tags match no rule.
+    private func excludeUnwanted(
+        from history: KeyHistory, _ key: [UInt8], _ scope: KeyHistory.Scope,
+        then: @escaping ReplicationCallback<KeyHistory>
+    ) {
+        var result = history
+        let unseen = history.versions.filter { history.isDue($0, scope) && $0.receipt?.state != .sending }
+        link.loop.forEach(unseen[...]) { [link] version, next in
+            link.find(version.isUnderKey ? key : VersionName.encode(key, version.id)) { found in
+                found.orFail(next) { object in
+                    if object.flatMap({ ReplicaHeaders.rule(for: $0.head, among: link.matchingRules(key)) }) == nil {
+                        result.set(
+                            Receipt(state: .skipped, changed: version.changed, rules: scope.rules), of: version.id)
+                    }
+                    next(.success(()))
+                }
+            }
+        } then: {
+            then($0.map { result })
+        }
+    }
+
+    private func report(
+        _ key: [UInt8], _ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope,
+        then: @escaping ReplicationCallback<Void>
+    ) {
+        count(history, theirs, scope)
+        let differences = history.differences(from: theirs, scope, origin: link.origin)
+        let failed = differences.count { $0.difference == .failed }
+        summary.differences += differences.count
+        summary.failed += failed
+        for (id, difference) in differences.prefix(Self.maxFindings - summary.findings.count) {
+            let receipt = history.versions.first { $0.id == id }?.receipt
+            summary.findings.append(
+                Finding(
+                    key: String(decoding: key, as: UTF8.self), version: String(decoding: id.s3Text, as: UTF8.self),
+                    difference: difference, reason: receipt?.reason ?? ""))
+        }
+        guard repairs, differences.count > failed else { return then(.success(())) }
+        summary.queuedKeys += 1
+        link.queue(key, isRepair: true, then: then)
+    }
+}

@@ -1,0 +1,42 @@
+import NIOCore
+
+/// Finds the keys that need work and are in no backlog: existing objects, and writes whose proxy died before it queued
+/// them. It compares listings only, and does not contact the remote. Bound to its event loop.
+final class BucketScan {
+    private let link: ReplicationLink
+    private let cursor: KeyCursor
+    private var due: ArraySlice<[UInt8]> = []
+    private(set) var isComplete = false
+
+    init(_ link: ReplicationLink) {
+        self.link = link
+        cursor = KeyCursor(link)
+    }
+
+    /// Queues up to `limit` keys, and stops early at the deadline. After a failure it continues where it was.
+    func advance(limit: Int, until deadline: NIODeadline, then: @escaping ReplicationCallback<Void>) {
+        guard limit > 0, link.loop.eventLoop.now < deadline else { return then(.success(())) }
+        if let key = due.first {
+            return link.queue(key) { [self] result in
+                result.orFail(then) {
+                    due.removeFirst()
+                    link.loop.turns.take { [self] in advance(limit: limit - 1, until: deadline, then: then) }
+                }
+            }
+        }
+        cursor.next { [self] result in
+            result.orFail(then) { keys in
+                isComplete = keys.isEmpty
+                guard !isComplete else { return then(.success(())) }
+                due = keys.filter(needsWork).map(\.key)[...]
+                link.loop.turns.take { [self] in advance(limit: limit, until: deadline, then: then) }
+            }
+        }
+    }
+
+    private func needsWork(_ rows: KeyRows) -> Bool {
+        guard let scope = link.scope(of: rows.key) else { return false }
+        let history = KeyHistory(rows, now: link.now)
+        return history.hasUnsettled || history.nextStep(scope) != nil
+    }
+}

@@ -1,0 +1,123 @@
+import StorageWire
+
+/// A version or delete marker in a remote's listing.
+struct RemoteVersion: Equatable {
+    var id: String
+    var isMarker = false
+    var isLatest = false
+    var etag = ""
+    /// See `ReplicaOrigin`. It is fetched only for versions that no receipt names.
+    var origin: String?
+}
+
+/// How a key differs between a bucket and its remote destination.
+package enum ReplicationDifference: String, Sendable {
+    case missing
+    /// Its tags or metadata have changed here.
+    case outdated
+    case outOfOrder = "out of order"
+    /// The remote has another current version.
+    case notCurrent = "not current"
+    /// The remote has a second copy.
+    case duplicate
+    /// It can never be replicated, so a repair does not help.
+    case failed
+}
+
+/// Compares receipts with what a remote has. `remote` is always newest first.
+extension KeyHistory {
+    /// The remote's versions that receipts name.
+    var claimed: Set<String> { Set(receipts.flatMap { [$0.receipt.copy, $0.receipt.replaced] }) }
+
+    /// Receipts for the interrupted attempts that did reach the remote.
+    func arrivals(in remote: [RemoteVersion], origin: (VersionID) -> String) -> [(id: VersionID, receipt: Receipt)] {
+        var claimed = claimed
+        var sequence = nextSequence
+        return receipts.compactMap { id, intent in
+            guard intent.state == .sending else { return nil }
+            let free = remote.filter { !claimed.contains($0.id) && $0.isMarker == intent.isMarker }
+            let own = free.first { $0.origin == origin(id) }
+            // Delete markers have no origin, and neither has an object whose metadata left no room for it.
+            let lookalike = free.first { $0.isLatest && $0.origin == nil && $0.etag == intent.etag }
+            guard let copy = own ?? lookalike else { return nil }
+            claimed.insert(copy.id)
+            var receipt = intent
+            receipt.arrive(as: copy.id, etag: copy.etag, sequence: sequence)
+            receipt.isOwn = own != nil
+            // Its status has yet to be set, which an update does.
+            receipt.changed = 0
+            sequence += 1
+            return (id, receipt)
+        }
+    }
+
+    /// Further copies that we made of versions whose proper copy is there, such as by a request that arrived late.
+    func duplicates(in remote: [RemoteVersion], origin: (VersionID) -> String) -> [(id: VersionID, copy: String)] {
+        let (claimed, present) = (claimed, Set(remote.map(\.id)))
+        var copied: [String: VersionID] = [:]
+        for (id, receipt) in receipts where receipt.state == .copied && present.contains(receipt.copy) {
+            copied[origin(id)] = id
+        }
+        return remote.compactMap { version in
+            guard !claimed.contains(version.id), let id = version.origin.flatMap({ copied[$0] }) else { return nil }
+            return (id, version.id)
+        }
+    }
+
+    /// The versions whose receipts say `copied` although the remote does not have them so.
+    func faults(in remote: [RemoteVersion]) -> [(version: Version, difference: ReplicationDifference)] {
+        let places = Dictionary(zip(remote.map(\.id), remote.indices)) { first, _ in first }
+        var previous = Int.max
+        return versions.compactMap { version in
+            guard let receipt = version.receipt, receipt.state == .copied else { return nil }
+            if receipt.copy == Receipt.unversioned {
+                let current = remote.first { $0.isLatest && !$0.isMarker }
+                let isMet = version.isMarker ? current == nil : current?.etag == receipt.etag
+                return isMet || version.id != versions.last?.id ? nil : (version, .notCurrent)
+            }
+            guard let place = places[receipt.copy], remote[place].etag == receipt.etag else {
+                return (version, .missing)
+            }
+            // Some stores list delete markers apart from versions, so only the place of the latter is known.
+            if !version.isMarker {
+                guard place < previous else { return (version, .outOfOrder) }
+                previous = place
+            }
+            return version.id == versions.last?.id && !remote[place].isLatest ? (version, .notCurrent) : nil
+        }
+    }
+
+    /// Receipts that make `nextStep` correct the faults.
+    func corrections(for remote: [RemoteVersion]) -> [(id: VersionID, receipt: Receipt)] {
+        faults(in: remote).compactMap { version, difference in
+            guard var receipt = version.receipt else { return nil }
+            receipt.sequence = 0
+            if difference == .missing { receipt.copy = "" }
+            return (version.id, receipt)
+        }
+    }
+
+    func differences(
+        from remote: [RemoteVersion], _ scope: Scope, origin: (VersionID) -> String
+    ) -> [(id: VersionID, difference: ReplicationDifference)] {
+        let own = versions.compactMap { version -> (id: VersionID, difference: ReplicationDifference)? in
+            if isDue(version, scope) { return (version.id, .missing) }
+            guard let receipt = version.receipt else { return nil }
+            if receipt.state == .failed { return (version.id, .failed) }
+            return receipt.state == .copied && receipt.changed != version.changed ? (version.id, .outdated) : nil
+        }
+        return own + faults(in: remote).map { ($0.version.id, $0.difference) }
+            + duplicates(in: remote, origin: origin).map { ($0.id, .duplicate) }
+    }
+}
+
+extension Receipt {
+    mutating func arrive(as copy: String, etag: String, sequence: UInt64) {
+        state = .copied
+        self.copy = copy
+        self.etag = etag
+        self.sequence = sequence
+        isOwn = true
+        upload = ""
+    }
+}

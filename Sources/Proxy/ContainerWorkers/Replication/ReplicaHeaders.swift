@@ -1,0 +1,76 @@
+import S3Protocol
+import StorageWire
+
+/// The headers with which a version is sent, and whether it is sent at all. No I/O.
+struct ReplicaHeaders {
+    /// Content type, standard headers and user metadata.
+    private let metadata: [MetadataItem]
+    /// As a query string.
+    let tags: [UInt8]
+    private let encryption: Encryption?
+
+    private static let userPrefix = "x-amz-meta-"
+    /// The limit of S3 for the names and values of user metadata together.
+    private static let maxUserBytes = 2048
+    private static let standard: [StaticString] = [
+        "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires",
+    ]
+
+    init(_ object: ObjectHead) {
+        let type = MetadataItem(name: Array("Content-Type".utf8), value: Array(StoredType(object.contentType).visible))
+        metadata = [type] + object.headers.compactMap(Self.header).sorted { $0.name.lexicographicallyPrecedes($1.name) }
+        tags = object.item(S3Item.tags) ?? []
+        encryption = object.bodyLock?.method
+    }
+
+    private static func header(_ item: ObjectHead.Header) -> MetadataItem? {
+        if item.name == S3Item.redirect {
+            return MetadataItem(name: Array("x-amz-website-redirect-location".utf8), value: item.value)
+        }
+        if standard.contains(where: { item.name.equalsIgnoringCase($0) }) {
+            return MetadataItem(name: item.name, value: item.value)
+        }
+        let prefix = MetadataTarget.object.prefix
+        // Names outside ASCII exist only in the Swift API.
+        guard item.name.hasPrefixIgnoringCase(prefix), item.name.allSatisfy({ $0 < 128 }) else { return nil }
+        let name = Array(userPrefix.utf8) + item.name.dropFirst(prefix.utf8CodeUnitCount).map(ASCII.lower)
+        guard !name.elementsEqual(ReplicaOrigin.metadataHeader.utf8) else { return nil }
+        return MetadataItem(name: name, value: EncodedWords.encoded(item.value))
+    }
+
+    var metadataDigest: String { Receipt.digest(metadata.flatMap { $0.name + [0] + $0.value + [0] }) }
+    var tagsDigest: String { Receipt.digest(tags) }
+    var isEncrypted: Bool { encryption != nil }
+
+    /// The rule under which a version is replicated; `nil` if it is a replica or the rules exclude it.
+    static func rule(for object: ObjectHead, among rules: [ReplicationRules.Rule]) -> ReplicationRules.Rule? {
+        guard object.replicationStatus != .replica else { return nil }
+        guard object.contentType != DeletionMark.contentType else { return rules.first }
+        let tags = object.tagSet?.tags ?? []
+        let rule = rules.first { rule in
+            rule.tags.allSatisfy { wanted in tags.contains { $0.key == wanted.key && $0.value == wanted.value } }
+        }
+        if case .named? = object.bodyLock?.method, rule?.copiesKMSObjects == false { return nil }
+        return rule
+    }
+
+    /// Why a version can never be replicated.
+    static func obstacle(in object: ObjectHead) -> String? {
+        if case .customer? = object.bodyLock?.method { return "it is encrypted with the client's key (SSE-C)" }
+        return object.link == nil ? nil : "it is a symlink"
+    }
+
+    /// The headers of `PutObject` or `CreateMultipartUpload`.
+    func all(origin: String, replicaKeyID: [UInt8]?, encrypts: Bool) -> [MetadataItem] {
+        var headers = metadata + [MetadataItem(ReplicaOrigin.header, origin)]
+        let marker = MetadataItem(ReplicaOrigin.metadataHeader, origin)
+        let user = (metadata + [marker]).filter { $0.name.starts(with: Self.userPrefix.utf8) }
+        if user.reduce(0, { $0 + $1.name.count + $1.value.count }) <= Self.maxUserBytes { headers.append(marker) }
+        if !tags.isEmpty { headers.append(MetadataItem(name: Array("x-amz-tagging".utf8), value: tags)) }
+        guard encrypts, let encryption else { return headers }
+        let name = "x-amz-server-side-encryption"
+        guard case .named = encryption, let replicaKeyID else { return headers + [MetadataItem(name, "AES256")] }
+        let key = MetadataItem(name: Array("\(name)-aws-kms-key-id".utf8), value: replicaKeyID)
+        return headers + [MetadataItem(name, "aws:kms"), key]
+    }
+}

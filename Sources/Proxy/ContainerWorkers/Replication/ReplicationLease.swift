@@ -1,0 +1,110 @@
+import NIOCore
+import Ring
+import S3Protocol
+import StorageWire
+
+/// Lets one node at a time send a bucket's changes to a destination, and tells operators how that is going.
+///
+/// It is an object in the store's own account, replaced by conditional writes. Bound to its event loop.
+final class ReplicationLease {
+    struct Record: Equatable {
+        var account: String
+        var bucket: String
+        var destination: RemoteDestination
+        /// The lowest device id of the node that holds it, so that a restarted node need not wait.
+        var holder: Int
+        /// Seconds since 1970.
+        var expires: Int64 = 0
+        /// Why changes are waiting; empty if nothing has failed.
+        var problem = ""
+        var isScanning = false
+    }
+
+    private let loop: ProxyLoop
+    private let objects: OwnObjects
+    private let name: String
+    private var record: Record
+    private var renewed: NIODeadline?
+
+    static let container = "replication"
+    private static let renewalInterval = TimeAmount.seconds(10)
+    /// The holder stops well before another node may begin, because their clocks differ.
+    private static let validity = TimeAmount.seconds(30)
+    private static let durationSeconds: Int64 = 45
+
+    init(_ link: ReplicationLink, holder: Int) {
+        loop = link.loop
+        objects = OwnObjects(link.loop, container: Self.container, policy: 0)
+        name = Self.name(of: link)
+        record = Record(
+            account: String(decoding: link.facts.head.account, as: UTF8.self),
+            bucket: String(decoding: link.facts.head.container, as: UTF8.self), destination: link.destination,
+            holder: holder)
+    }
+
+    static func name(of link: ReplicationLink) -> String { "\(link.facts.hash.hex)/\(link.destination)" }
+
+    var isHeld: Bool { renewed.map { loop.eventLoop.now < $0 + Self.validity } ?? false }
+
+    /// Takes or renews the lease if there is work or news, unless another node has it.
+    func maintain(hasWork: Bool, problem: String, isScanning: Bool, then: @escaping ReplicationCallback<Void>) {
+        let began = loop.eventLoop.now
+        if let renewed, problem == record.problem, isScanning == record.isScanning,
+            !hasWork || began < renewed + Self.renewalInterval
+        {
+            return then(.success(()))
+        }
+        objects.get(name, range: { 0..<$0 }) { [self] result in
+            result.mapError { ReplicationFailure($0) }.orFail(then) { stored in
+                let now = Timestamp(ticks: loop.timestamps.wallTicks()).seconds
+                if let other = stored.flatMap({ Record(stored: $0) }), other.holder != record.holder,
+                    other.expires > now
+                {
+                    renewed = nil
+                    return then(.success(()))
+                }
+                var next = record
+                next.expires = now + Self.durationSeconds
+                next.problem = problem
+                next.isScanning = isScanning
+                objects.put(name, [next.stored], replacing: stored) { [self, next] result in
+                    if case .success(let isOurs) = result {
+                        renewed = isOurs ? began : nil
+                        record = next
+                    }
+                    then(result.map { _ in }.mapError { ReplicationFailure($0) })
+                }
+            }
+        }
+    }
+
+    /// For a destination that the bucket no longer has.
+    func remove() {
+        renewed = nil
+        objects.remove(name) { _ in }
+    }
+}
+
+extension ReplicationLease.Record {
+    var stored: ByteBuffer {
+        let json = JSONValue.object([
+            JSONMember("account", .string(account)), JSONMember("bucket", .string(bucket)),
+            JSONMember("remote", .string(destination.remote)), JSONMember("remote_bucket", .string(destination.bucket)),
+            JSONMember("holder", .integer(holder)), JSONMember("expires", .integer(Int(expires))),
+            JSONMember("problem", .string(problem)), JSONMember("scanning", .bool(isScanning)),
+        ])
+        return ByteBuffer(bytes: json.encoded)
+    }
+
+    init?(stored: ByteBuffer) {
+        guard let json = try? JSONValue(parsing: Array(stored.readableBytesView)),
+            let account = json["account"]?.string,
+            let bucket = json["bucket"]?.string, let remote = json["remote"]?.string,
+            let remoteBucket = json["remote_bucket"]?.string, let holder = json["holder"]?.integer,
+            let expires = json["expires"]?.integer, let problem = json["problem"]?.string
+        else { return nil }
+        self.init(
+            account: account, bucket: bucket, destination: RemoteDestination(remote: remote, bucket: remoteBucket),
+            holder: holder, expires: Int64(expires), problem: problem, isScanning: json["scanning"] == .bool(true))
+    }
+}

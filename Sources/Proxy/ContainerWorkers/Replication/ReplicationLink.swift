@@ -1,0 +1,196 @@
+import NIOCore
+import Ring
+import S3Protocol
+import StorageWire
+
+/// A bucket, one of its remote destinations, and the rules between them at one moment. Bound to its event loop.
+struct ReplicationLink {
+    let loop: ProxyLoop
+    let facts: ContainerFacts
+    let destination: RemoteDestination
+    let rules: ReplicationRules
+    private let start: Timestamp
+    /// Changes with the rules.
+    let digest: String
+
+    /// A backlog is counted up to this many entries.
+    static let maxCounted = 100_000
+    private static let countedPage = 1000
+    private static let unknownPolicy = ReplicationFailure(.unavailable, "the bucket's storage policy is not known yet")
+
+    /// `nil` unless an enabled rule of the bucket names the destination.
+    init?(_ loop: ProxyLoop, _ facts: ContainerFacts, _ destination: RemoteDestination) {
+        guard let rules = facts.replication, rules.isEnabled(destination) else { return nil }
+        self.loop = loop
+        self.facts = facts
+        self.destination = destination
+        self.rules = rules
+        start = ReplicationStarts(of: facts.head)[destination] ?? .never
+        digest = Receipt.digest(facts.head.item(S3Item.replication) ?? [])
+    }
+
+    /// One link for each destination that has an enabled rule.
+    static func all(_ loop: ProxyLoop, _ facts: ContainerFacts) -> [ReplicationLink] {
+        (facts.replication?.remoteDestinations ?? []).compactMap { ReplicationLink(loop, facts, $0) }
+    }
+
+    /// Reads a bucket's links; `nil` if there is no such bucket.
+    static func read(
+        _ loop: ProxyLoop, _ account: [UInt8], _ bucket: [UInt8],
+        then: @escaping ReplicationCallback<[ReplicationLink]?>
+    ) {
+        let table = TableTarget(cluster: loop.cluster, account: account, container: bucket)
+        TableRead.run(loop, table) { outcome in
+            switch outcome {
+            case .unavailable(let failure): then(.failure(ReplicationFailure(failure)))
+            case .state(let state):
+                guard state.isLive, let head = state.head else { return then(.success(nil)) }
+                then(.success(all(loop, ContainerFacts(of: table.hash, head: head))))
+            }
+        }
+    }
+
+    /// Whether a version has yet to reach a remote, or that cannot be told. Lifecycle rules must not delete it then.
+    static func isAwaited(
+        _ loop: ProxyLoop, _ facts: ContainerFacts, _ key: [UInt8], _ id: VersionID, _ object: ObjectHead,
+        then: @escaping (Bool) -> Void
+    ) {
+        let version = KeyHistory.Version(id: id, isMarker: object.contentType == DeletionMark.contentType)
+        let links = all(loop, facts).filter { $0.scope(of: key)?.includes(version) == true }
+        var isAwaited = false
+        loop.forEach(links[...]) { link, next in
+            link.state(of: key, id) { result in next(result.map { isAwaited = isAwaited || $0 == .sending }) }
+        } then: { result in
+            if case .success = result { then(isAwaited) } else { then(true) }
+        }
+    }
+
+    var table: TableTarget {
+        TableTarget(cluster: loop.cluster, account: facts.head.account, container: facts.head.container)
+    }
+
+    var now: Timestamp { Timestamp(ticks: loop.timestamps.wallTicks()) }
+
+    func origin(of version: VersionID) -> String { ReplicaOrigin.text(bucket: facts.hash, version: version) }
+
+    /// The rules for a key, the highest priority first.
+    func matchingRules(_ key: [UInt8]) -> [ReplicationRules.Rule] {
+        rules.remoteRules(for: key).filter { $0.remoteDestination == destination }
+    }
+
+    /// `nil` if no rule covers the key.
+    func scope(of key: [UInt8]) -> KeyHistory.Scope? {
+        let rules = matchingRules(key)
+        guard let first = rules.first else { return nil }
+        return KeyHistory.Scope(
+            since: rules.contains(where: \.copiesExisting) ? .never : start, includesMarkers: first.copiesMarks,
+            rules: digest)
+    }
+
+    // MARK: Reading and writing
+
+    func target(_ name: [UInt8]) -> Result<ObjectTarget, ReplicationFailure> {
+        facts.target(name, in: loop.cluster).map { .success($0) } ?? .failure(Self.unknownPolicy)
+    }
+
+    func list(_ query: ListTable, then: @escaping ReplicationCallback<TablePage>) {
+        TablePage.read(loop, table, query) { then($0.mapError { ReplicationFailure($0) }) }
+    }
+
+    /// Yields `nil` if there is no such object.
+    func find(_ name: [UInt8], then: @escaping ReplicationCallback<(reply: ObjectReply, head: ObjectHead)?>) {
+        target(name).orFail(then) { place in
+            ObjectRemoval.find(loop, place) { found in
+                switch found {
+                case .unavailable(let failure): then(.failure(ReplicationFailure(failure)))
+                case .missing: then(.success(nil))
+                case .found(let reply, let head): then(.success((reply, head)))
+                }
+            }
+        }
+    }
+
+    func remove(_ name: [UInt8], then: @escaping ReplicationCallback<Void>) {
+        target(name).orFail(then) { WaitingEvent.remove(loop, $0) { then(Result(storage: $0)) } }
+    }
+
+    func queue(_ key: [UInt8], isRepair: Bool = false, then: @escaping ReplicationCallback<Void>) {
+        target(key).orFail(then) { object in
+            BacklogEntry.add(loop, for: object, to: destination, isRepair: isRepair) { then(Result(storage: $0)) }
+        }
+    }
+
+    /// Stores a receipt, or deletes it if it is `nil`.
+    func store(_ receipt: Receipt?, of key: [UInt8], _ id: VersionID, then: @escaping ReplicationCallback<Void>) {
+        let name = Receipt.name(key, id, in: destination)
+        guard let receipt else { return remove(name, then: then) }
+        target(name).orFail(then) { object in
+            EmptyObject.write(loop, object.beside(name), ObjectMetadata(contentType: receipt.stored)) {
+                then(Result(storage: $0))
+            }
+        }
+    }
+
+    /// The state of a version's receipt; `sending` also if it has none yet.
+    func state(of key: [UInt8], _ id: VersionID, then: @escaping ReplicationCallback<Receipt.State>) {
+        find(Receipt.name(key, id, in: destination)) { result in
+            then(result.map { found in found.map { Receipt(stored: $0.head.contentType).state } ?? .sending })
+        }
+    }
+
+    func history(of key: [UInt8], then: @escaping ReplicationCallback<KeyHistory>) {
+        KeyCursor(self, key: key).next { result in
+            result.orFail(then) { found in
+                let rows = found.first ?? KeyRows(key: key)
+                guard rows.versions.count <= KeyCursor.maxVersions else {
+                    let reason = "the key has more than \(KeyCursor.maxVersions) versions"
+                    return then(.failure(ReplicationFailure(.refused, reason)))
+                }
+                guard rows.name != nil, rows.currentID == nil else { return then(.success(KeyHistory(rows, now: now))) }
+                find(key) { result in
+                    let id = result.map { object in
+                        object.flatMap {
+                            $0.head.currentVersion == nil ? VersionID(nullAt: $0.reply.dataTimestamp) : nil
+                        }
+                    }
+                    then(id.map { KeyHistory(rows, nullID: $0, now: now) })
+                }
+            }
+        }
+    }
+
+    /// The size of a backlog, and the time of its oldest entry.
+    struct Backlog {
+        var count = 0
+        var oldest: Timestamp?
+    }
+
+    func countBacklog(
+        after marker: [UInt8] = [], _ counted: Backlog = Backlog(), then: @escaping ReplicationCallback<Backlog>
+    ) {
+        let query = ListTable(
+            table: table.address(0), limit: Self.countedPage, marker: marker,
+            prefix: BacklogEntry.prefix(of: destination))
+        list(query) { result in
+            result.orFail(then) { page in
+                let first = page.rows.first.flatMap { BacklogEntry($0, in: destination) }
+                let backlog = Backlog(count: counted.count + page.rows.count, oldest: counted.oldest ?? first?.time)
+                guard let next = page.next, backlog.count < Self.maxCounted else { return then(.success(backlog)) }
+                loop.turns.take { countBacklog(after: next, backlog, then: then) }
+            }
+        }
+    }
+}
+
+extension ProxyLoop {
+    /// Runs `body` for one item after another, until one fails. Connections have their turn in between.
+    func forEach<Item>(
+        _ items: ArraySlice<Item>, _ body: @escaping (Item, @escaping ReplicationCallback<Void>) -> Void,
+        then: @escaping ReplicationCallback<Void>
+    ) {
+        guard let item = items.first else { return then(.success(())) }
+        body(item) { [self] result in
+            result.orFail(then) { turns.take { self.forEach(items.dropFirst(), body, then: then) } }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+import NIOCore
+
+/// When a destination, and each key that it has refused, may be tried again. No I/O.
+struct RetrySchedule {
+    private struct Backoff {
+        var failures = 0
+        var until = NIODeadline.distantPast
+
+        /// Doubles from one second. Requests that were already running when the first one failed do not count.
+        mutating func fail(now: NIODeadline, limit: TimeAmount) {
+            guard now >= until else { return }
+            until = now + min(.seconds(1 << Int64(min(failures, 16))), limit)
+            failures += 1
+        }
+    }
+
+    private var destination = Backoff()
+    private var destinationProblem: String?
+    private var keys: [[UInt8]: Backoff] = [:]
+    private var keyProblem = ""
+
+    /// Beyond this many refused keys, the whole destination backs off.
+    static let maxKeys = 10_000
+    private static let destinationLimit = TimeAmount.seconds(60)
+    private static let keyLimit = TimeAmount.minutes(5)
+
+    var refusedKeys: Int { keys.count }
+
+    /// The latest reason why changes are waiting; empty if there is none.
+    var problem: String { destinationProblem ?? (keys.isEmpty ? "" : keyProblem) }
+
+    func allows(at now: NIODeadline) -> Bool { now >= destination.until }
+
+    func allows(_ key: [UInt8], at now: NIODeadline) -> Bool { keys[key].map { now >= $0.until } ?? true }
+
+    mutating func succeed(_ key: [UInt8]) {
+        keys[key] = nil
+        destination = Backoff()
+        destinationProblem = nil
+    }
+
+    /// - Parameter key: `nil` if the failure was not about one.
+    mutating func fail(_ key: [UInt8]?, _ failure: ReplicationFailure, now: NIODeadline) {
+        guard let key, failure.kind != .unavailable, keys[key] != nil || keys.count < Self.maxKeys else {
+            destinationProblem = failure.description
+            return destination.fail(now: now, limit: Self.destinationLimit)
+        }
+        // The remote has responded, so an earlier outage is over.
+        if allows(at: now) { destinationProblem = nil }
+        keys[key, default: Backoff()].fail(now: now, limit: Self.keyLimit)
+        // A key is a user's text, and this goes to terminals.
+        keyProblem = "\(String(decoding: key, as: UTF8.self).debugDescription): \(failure)"
+    }
+}
+
+/// Limits the keys that a node sends to one remote at once. Buckets get their turns in order. Bound to its event loop.
+final class TransferSlots {
+    private var free = 16
+    private var waiting = CircularBuffer<() -> Void>()
+
+    func acquire(then: @escaping () -> Void) {
+        guard free > 0 else { return waiting.append(then) }
+        free -= 1
+        then()
+    }
+
+    func release() {
+        if let next = waiting.popFirst() { next() } else { free += 1 }
+    }
+}

@@ -1,0 +1,143 @@
+import HTTPClient
+import NIOCore
+import S3Protocol
+
+/// Streams one version to a remote, whole or as a multipart upload that a later attempt resumes. Bound to its event loop.
+final class VersionUpload {
+    /// The new version at the remote.
+    struct Copy {
+        var id: String
+        var etag: String
+
+        private static let maxIDLength = 1024
+
+        /// Fails if the remote has not made a version, except where MinIO never does: it keeps no versions of a key
+        /// that ends with a slash, and makes no delete marker for a key that it does not have.
+        static func of(
+            _ response: HTTPClientResponse, key: [UInt8], etag: [UInt8]?, isMarker: Bool = false
+        ) -> Result<Copy, ReplicationFailure> {
+            let id = response.header("x-amz-version-id") ?? ""
+            if id.isEmpty || id == Receipt.unversioned {
+                guard key.last == UInt8(ascii: "/") || isMarker && id.isEmpty else { return .failure(.notVersioned) }
+                return .success(Copy(id: Receipt.unversioned, etag: RemoteVersion.etag(etag)))
+            }
+            guard id.utf8.count <= maxIDLength else { return .failure(.invalidResponse) }
+            return .success(Copy(id: id, etag: RemoteVersion.etag(etag)))
+        }
+    }
+
+    /// Stores the id of a new multipart upload.
+    typealias Recorder = (String, @escaping ReplicationCallback<Void>) -> Void
+
+    private let bucket: RemoteBucket
+    private let key: [UInt8]
+    private let body: VersionBody
+    private let layout: PartLayout
+    private let headers: [MetadataItem]
+    private let record: Recorder
+    private let completion: ReplicationCallback<Copy>
+    /// Of the parts that the remote has, by their number.
+    private var etags: [Int: [UInt8]] = [:]
+
+    private static let maxUploadIDLength = 1024
+
+    init(
+        _ bucket: RemoteBucket, key: [UInt8], _ body: VersionBody, headers: [MetadataItem], record: @escaping Recorder,
+        completion: @escaping ReplicationCallback<Copy>
+    ) {
+        self.bucket = bucket
+        self.key = key
+        self.body = body
+        layout = body.layout
+        self.headers = headers
+        self.record = record
+        self.completion = completion
+    }
+
+    /// - Parameter upload: the multipart upload of an earlier attempt, or empty.
+    func start(resuming upload: String) {
+        if layout.isMultipart { return upload.isEmpty ? create() : listParts(of: Array(upload.utf8), after: 0) }
+        put(layout.parts[0], RemoteBucket.Request(method: "PUT", key: key, headers: headers, makesVersion: true)) {
+            [self] in completion(Copy.of($0, key: key, etag: $0.bytes(of: "ETag")))
+        }
+    }
+
+    private func put(
+        _ part: PartLayout.Part, _ request: RemoteBucket.Request, then: @escaping (HTTPClientResponse) -> Void
+    ) {
+        body.md5(of: part) { [self] result in
+            result.orFail(completion) { md5 in
+                var request = request
+                request.headers.append(.contentMD5(md5))
+                request.body = .stream(length: Int64(part.range.count), open: body.stream(part.range))
+                bucket.send(request) { [completion] in $0.orFail(completion, then) }
+            }
+        }
+    }
+
+    private func create() {
+        bucket.fetch(RemoteBucket.Request(method: "POST", key: key, query: [("uploads", [])], headers: headers)) {
+            [self] result in
+            result.orFail(completion) { document, _ in
+                guard let id = document.value(of: "UploadId"), (1...Self.maxUploadIDLength).contains(id.count) else {
+                    return completion(.failure(.invalidResponse))
+                }
+                record(String(decoding: id, as: UTF8.self)) { [self] in $0.orFail(completion) { sendPart(1, of: id) } }
+            }
+        }
+    }
+
+    private func listParts(of upload: [UInt8], after marker: Int) {
+        let query = [(name: "uploadId", value: upload), (name: "part-number-marker", value: Array("\(marker)".utf8))]
+        bucket.fetch(RemoteBucket.Request(method: "GET", key: key, query: query)) { [self] result in
+            // The upload is gone, or the key may not list its parts.
+            if case .failure(let failure) = result, failure.kind == .refused {
+                etags = [:]
+                return create()
+            }
+            result.orFail(completion) { document, _ in
+                var last = marker
+                for part in document.all("Part") {
+                    guard let number = part.value(of: "PartNumber")?.decimal.map({ Int(clamping: $0) }),
+                        (1...layout.parts.count).contains(number)
+                    else { continue }
+                    last = max(last, number)
+                    let isWhole = part.value(of: "Size")?.decimal == UInt64(layout.parts[number - 1].range.count)
+                    if isWhole { etags[number] = part.value(of: "ETag") }
+                }
+                let hasMore = last > marker && document.value(of: "IsTruncated")?.equals("true") == true
+                if hasMore { listParts(of: upload, after: last) } else { sendPart(1, of: upload) }
+            }
+        }
+    }
+
+    private func sendPart(_ first: Int, of upload: [UInt8]) {
+        guard let number = (first..<layout.parts.count + 1).first(where: { etags[$0] == nil }) else {
+            return complete(upload)
+        }
+        let query = [(name: "partNumber", value: Array("\(number)".utf8)), (name: "uploadId", value: upload)]
+        put(layout.parts[number - 1], RemoteBucket.Request(method: "PUT", key: key, query: query)) { [self] response in
+            guard let etag = response.bytes(of: "ETag") else { return completion(.failure(.invalidResponse)) }
+            etags[number] = etag
+            sendPart(number + 1, of: upload)
+        }
+    }
+
+    private func complete(_ upload: [UInt8]) {
+        var xml = XMLWriter("CompleteMultipartUpload")
+        for (number, etag) in etags.sorted(by: { $0.key < $1.key }) {
+            xml.add("Part") { xml in
+                xml.add("PartNumber", number)
+                xml.add("ETag", etag)
+            }
+        }
+        let request = RemoteBucket.Request(
+            method: "POST", key: key, query: [("uploadId", upload)],
+            headers: headers.filter { $0.name.elementsEqual(ReplicaOrigin.header.utf8) },
+            body: .document(Array(xml.finish().readableBytesView)), makesVersion: true)
+        bucket.fetch(request) { [self] result in
+            completion(
+                result.flatMap { document, response in Copy.of(response, key: key, etag: document.value(of: "ETag")) })
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package import Access
+import Ring
+import S3Protocol
+
+/// An S3 endpoint that an operator has registered for bucket replication.
+///
+/// It is stored in the cluster map as the setting `remote.NAME`, with its credentials encrypted by the cluster key.
+package struct Remote: Equatable, Sendable {
+    package let name: String
+    package let region: String
+    /// The storage accounts that may replicate to it; `nil` for all.
+    package let accounts: [String]?
+    /// Whether encrypted objects are sent without asking the remote to encrypt them.
+    package let allowsUnencrypted: Bool
+    let server: StoreURL
+    private var sealedCredentials: [UInt8]
+
+    package static let settingPrefix = "remote."
+    private static let maxCredentialLength = 256
+
+    /// Errors never repeat the URL or the credentials.
+    package init(
+        name: String, url: String, region: String, accounts: [String]?, allowsUnencrypted: Bool
+    ) throws(SettingError) {
+        guard RemoteDestination.isRemoteName(name.utf8) else {
+            throw SettingError("the name of a remote has up to 63 lower-case letters, digits and hyphens")
+        }
+        guard let page = WebPage(url.utf8), page.path == [UInt8(ascii: "/")] else {
+            throw SettingError("the URL of a remote is http(s)://HOST[:PORT], without credentials, a bucket or a query")
+        }
+        guard (1...63).contains(region.utf8.count),
+            region.utf8.allSatisfy({ ASCII.isLetter($0) || ASCII.isDigit($0) || "-_".utf8.contains($0) })
+        else { throw SettingError("a region has up to 63 letters, digits, hyphens and underscores") }
+        self.name = name
+        self.region = region
+        self.accounts = accounts
+        self.allowsUnencrypted = allowsUnencrypted
+        server = page.place
+        sealedCredentials = []
+    }
+
+    package var url: String { "\(server.isEncrypted ? "https" : "http")://\(server.authority)" }
+
+    func allows(_ account: [UInt8]) -> Bool { accounts?.contains(String(decoding: account, as: UTF8.self)) ?? true }
+
+    // MARK: Credentials
+
+    /// No client can name a key with a zero byte.
+    private var keyName: [UInt8] { [0] + Array("remote \(name)".utf8) }
+
+    package mutating func setCredentials(accessKey: String, secretKey: String, keys: ObjectKeys) throws(SettingError) {
+        let lengths = 1...Self.maxCredentialLength
+        guard lengths.contains(accessKey.utf8.count), accessKey.utf8.allSatisfy({ 33..<127 ~= $0 }),
+            !accessKey.contains(",")
+        else { throw SettingError("an access key has 1 to 256 ASCII characters, without spaces or commas") }
+        guard lengths.contains(secretKey.utf8.count), secretKey.utf8.allSatisfy({ $0 >= 32 }) else {
+            throw SettingError("a secret key is one line of 1 to 256 bytes")
+        }
+        guard let sealed = try? keys.seal(Array("\(accessKey)\n\(secretKey)".utf8), with: keyName) else {
+            throw SettingError("the credentials could not be encrypted")
+        }
+        sealedCredentials = sealed
+    }
+
+    /// `nil` if the credentials were not encrypted with these keys.
+    func signer(_ keys: ObjectKeys?) -> RequestSigner? {
+        guard let pair = (try? keys?.open(sealedCredentials, with: keyName))?.split(separator: 10), pair.count == 2
+        else { return nil }
+        return RequestSigner(accessKey: Array(pair[0]), secretKey: Array(pair[1]), region: region)
+    }
+
+    // MARK: As it is stored
+
+    /// The value of its setting.
+    package var stored: String {
+        JSONValue.object([
+            JSONMember("url", .string(url)), JSONMember("region", .string(region)),
+            JSONMember("accounts", accounts.map { .array($0.map { .string($0) }) } ?? .null),
+            JSONMember("allow_unencrypted", .bool(allowsUnencrypted)),
+            JSONMember("credentials", .string(String(decoding: ByteText.base64(sealedCredentials), as: UTF8.self))),
+        ]).text
+    }
+
+    /// The remotes among a cluster's settings, by name.
+    package static func all(in settings: [String: String]) throws(SettingError) -> [String: Remote] {
+        var remotes: [String: Remote] = [:]
+        for (setting, value) in settings where setting.hasPrefix(settingPrefix) {
+            guard let json = try? JSONValue(parsing: Array(value.utf8)), let url = json["url"]?.string,
+                let region = json["region"]?.string, let accounts = json["accounts"],
+                accounts == .null || accounts.array != nil,
+                let sealed = json["credentials"]?.string.flatMap({ ByteText.bytes(base64: $0.utf8) })
+            else { throw SettingError("\(setting) is not valid: use `ringfort remote add`") }
+            var remote = try Remote(
+                name: String(setting.dropFirst(settingPrefix.count)), url: url, region: region,
+                accounts: accounts.array?.compactMap(\.string),
+                allowsUnencrypted: json["allow_unencrypted"] == .bool(true))
+            remote.sealedCredentials = sealed
+            remotes[remote.name] = remote
+        }
+        return remotes
+    }
+}

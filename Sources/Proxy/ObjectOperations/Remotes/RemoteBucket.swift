@@ -1,0 +1,154 @@
+import Access
+import HTTPClient
+import NIOCore
+import S3Protocol
+import StorageWire
+
+/// Sends signed, path-style S3 requests to one bucket at a remote. Bound to its event loop.
+final class RemoteBucket {
+    struct Request {
+        var method: String
+        /// Empty for the bucket itself.
+        var key: [UInt8] = []
+        var query: [(name: String, value: [UInt8])] = []
+        var headers: [MetadataItem] = []
+        var body = Body.none
+        /// Whether a second copy of the request would make a second version.
+        var makesVersion = false
+        /// Without one, a request fails after a minute without progress.
+        var timeout: Duration?
+    }
+
+    enum Body {
+        case none
+        case document([UInt8])
+        case stream(length: Int64, open: StreamOpener)
+    }
+
+    typealias StreamOpener = (_ onChunk: @escaping (ByteBuffer) -> Void, _ onEnd: @escaping (Bool) -> Void) ->
+        any BodyStream
+
+    let remote: Remote
+    /// Asked before each request.
+    var isOpen: () -> Bool = { true }
+    private let loop: ProxyLoop
+    private let name: String
+    private let signer: RequestSigner
+    private var running: [Int: OutboundRequest] = [:]
+    private var requestCount = 0
+
+    static let closed = ReplicationFailure(.unavailable, "replication was interrupted")
+    static let unreadableBody = ReplicationFailure(.refused, "the object's data cannot be read")
+    private static let checkTimeout = Duration.seconds(15)
+
+    init(
+        _ loop: ProxyLoop, _ destination: RemoteDestination, for account: [UInt8], in remotes: [String: Remote]
+    ) throws(ReplicationFailure) {
+        // One message for both, so that an account cannot find out which remotes others have.
+        guard let remote = remotes[destination.remote], remote.allows(account) else {
+            throw ReplicationFailure(.unavailable, "there is no remote \(destination.remote) that this account may use")
+        }
+        guard let signer = remote.signer(loop.objectKeys) else {
+            throw ReplicationFailure(.unavailable, "the remote's credentials cannot be decrypted")
+        }
+        self.loop = loop
+        self.remote = remote
+        self.signer = signer
+        name = destination.bucket
+    }
+
+    /// Succeeds if the bucket exists, accepts the credentials and keeps versions.
+    func checkVersioning(then: @escaping ReplicationCallback<Void>) {
+        fetch(Request(method: "GET", query: [("versioning", [])], timeout: Self.checkTimeout)) { result in
+            result.orFail(then) { document, _ in
+                guard document.has("VersioningConfiguration") else { return then(.failure(.invalidResponse)) }
+                let isEnabled = document.child("Status")?.trimmedText.equals("Enabled") ?? false
+                then(isEnabled ? .success(()) : .failure(.notVersioned))
+            }
+        }
+    }
+
+    /// Sends a request whose response is a document. S3 can report an error in one with the status 200.
+    func fetch(_ request: Request, then: @escaping ReplicationCallback<(XMLElement, HTTPClientResponse)>) {
+        send(request) { result in
+            result.orFail(then) { response in
+                let body = Array(response.body.drop { $0 <= 32 })
+                guard let document = try? XMLElement.parse(body) else { return then(.failure(.invalidResponse)) }
+                guard !document.has("Error") else {
+                    return then(.failure(ReplicationFailure(status: response.status, body: body)))
+                }
+                then(.success((document, response)))
+            }
+        }
+    }
+
+    /// Any status but 2xx is a failure.
+    func send(_ request: Request, then: @escaping ReplicationCallback<HTTPClientResponse>) {
+        guard isOpen() else { return then(.failure(Self.closed)) }
+        requestCount += 1
+        let number = requestCount
+        var stream: (any BodyStream)?
+        var isBodyBroken = false
+        let outbound = OutboundRequest(
+            head(of: request), body: request.body.outbound, timeout: request.timeout, on: loop.eventLoop
+        ) { [self] outcome in
+            running[number] = nil
+            stream?.cancel()
+            stream = nil
+            switch outcome {
+            case .success(let response) where response.isSuccess: then(.success(response))
+            case .success(let response):
+                then(.failure(ReplicationFailure(status: response.status, body: response.body)))
+            case .failure(let error): then(.failure(isBodyBroken ? Self.unreadableBody : ReplicationFailure(error)))
+            }
+        }
+        running[number] = outbound
+        guard case .stream(let length, let open) = request.body, length > 0 else { return }
+        let end = { (isWhole: Bool) in
+            isBodyBroken = !isWhole
+            outbound.finish(isWhole: isWhole)
+        }
+        stream = open({ outbound.write($0) }, end)
+        outbound.onPause = { $0 ? stream?.pause() : stream?.resume() }
+        stream?.open { $0 ? stream?.resume() : end(false) }
+    }
+
+    /// Closes the connections of running requests, which then fail.
+    func cancel() {
+        for request in running.values { request.finish(isWhole: false) }
+    }
+
+    private func head(of request: Request) -> OutboundRequest.Head {
+        var target = Array("/\(name)".utf8)
+        if !request.key.isEmpty { target += [UInt8(ascii: "/")] + PercentEncoding.encoded(request.key) }
+        for (index, parameter) in request.query.enumerated() {
+            target += Array("\(index == 0 ? "?" : "&")\(parameter.name)=".utf8)
+            target += PercentEncoding.encoded(parameter.value).replacing([UInt8(ascii: "/")], with: Array("%2F".utf8))
+        }
+        var headers = request.headers + [MetadataItem("Host", remote.server.authority)]
+        if case .document(let bytes) = request.body { headers.append(.contentMD5(BodyDigest.md5(bytes))) }
+        let signed = signer.sign(
+            method: request.method, target: target, headers: headers.map { ($0.name, Array($0.value.trimmed)) },
+            now: Timestamp(ticks: loop.timestamps.wallTicks()).seconds)
+        return OutboundRequest.Head(
+            method: request.method, server: remote.server, path: target,
+            fields: signed.map { MetadataItem(name: $0.name, value: $0.value) }, isRepeatable: !request.makesVersion)
+    }
+}
+
+extension RemoteBucket.Body {
+    fileprivate var outbound: OutboundRequest.Body {
+        switch self {
+        case .none: .none
+        case .document(let bytes): .bytes(bytes)
+        case .stream(let length, _): length > 0 ? .streamed(length: length) : .bytes([])
+        }
+    }
+}
+
+extension MetadataItem {
+    /// - Parameter digest: 16 bytes.
+    static func contentMD5(_ digest: [UInt8]) -> MetadataItem {
+        MetadataItem(name: Array("Content-MD5".utf8), value: ByteText.base64(digest))
+    }
+}

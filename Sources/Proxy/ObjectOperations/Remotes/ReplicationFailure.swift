@@ -1,0 +1,87 @@
+import HTTPClient
+import S3Protocol
+import StorageWire
+
+/// Why a step of replication to a remote failed. Its text never holds credentials.
+package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConvertible {
+    enum Kind {
+        /// Any other object would fail too, so the whole destination backs off.
+        case unavailable
+        /// Other objects may succeed. This one is retried later.
+        case refused
+        /// This version can never be replicated.
+        case permanent
+    }
+
+    let kind: Kind
+    /// Without the remote's address, which only operators need to know.
+    let summary: String
+    var detail = ""
+    /// The remote's error code, if it sent one.
+    var code = ""
+    /// The remote's HTTP status; 0 without a response.
+    var status = 0
+
+    /// Codes with a status below 500 that say nothing about the object.
+    private static let generalCodes: Set = [
+        "InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed", "AuthorizationHeaderMalformed",
+        "NoSuchBucket", "RequestTimeout", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "AllAccessDisabled",
+    ]
+    private static let maxCodeLength = 64
+
+    init(_ kind: Kind, _ summary: String) {
+        self.kind = kind
+        self.summary = summary
+    }
+
+    init(_ failure: StorageFailure) {
+        self.init(.unavailable, "this cluster is unavailable")
+        detail = "\(failure.reason) \(failure.detail)"
+    }
+
+    init(_ error: HTTPClientError) {
+        switch error.kind {
+        case .invalidRequest: self.init(.refused, "the object's name or metadata cannot be sent in a request")
+        case .unreachable: self.init(.unavailable, "the remote is unreachable")
+        case .timedOut: self.init(.unavailable, "the remote did not respond in time")
+        case .interrupted, .responseTooLarge, .badRedirect, .cancelled:
+            self.init(.unavailable, "the request to the remote was interrupted")
+        }
+        detail = error.description
+    }
+
+    /// Keeps only the code of an error document, because the rest can repeat the access key.
+    init(status: Int, body: [UInt8]) {
+        let text = (try? XMLElement.parse(body))?.value(of: "Code") ?? []
+        let letters = text.filter { ASCII.isLetter($0) || ASCII.isDigit($0) }.prefix(Self.maxCodeLength)
+        let code = String(decoding: letters, as: UTF8.self)
+        let isAboutObject = (400..<500).contains(status) && ![401, 408, 429].contains(status) || status == 501
+        self.init(
+            isAboutObject && !Self.generalCodes.contains(code) ? .refused : .unavailable,
+            "the remote responded with \(status)" + (code.isEmpty ? "" : " \(code)"))
+        self.code = code
+        self.status = status
+    }
+
+    static let invalidResponse = ReplicationFailure(.unavailable, "the remote's response is not valid S3")
+    static let notVersioned = ReplicationFailure(.unavailable, "versioning is not enabled on the remote bucket")
+
+    package var description: String { detail.isEmpty ? summary : "\(summary) (\(detail))" }
+}
+
+/// Receives the result of a step of replication.
+typealias ReplicationCallback<Value> = (Result<Value, ReplicationFailure>) -> Void
+
+extension Result where Failure == ReplicationFailure {
+    /// Continues with the value, or passes the failure on to `completion`.
+    func orFail<Other>(_ completion: ReplicationCallback<Other>, _ next: (Success) -> Void) {
+        switch self {
+        case .success(let value): next(value)
+        case .failure(let failure): completion(.failure(failure))
+        }
+    }
+}
+
+extension Result where Success == Void, Failure == ReplicationFailure {
+    init(storage failure: StorageFailure?) { self = failure.map { .failure(ReplicationFailure($0)) } ?? .success(()) }
+}

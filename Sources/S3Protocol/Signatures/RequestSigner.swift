@@ -1,0 +1,54 @@
+internal import Access
+
+/// Signs requests to another S3 store with Signature Version 4, leaving the payload unsigned.
+///
+/// libcurl 7.88 can sign too, but it is not reliable with the header names and values that users' metadata can have.
+package struct RequestSigner: Sendable {
+    package typealias Header = (name: [UInt8], value: [UInt8])
+
+    private let accessKey: [UInt8]
+    private let secretKey: [UInt8]
+    private let region: [UInt8]
+
+    private static let payload = Array("UNSIGNED-PAYLOAD".utf8)
+
+    package init(accessKey: [UInt8], secretKey: [UInt8], region: String) {
+        self.accessKey = accessKey
+        self.secretKey = secretKey
+        self.region = Array(region.utf8)
+    }
+
+    /// Returns the headers with `x-amz-date`, `x-amz-content-sha256` and `Authorization` added. All are signed.
+    ///
+    /// - Parameters:
+    ///   - target: the percent-encoded path and query.
+    ///   - headers: including `Host`, with no white space around their values.
+    ///   - now: seconds since 1970.
+    package func sign(method: String, target: [UInt8], headers: [Header], now: Int64) -> [Header] {
+        let time = SigningTime(seconds: now)
+        let headers =
+            headers + [(Array("x-amz-date".utf8), time.text), (Array("x-amz-content-sha256".utf8), Self.payload)]
+        var request = Array(method.utf8).withUnsafeBytes { method in
+            target.withUnsafeBytes { SignableRequest(method: method, target: $0) }
+        }
+        for header in headers {
+            header.name.withUnsafeBytes { name in header.value.withUnsafeBytes { request.append(name: name, value: $0) }
+            }
+        }
+        let names = Set(request.fields.map { request.bytes[$0.name] }).sorted { $0.lexicographicallyPrecedes($1) }
+        let canonical = CanonicalRequest(
+            request, QueryFields(request.bytes[request.query]), signedHeaders: names, payload: Self.payload[...])
+        let scope = join([Array(time.day), region, Array("s3/aws4_request".utf8)], "/")
+        let digest = ByteText.hex(DigestAlgorithm.sha256.digest(of: canonical.text))
+        let text = join([Array("AWS4-HMAC-SHA256".utf8), time.text, scope, digest], "\n")
+        let signature = SigningKey(secret: secretKey, day: time.day, region: region).code(text)
+        let credential = Array("AWS4-HMAC-SHA256 Credential=".utf8) + join([accessKey, scope], "/")
+        let signed = Array("SignedHeaders=".utf8) + join(names.map { Array($0) }, ";")
+        let authorization = join([credential, signed, Array("Signature=".utf8) + ByteText.hex(signature)], ", ")
+        return headers + [(Array("Authorization".utf8), authorization)]
+    }
+
+    private func join(_ parts: [[UInt8]], _ separator: String) -> [UInt8] {
+        Array(parts.joined(separator: separator.utf8))
+    }
+}

@@ -1,0 +1,322 @@
+"""Replication to another site: faults, several sites, and objects that S3 has no plain equivalent of."""
+
+import http.client
+import http.server
+import json
+import os
+import threading
+import time
+
+import botocore.exceptions
+
+from remotes import KilledTests, RemoteTestCase, add_remote, bodies, contents, metric, replicate, rule, versioned
+from ringfort import ringfort
+from test_join import eventually
+from test_s3_encryption import customer
+from test_s3_uploads import PART, Upload
+
+
+class Relay(http.server.ThreadingHTTPServer):
+    """Passes requests on. `fault(method, path)` can return a status to respond with, or "lose" to drop the response."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def relay(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            fault = self.server.fault(self.command, self.path)
+            status, headers, text = fault, [], b""
+            if not isinstance(fault, int):
+                connection = http.client.HTTPConnection("127.0.0.1", self.server.target, timeout=30)
+                connection.request(self.command, self.path, body, dict(self.headers))
+                response = connection.getresponse()
+                status, headers, text = response.status, response.getheaders(), response.read()
+                connection.close()
+                self.server.passed.append((self.command, self.path))
+            if fault == "lose":
+                self.close_connection = True
+                return
+            self.send_response_only(status)
+            for name, value in headers:
+                if name.lower() not in ("content-length", "transfer-encoding"):
+                    self.send_header(name, value)
+            self.send_header("Content-Length", str(len(text)))
+            self.end_headers()
+            self.wfile.write(text)
+
+        do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = relay
+
+    def __init__(self, target):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.target, self.passed, self.fault = target, [], lambda method, path: None
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        """The store may close a connection at any time."""
+
+
+class FaultTests(KilledTests, RemoteTestCase):
+    def relay(self):
+        relay = Relay(self.there.port)
+        self.addCleanup(relay.server_close)
+        self.addCleanup(relay.shutdown)
+        add_remote(self.here, self.name, self.there, port=relay.server_port)
+        self.replicate(self.name)
+        return relay
+
+    def findings(self):
+        found = json.loads(ringfort("doctor", "--json", "--data", self.here.data, check=False).stdout)["findings"]
+        return {finding["check"]: finding["message"] for finding in found if self.name in finding["message"]}
+
+    def test_lost_responses_make_no_duplicates(self):
+        relay, seen = self.relay(), set()
+
+        def lose_first(method, path):
+            if method not in ("GET", "HEAD") and (method, path) not in seen and not path.endswith("?uploads="):
+                seen.add((method, path))
+                return "lose"
+
+        # Connections are open and can be reused when the first response is lost.
+        self.put("warm-up")
+        self.drain()
+        relay.fault = lose_first
+        for key, body in (("empty", b""), ("small", b"x"), ("large", os.urandom(2 << 20))):
+            self.put(key, body)
+        self.bucket.delete_object(Key="warm-up")
+        upload = Upload(self.bucket, "parts")
+        upload.send(1, os.urandom(PART))
+        upload.send(2, b"end")
+        upload.complete()
+        self.assert_equal_buckets()
+        # The upload resumes after its first part. A short part is safe to repeat, and libcurl may do that.
+        writes = [write for write in relay.passed if write[0] not in ("GET", "HEAD") and "partNumber=2" not in write[1]]
+        self.assertEqual((len(seen), len(writes)), (7, len(set(writes))), writes)
+        self.assertEqual(self.copy.list_multipart_uploads().get("Uploads", []), [])
+
+    def test_a_full_remote_or_a_refused_key_loses_nothing(self):
+        relay = self.relay()
+        self.drain()
+        relay.fault = lambda method, path: 507 if method == "PUT" else None
+        self.put("o", b"1")
+        self.put("o", b"2")
+        self.await_problem("507")
+        self.assertEqual(self.status("o"), "PENDING")
+        self.assertIn("2 change(s) waiting", self.findings()["replication-failing"])
+        eventually(lambda: metric(self.here, "lag_seconds", self.name) >= 2, "the lag grows")
+        self.assertEqual([metric(self.here, name, self.name) for name in ("backlog", "failing")], [2, 1])
+        add_remote(self.here, self.name, self.there, "--replace", port=relay.server_port, secret="not the secret")
+        self.await_problem("SignatureDoesNotMatch")
+        self.here.stop()
+        self.here.start()
+        add_remote(self.here, self.name, self.there, "--replace", "--account", "somebody", port=relay.server_port)
+        relay.fault = lambda method, path: None
+        self.await_problem("that this account may use")
+        self.assertEqual(bodies(self.copy, "o"), [])
+        add_remote(self.here, self.name, self.there, "--replace", port=relay.server_port)
+        self.assert_equal_buckets()
+        self.assertEqual(self.findings(), {})
+        eventually(lambda: metric(self.here, "backlog", self.name) == 0, "the metric follows")
+
+    def test_a_refused_object_holds_up_no_other(self):
+        relay = self.relay()
+        relay.fault = lambda method, path: 403 if path.endswith("/a-refused") else None
+        self.put("a-refused")
+        self.await_problem('"a-refused": the remote responded with 403')
+        self.put("b")
+        eventually(lambda: self.status("b") == "COMPLETED", "the other object is sent")
+        relay.fault = lambda method, path: None
+        self.assert_equal_buckets()
+
+    def test_a_hanging_remote_holds_up_no_other(self):
+        relay, release = self.relay(), threading.Event()
+        self.addCleanup(release.set)
+
+        def hang(method, path):
+            if method == "PUT":
+                release.wait()
+
+        relay.fault = hang
+        second = versioned(self.there.s3, self.name + "-2")
+        replicate(self.bucket, rule(self.name, self.name), rule("other", second.name, Priority=2))
+        for number in range(30):
+            self.put(f"o{number}")
+        eventually(lambda: second.list_objects_v2()["KeyCount"] == 30, "the other remote has everything", 40)
+        self.assertEqual((self.copy.list_objects_v2()["KeyCount"], self.status("o0")), (0, "PENDING"))
+        release.set()
+        self.drain()
+        self.assertEqual(contents(self.copy), contents(self.bucket))
+        self.assertEqual({self.status(f"o{number}") for number in range(30)}, {"COMPLETED"})
+
+    def test_a_transfer_does_not_bring_a_deleted_bucket_back(self):
+        relay, arrived, release = self.relay(), threading.Event(), threading.Event()
+        self.addCleanup(release.set)
+
+        def hang(method, path):
+            if method == "PUT":
+                arrived.set()
+                release.wait()
+
+        relay.fault = hang
+        version = self.put("o")
+        self.assertTrue(arrived.wait(30))
+        self.bucket.delete_object(Key="o", VersionId=version)
+        self.bucket.delete_bucket()
+        release.set()
+        time.sleep(2)
+        self.assertEqual(self.here.client()("HEAD", "/" + self.name).status, 404)
+
+    def test_lifecycle_rules_wait_for_the_remote(self):
+        relay = self.relay()
+        relay.fault = lambda method, path: 503
+        ringfort("settings", "set", "s3.lifecycle-day", 1, "--data", self.here.data)
+        expiry = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [expiry]})
+        self.put("o", b"1")
+        self.put("o", b"2")
+        time.sleep(6)
+        relay.fault = lambda method, path: None
+        eventually(lambda: len(self.bucket.list_object_versions()["Versions"]) == 1, "the old version expires", 60)
+        self.drain()
+        self.assertEqual(bodies(self.copy, "o"), [b"2", b"1"])
+
+
+class SiteTests(RemoteTestCase):
+    def test_two_sites_do_not_loop(self):
+        add_remote(self.there, "back", self.here)
+        self.replicate()
+        replicate(self.copy, rule("back", self.name))
+        for bucket, body in ((self.bucket, b"1"), (self.copy, b"2"), (self.bucket, None), (self.copy, b"3")):
+            bucket.put_object(Key="o", Body=body) if body else bucket.delete_object(Key="o")
+            self.drain()
+            self.drain(self.there)
+        # A copy of a replica is an object of its own.
+        self.bucket.copy_object(Key="copied", CopySource=f"{self.name}/o")
+        # After a restart, each site scans its bucket and meets the other's replicas.
+        for site in (self.here, self.there):
+            site.stop()
+            site.start()
+        time.sleep(3)
+        self.drain()
+        self.drain(self.there)
+        found = contents(self.bucket)
+        self.assertEqual(found, contents(self.copy))
+        self.assertEqual((bodies(self.bucket, "o"), found["o"]["markers"]), ([b"3", b"2", b"1"], 1))
+        self.assertEqual((self.status("o"), self.status("copied")), ("REPLICA", "COMPLETED"))
+        self.assertEqual(self.verify()["findings"], [])
+
+    def test_a_presigned_url_cannot_write_a_replica(self):
+        url = self.here.s3.generate_presigned_url("put_object", {"Bucket": self.name, "Key": "o"})
+        connection = http.client.HTTPConnection("127.0.0.1", self.here.port, timeout=30)
+        self.addCleanup(connection.close)
+        connection.request("PUT", "/" + url.split("/", 3)[3], b"x", {"x-ringfort-origin": "a/1"})
+        self.assertEqual(connection.getresponse().status, 403)
+
+    def test_filters(self):
+        tag = {"Key": "copy", "Value": "yes"}
+        self.replicate(Filter={"And": {"Prefix": "a", "Tags": [tag]}}, DeleteMarkerReplication={"Status": "Disabled"})
+        for key, tags in (("a-tagged", "copy=yes"), ("a-later", "copy=no"), ("b", "copy=yes")):
+            self.put(key, Tagging=tags)
+        self.bucket.delete_object(Key="a-tagged")
+        self.drain()
+        self.assertEqual({key: found["deleted"] for key, found in contents(self.copy).items()}, {"a-tagged": False})
+        self.assertEqual((self.status("a-later"), self.status("b"), self.verify()["findings"]), (None, None, []))
+        self.bucket.put_object_tagging(Key="a-later", Tagging={"TagSet": [tag]})
+        self.drain()
+        self.assertEqual((bodies(self.copy, "a-later"), self.status("a-later")), ([b"x"], "COMPLETED"))
+
+    def test_deleting_a_version_deletes_no_data_there(self):
+        self.replicate()
+        first, second = self.put("o", b"1"), self.put("o", b"2")
+        marker = self.bucket.delete_object(Key="o")["VersionId"]
+        for version, current in ((marker, b"2"), (second, b"1"), (first, b"1")):
+            self.drain()
+            self.bucket.delete_object(Key="o", VersionId=version)
+            self.drain()
+            self.assertEqual(self.copy.get_object(Key="o")["Body"].read(), current)
+        self.assertEqual(sorted(bodies(self.copy, "o")), [b"1", b"2"])
+        self.bucket.delete_bucket()
+        self.assertEqual(self.reports(), [])
+
+    def test_each_kind_of_encryption(self):
+        self.replicate()
+        large = os.urandom(1 << 20)
+        self.put("s3", large, ServerSideEncryption="AES256")
+        upload = Upload(self.bucket, "kms", ServerSideEncryption="aws:kms", SSEKMSKeyId="ours")
+        upload.send(1, os.urandom(PART))
+        upload.send(2, b"end")
+        upload.complete()
+        self.assert_equal_buckets()
+        self.assertEqual(
+            [self.copy.head_object(Key=key)["ServerSideEncryption"] for key in ("s3", "kms")], ["AES256"] * 2
+        )
+        keyed = rule("other", self.name)
+        keyed["Destination"]["EncryptionConfiguration"] = {"ReplicaKmsKeyID": "theirs"}
+        replicate(self.bucket, keyed)
+        time.sleep(2)
+        self.put("named", ServerSideEncryption="aws:kms")
+        key = customer()
+        self.put("customer", **key)
+        self.drain()
+        self.assertEqual(self.copy.head_object(Key="named")["SSEKMSKeyId"], "theirs")
+        self.assertEqual((self.status("customer", **key), bodies(self.copy, "customer")), ("FAILED", []))
+        (finding,) = self.verify("--repair")["findings"]
+        self.assertEqual((finding["key"], finding["difference"]), ("customer", "failed"))
+        self.assertIn("SSE-C", finding["reason"])
+
+    def test_writes_through_the_swift_api(self):
+        self.replicate()
+        swift, container = self.here.client(), "/" + self.name
+        for name in ("_segments", "-private"):
+            swift("PUT", container + name)
+            for number in (1, 2):
+                swift("PUT", f"{container}{name}/s{number}", f"part {number} ".encode())
+        manifest = json.dumps([{"path": f"{self.name}_segments/s{number}"} for number in (1, 2)]).encode()
+        for method, path, body, headers in (
+            ("PUT", "/plain", b"1", {"X-Object-Meta-Color": "red"}),
+            ("PUT", "/deleted", b"1", {}),
+            ("DELETE", "/deleted", None, {}),
+            ("PUT", "/static?multipart-manifest=put", manifest, {}),
+            ("PUT", "/dynamic", b"", {"X-Object-Manifest": f"{self.name}_segments/s"}),
+        ):
+            self.assertLess(swift(method, container + path, body, headers).status, 300)
+        self.assert_equal_buckets(etags=False)
+        self.assertEqual(bodies(self.copy, "static") + bodies(self.copy, "dynamic"), [b"part 1 part 2 "] * 2)
+        swift("POST", container + "/plain", headers={"X-Object-Meta-Color": "blue"})
+        self.assert_equal_buckets(etags=False)
+        ringfort("workers", "pause", "bucket-replication", "--data", self.here.data)
+        swift("PUT", container + "/broken?multipart-manifest=put", manifest)
+        swift("DELETE", f"{container}_segments/s2")
+        swift("PUT", container + "/link", b"", {"X-Symlink-Target": f"{self.name}/plain"})
+        swift("PUT", container + "/reaching", b"", {"X-Object-Manifest": f"{self.name}-private/s"})
+        ringfort("workers", "resume", "bucket-replication", "--data", self.here.data)
+        self.drain()
+        failed = [finding["key"] for finding in self.verify()["findings"] if finding["difference"] == "failed"]
+        self.assertEqual(failed, ["broken", "link", "reaching"])
+        with self.assertRaises(botocore.exceptions.ClientError):
+            self.copy.head_object(Key="reaching")
+
+    def test_a_large_object_takes_little_memory(self):
+        swift, segment = self.here.client(), os.urandom(4 << 20)
+        swift("PUT", f"/{self.name}_segments")
+        swift("PUT", f"/{self.name}_segments/s", segment)
+        self.replicate()
+        before = peak = self.here.resident_mib()
+        manifest = json.dumps([{"path": f"{self.name}_segments/s"}] * 50).encode()
+        swift("PUT", f"/{self.name}/large?multipart-manifest=put", manifest)
+        deadline = time.monotonic() + 120
+        while self.status("large") != "COMPLETED" and time.monotonic() < deadline:
+            peak = max(peak, self.here.resident_mib())
+            time.sleep(0.05)
+        self.assertLess(peak - before, 48)
+        found = self.copy.get_object(Key="large")
+        self.assertTrue(found["ETag"].endswith('-4"'))
+        self.assertTrue(found["Body"].read() == segment * 50)
+
+    def test_more_keys_and_versions_than_a_page(self):
+        for number in range(600):
+            self.put("hot" if number < 260 else f"k/{number}", b"%d" % number)
+        self.replicate(ExistingObjectReplication={"Status": "Enabled"})
+        self.drain(seconds=180)
+        summary = self.verify()
+        self.assertEqual((summary["versions"], summary["differences"], summary["only_at_remote"]), (600, 0, 0))
+        self.assertEqual(bodies(self.copy, "hot"), [b"%d" % number for number in reversed(range(260))])

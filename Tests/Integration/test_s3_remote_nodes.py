@@ -1,0 +1,38 @@
+"""Replication to another site from a cluster whose nodes fail."""
+
+from operating import use_small_rings
+from remotes import Site, add_remote, client, contents, metric, replicate, rule, versioned
+from ringfort import ringfort
+from s3 import Bucket
+from test_join import JoinTestCase, eventually
+
+
+class TakeoverTests(JoinTestCase):
+    options = ["--replicate-every", "1"]
+
+    def prepare(self, first):
+        use_small_rings(first.data)
+
+    def test_another_node_takes_over(self):
+        self.grow("two", "three")
+        ringfort("rebalance", "status", "--data", self.nodes[0].data, "--watch", "--timeout", "2m", timeout=150)
+        there, facts = Site(self.addCleanup), self.nodes[0].credentials()
+        clients = {
+            node: client(node.port, facts["AWS_ACCESS_KEY_ID"], facts["AWS_SECRET_ACCESS_KEY"]) for node in self.nodes
+        }
+        bucket, copy = versioned(clients[self.nodes[0]], "photos"), versioned(there.s3, "photos")
+        add_remote(self.nodes[0], "other", there)
+        replicate(bucket, rule("other", "photos"))
+        for number in range(30):
+            clients[self.nodes[number % 3]].put_object(Bucket="photos", Key=f"o{number % 5}", Body=b"%d" % number)
+        worker = eventually(
+            lambda: [n for n in self.nodes if metric(n, "backlog", "other") is not None], "a node works"
+        )[0]
+        worker.kill()
+        bucket = Bucket(next(s3 for node, s3 in clients.items() if node is not worker), "photos")
+        for number in range(30, 40):
+            bucket.put_object(Key=f"o{number % 5}", Body=b"%d" % number)
+        eventually(lambda: contents(copy) == contents(bucket), "another node sends the rest", 90, pause=2)
+        worker.again("up", *self.options)
+        bucket.put_object(Key="o0", Body=b"last")
+        eventually(lambda: contents(copy) == contents(bucket), "the first node is back", 90, pause=2)
