@@ -31,6 +31,17 @@ import Testing
         #expect(rules.rules(for: Array("x".utf8)).map(\.copiesMarks) == [true])
     }
 
+    @Test func aRuleCanNameABucketAtARemote() throws {
+        let remote =
+            "<Status>Enabled</Status><Destination><Bucket>arn:ringfort:replication::far:b</Bucket></Destination>"
+            + "<Prefix>x</Prefix><ExistingObjectReplication><Status>Enabled</Status></ExistingObjectReplication>"
+        let rules = try rules(remote, rule("b", "<Prefix>x/y</Prefix>"))
+        #expect(rules.remoteDestinations == [RemoteDestination(remote: "far", bucket: "b")])
+        #expect(rules.remoteRules(for: Array("x/y".utf8)).map(\.copiesExisting) == [true])
+        #expect(rules.remoteRules(for: Array("z".utf8)).isEmpty)
+        #expect(buckets(rules, "x").isEmpty && buckets(rules, "x/y") == ["b"])
+    }
+
     @Test(arguments: [
         ("<Status>Enabled</Status>", S3ErrorCode.malformedXML),
         ("<Status>Enabled</Status><Destination><Bucket>b</Bucket></Destination>", .invalidArgument),
