@@ -9,7 +9,18 @@ import time
 
 import botocore.exceptions
 
-from remotes import KilledTests, RemoteTestCase, add_remote, bodies, contents, metric, replicate, rule, versioned
+from remotes import (
+    AnyRemoteTests,
+    KilledTests,
+    RemoteTestCase,
+    add_remote,
+    bodies,
+    contents,
+    metric,
+    replicate,
+    rule,
+    versioned,
+)
 from ringfort import ringfort
 from test_join import eventually
 from test_s3_encryption import customer
@@ -180,7 +191,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.assertEqual(bodies(self.copy, "o"), [b"2", b"1"])
 
 
-class SiteTests(RemoteTestCase):
+class SiteTests(AnyRemoteTests, RemoteTestCase):
     def test_two_sites_do_not_loop(self):
         add_remote(self.there, "back", self.here)
         self.replicate()

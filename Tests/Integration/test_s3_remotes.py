@@ -7,12 +7,12 @@ import sys
 
 import botocore.exceptions
 
-from remotes import AnyRemoteTests, RemoteTestCase, add_remote, replicate, rule
+from remotes import RemoteTestCase, add_remote, replicate, rule
 from ringfort import ringfort, ringfort_json
 from s3 import environment
 
 
-class RemoteTests(AnyRemoteTests, RemoteTestCase):
+class RemoteTests(RemoteTestCase):
     def refusal(self, *rules):
         with self.assertRaises(botocore.exceptions.ClientError) as caught:
             replicate(self.bucket, *rules)
