@@ -32,6 +32,7 @@ NOT_RUN = {
     "packer.md": "It downloads a plugin. test_tool_examples.py builds the example.",
     "ldap.md": "It needs an Active Directory. test_ldap.py connects a domain to OpenLDAP.",
     "web-identity.md": "It needs an outside issuer. test_iam_web_identity.py registers one of its own.",
+    "replication.md": "It needs a second site. test_s3_remotes.py registers another store and replicates to it.",
     "conformance.md": "It is a make target, which `make test-all` runs.",
     "simulation.md": "It is a make target, which `make test-all` runs.",
     "testing.md": "It runs the tests themselves.",
