@@ -19,6 +19,10 @@ def launch(visitor, **fields):
     return visitor.click(page, "Done") if page.control("Done") else page
 
 
+def template_of(form):
+    return next(area for area in form.all("textarea") if area["name"] == "template").raw_text
+
+
 class ServerTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -373,14 +377,14 @@ class ServerTests(unittest.TestCase):
         user = self.user
         form = user.click(user.get("stacks"), "Create stack")
         refused = user.submit(form, template="resources: [")
-        self.assertEqual((refused.status, refused.result), (400, "resources: ["))
+        self.assertEqual((refused.status, template_of(refused)), (400, "resources: ["))
         page = user.submit(form, template=form.control("Use the example")["data-example"])
         page = self.wait(page, "Create complete")
         volume = user.get("volumes").row("1 GiB")["data-key"]
         self.assertIn(volume, page.row("volume").text)
         self.assertEqual(next(page.row("OS::Cinder::Volume").all("a"))["href"], f"/dashboard/volumes?id={volume}")
         form = user.click(user.get(page.url), "Update")
-        preview = user.submit(form, template=form.result.replace('"size": 1', '"size": 2'))
+        preview = user.submit(form, template=template_of(form).replace('"size": 1', '"size": 2'))
         self.assertIn("Changed in place data (OS::Cinder::Volume)", preview.text)
         page = self.wait(user.submit(preview), "Update complete")
         self.assertIsNotNone(user.get("volumes").row("2 GiB"))
