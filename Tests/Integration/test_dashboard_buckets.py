@@ -5,6 +5,7 @@ import unittest
 import boto3
 import botocore.config
 from dashboard_client import MARKUP, Cloud, check_pages
+from remotes import Site, add_remote, bodies, versioned
 from test_join import eventually
 
 TAGGED = {
@@ -24,7 +25,7 @@ class BucketFormTests(unittest.TestCase):
 
     def setUp(self):
         admin, self.name = self.admin, self.id().rsplit(".", 1)[1].replace("_", "-")[:50]
-        admin.do(admin.get("projects"), "Create project", name=self.name)
+        self.project = admin.do(admin.get("projects"), "Create project", name=self.name).url.rsplit("=", 1)[1]
         admin.do(admin.get("users"), "Create user", name=self.name, password="pw", project=self.name)
         self.user = user = self.cloud.visitor(self.name, "pw")
         user.do(user.get("buckets"), "Create bucket", name=self.name)
@@ -138,3 +139,22 @@ class BucketFormTests(unittest.TestCase):
         user.upload(f"{self.name}/docs/a", b"copied")
         eventually(lambda: user.get("download", id="mirror/docs/a").body == b"copied", "the copy arrives", 120)
         self.assertIn("No replication rules", user.do(self.tab("Replication").row("docs"), "Delete").text)
+
+    def test_replication_to_another_site(self):
+        user, site = self.user, Site(self.addCleanup)
+        copy = versioned(site.s3, "copy")
+        add_remote(self.cloud, "offsite", site, "--account", self.project)
+        user.do(self.tab("General"), "Edit versioning", versions="on")
+        user.upload(f"{self.name}/old", b"existing")
+        form = user.click(self.tab("Replication"), "Add rule for another site")
+        fields = {"rule_id": "away", "remote_bucket": "copy", "copies_existing": "on"}
+        self.assertIn("elsewhere", user.submit(form, remote_name="elsewhere", **fields).errors[0])
+        row = user.submit(form, remote_name="offsite", **fields).row("away")
+        self.assertIn("copy at offsite", row.text)
+        user.do(row, "Edit", copies_markers="on")
+        (rule,) = self.s3.get_bucket_replication(Bucket=self.name)["ReplicationConfiguration"]["Rules"]
+        self.assertEqual(rule["Destination"], {"Bucket": "arn:ringfort:replication::offsite:copy"})
+        self.assertEqual(
+            [rule[f"{kind}Replication"]["Status"] for kind in ("ExistingObject", "DeleteMarker")], ["Enabled"] * 2
+        )
+        eventually(lambda: bodies(copy, "old") == [b"existing"], "the copy arrives", 180)
