@@ -126,7 +126,11 @@ class RemoteTestCase(unittest.TestCase):
 
     def drain(self, site=None, seconds=90):
         def is_idle():
-            reports = self.reports(site)
+            # Commands give up on a node that is silent for 1.2 s, which a debug build on a busy machine can be.
+            try:
+                reports = self.reports(site)
+            except AssertionError:
+                return False
             return reports and not any(report["backlog"] or report["scanning"] for report in reports)
 
         try:
@@ -263,6 +267,9 @@ class KilledTests:
             stop.set()
             writer.join()
         self.assertGreater(len(acknowledged), 30)
+        # A write that was cut off has no backlog entry, and can be listed above the current version until the next one.
+        for number in range(25):
+            self.put(f"key-{number}", b"last")
         self.assert_equal_buckets()
         copies = {(key, version["body"]) for key, found in contents(self.copy).items() for version in found["versions"]}
         self.assertEqual(set(acknowledged) - copies, set())
