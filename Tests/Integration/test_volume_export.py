@@ -158,6 +158,21 @@ class SingleNodeTests(Exporting, unittest.TestCase):
         export.start()
         run(*fio(export, "--size=4M", "--verify_only"))
 
+    def test_fio_verifies_sequential_reads_of_scattered_blocks_during_snapshots_and_takeovers(self):
+        export = self.export(self.volume)
+        for turn in range(1, 4):
+            # The pattern tells an older version of a block from the present one.
+            job = ["--size=4M", "--verify=pattern", f"--verify_pattern=0x0{turn}%o"]
+            run(*fio(export, *job, "--fsync=32", "--do_verify=0"))
+            reader = self.background(fio(export, *job, "--rw=read", "--iodepth=2", "--time_based", "--runtime=2"))
+            if turn == 2:
+                self.volumes.snapshot(self.volume)
+            self.assert_succeeds(reader)
+            if turn == 1:
+                export = self.export(self.volume)
+            # This leaves bytes that were read ahead, which the next turn overwrites.
+            run(*fio(export, *job, "--rw=read", "--io_size=1536k"))
+
     def test_a_second_export_fences_the_first(self):
         first = self.export(self.volume)
         self.assertEqual(first.io("write -P 1 0 64k", "flush"), "")
