@@ -9,7 +9,7 @@ import StorageWire
 @main
 struct Ringfort: ParsableCommand {
     /// Raised when operators have something to know before they upgrade: a new version of the wire, or of a format on the disk.
-    static let version = "0.10.0"
+    static let version = "0.11.0"
 
     static let configuration = CommandConfiguration(
         commandName: "ringfort",
