@@ -91,15 +91,16 @@ package final class DiskSession {
     }
 
     /// Returns whether anything was rewritten.
-    private func compact(_ policy: MaintenancePolicy) throws -> Bool {
+    private func compact(_ usual: MaintenancePolicy) throws -> Bool {
         guard let pinned = try tables.batches(of: record.snapshots.map(\.head), on: record.key) else { return false }
         let (key, isStoreFull) = (record.key, disk.update { $0.reserve.isInUse })
-        let scattered = piecesToGather(isIdle: policy.isIdle) { batch in
+        let scattered = piecesToGather(isIdle: usual.isIdle) { batch in
             !isStoreFull && batch.disk == key && !pinned.contains(batch.position)
         }
         try move(scattered, isOptional: true)
-        // Further rounds of gathering will empty the batches that compaction would choose now.
-        if policy.isIdle, !scattered.isEmpty { return true }
+        // Further rounds of gathering will empty the batches that compaction would choose now, so it waits as long as
+        // on a busy disk.
+        let policy = scattered.isEmpty ? usual : MaintenancePolicy(limits: limits, isIdle: false)
         let pieces = policy.piecesToRewrite(disk.update { $0.map }) { batch in
             // A little data must not keep a whole batch of a deleted ancestor alive.
             guard batch.id.disk == key else { return !isStoreFull && 4 * batch.liveBytes < batch.size }

@@ -69,9 +69,37 @@ struct FullDeviceTests {
         #expect(queue.beginPacing() == 100)
         _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 30))
         #expect(queue.beginPacing() == 30)
+        queue.releaseCommit()
+        queue.waitForCompaction(milliseconds: 3_600_000)
+        var taken: [QueuedOperation] = []
+        queue.take(into: &taken)
+        #expect(taken.count == 2)
         // A compaction that is paused holds up one commit.
         queue.waitForCompaction(milliseconds: 1)
         queue.waitForCompaction(milliseconds: 3_600_000)
+    }
+
+    @Test func compactionEndsOnADeviceThatHadLargerSegments() throws {
+        let disk = FaultyFileSystem(seed: 1)
+        func open(segmentSize: Int) throws -> DeviceLog {
+            var configuration = Configuration.test
+            configuration.segmentSize = segmentSize
+            return try DeviceLog.open(
+                directory: "/device", identity: testIdentity, fileSystem: disk, configuration: configuration,
+                logger: quietLogger)
+        }
+        let (old, body) = (try open(segmentSize: 256 << 10), String(repeating: "x", count: 3000))
+        for step in 0..<500 as Range<UInt64> { old.put(step % 100, at: step + 1, body).confirm(old) }
+        old.close()
+        let log = try open(segmentSize: 64 << 10)
+        log.confirmRestart()
+        for step in 500..<700 as Range<UInt64> {
+            log.put(step % 100, at: step + 1, body).confirm(log)
+            var rounds = 0
+            while rounds < 30, try log.compact() { rounds += 1 }
+            try #require(rounds < 30)
+        }
+        #expect(disk.contents().allSatisfy { $0.length <= 64 << 10 })
     }
 
     @Test func sparesGiveWayWhenSpaceIsShort() throws {

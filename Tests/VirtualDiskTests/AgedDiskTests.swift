@@ -104,6 +104,26 @@ import Testing
         #expect(try readWhole(next) <= 13)
     }
 
+    @Test func gatheringDoesNotStoreADiskTwice() throws {
+        var limits = DiskLimits()
+        (limits.compactionBytes, limits.checkpointGarbage, limits.garbageAllowance) = (1 << 20, 0, 0)
+        let (store, regions) = (MemoryDiskStore(), 16)
+        let library = DiskLibrary(store: store, limits: limits)
+        try library.create("scattered", size: Int64(regions) << 20)
+        let session = try library.attach("scattered")
+        // Every batch has a part of every region, so gathering frees none before its last round.
+        for batch in 0..<16 {
+            for region in 0..<regions {
+                try session.write(.pattern(batch, count: 64 << 10), at: region << 20 + batch << 16)
+            }
+            try session.flush()
+        }
+        for _ in 0..<2 * regions {
+            _ = try session.maintain()
+            #expect(store.storedBytes < regions << 20 * 7 / 4)
+        }
+    }
+
     @Test mutating func blocksThatASnapshotSharesAreNotCopied() throws {
         try age()
         try library.snapshot("disk", as: "snapshot")

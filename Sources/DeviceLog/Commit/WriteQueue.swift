@@ -103,6 +103,15 @@ final class WriteQueue: Sendable {
         }
     }
 
+    /// Lets one commit go ahead, where compaction has passed only garbage.
+    func releaseCommit() {
+        let isPaced = state.withLock { state in
+            state.hasCopies = true
+            return state.pacedBytes != nil
+        }
+        if isPaced { signal.raise() }
+    }
+
     func endPacing() {
         if state.withLock({ $0.pacedBytes.take() }) != nil { signal.raise() }
     }

@@ -44,11 +44,13 @@ extension DeviceLog {
         guard let covered = try catalog.index.state() else { return }
         do {
             if !canAffordSpare(room: space.room()) { try files.removeSpares() }
-            for segment in try segmentSizes().keys.sorted() {
+            for (segment, size) in try segmentSizes().sorted(by: { $0.key < $1.key }) {
                 let isWritten = segment >= min(covered.covered.segment, stream.writer.segment)
                 guard !isWritten, segment < min(covered.unconfirmed.segment, oldestUnconfirmedSegment) else { break }
                 guard covered.liveBytes[segment] ?? 0 <= 0, liveBytes(of: segment) <= 0 else { continue }
-                try files.recycle(segment, mayKeep: canAffordSpare(room: space.room()))
+                // The unused end of a larger file from an earlier version would count as garbage for ever.
+                let fits = size <= Int64(configuration.segmentSize)
+                try files.recycle(segment, mayKeep: fits && canAffordSpare(room: space.room()))
                 catalog.memory.withLock { $0.liveBytes[segment] = nil }
             }
         } catch let error as FileError {
@@ -71,7 +73,7 @@ extension DeviceLog {
         let given = state.withLock { $0.stuckSegments }
         let floor = oldestUnconfirmedSegment
         let rewriteBefore = state.withLock { $0.rewriteBefore }
-        let isFull = pressure > .none
+        let pressure = pressure
         var oldest: UInt32?
         var best: (segment: UInt32, share: Double)?
         var garbage: Int64 = 0
@@ -80,7 +82,7 @@ extension DeviceLog {
             let live = liveBytes(of: segment)
             garbage += size - live
             let share = 1 - Double(live) / Double(size)
-            let isWorthIt = isWorthCompacting(garbage: size - live, share: share, isFull: isFull)
+            let isWorthIt = isWorthCompacting(garbage: size - live, share: share, under: pressure)
             if isWorthIt, share > best?.share ?? 0 { best = (segment, share) }
             if segment < rewriteBefore, segment < oldest ?? .max { oldest = segment }
         }
@@ -111,7 +113,8 @@ extension DeviceLog {
                 let counting = try stillCounting(group, isShort: isShort)
                 debt.note(scanned: bytes, copying: counting)
                 if pressure < .critical || debt.isPaid || isEnd {
-                    try relocateCounting(debt.takeCopies())
+                    let copies = debt.takeCopies()
+                    if copies.isEmpty { queue.releaseCommit() } else { try relocateCounting(copies) }
                     if pressure == .critical { debt.owe(queue.beginPacing()) } else { queue.endPacing() }
                 }
                 group.removeAll(keepingCapacity: true)

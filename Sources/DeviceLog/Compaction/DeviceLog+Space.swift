@@ -2,8 +2,8 @@ internal import Logging
 
 /// Keeps the log's own overhead (spare segments and garbage) from filling a device.
 extension DeviceLog {
-    /// The share of garbage from which a segment is compacted when the device is near its reserve.
-    private static let garbageWhenFull = 0.125
+    /// The shares of garbage from which a segment is compacted when the device is near its reserve, and very near.
+    private static let garbageWhenFull = (high: 0.125, critical: 0.0625)
 
     /// How close the device is to refusing writes.
     enum Pressure: Comparable {
@@ -40,9 +40,10 @@ extension DeviceLog {
 
     /// Whether a segment has enough garbage to be compacted. A full device settles for less, but for more than a
     /// rewrite can leave unused at the end of a segment, or compaction would never finish.
-    func isWorthCompacting(garbage: Int64, share: Double, isFull: Bool) -> Bool {
+    func isWorthCompacting(garbage: Int64, share: Double, under pressure: Pressure) -> Bool {
         if share > configuration.compactionGarbage { return true }
-        return isFull && share > Self.garbageWhenFull && garbage > 2 * Int64(configuration.longest.record)
+        let enough = pressure == .critical ? Self.garbageWhenFull.critical : Self.garbageWhenFull.high
+        return pressure > .none && share > enough && garbage > 2 * Int64(configuration.longest.record)
     }
 }
 

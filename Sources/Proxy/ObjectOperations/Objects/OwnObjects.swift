@@ -11,6 +11,8 @@ package final class OwnObjects {
     private let policy: UInt8
     /// The container, once it is known to be there.
     private var container: [UInt8]?
+    /// Until when reads from one replica avoid a device that has failed one.
+    var avoidedDevices: [UInt16: NIODeadline] = [:]
 
     package init(_ loop: ProxyLoop, container: String, policy: UInt8) {
         self.loop = loop
