@@ -155,6 +155,31 @@ class WebIdentityTests(WebIdentityTestCase):
         grant = {**statement("Allow", "s3:*", self.name), "Principal": {"Federated": self.provider}}
         self.assertRefused("MalformedPolicy", self.bucket.put_bucket_policy, Policy=policy(grant))
 
+    def test_a_shared_issuer_needs_an_owner(self):
+        made = self.iam.create_open_id_connect_provider(Url="https://gitlab.com")
+        gitlab = {"Federated": made["OpenIDConnectProviderArn"]}
+        own = "project_path:acme/*"
+        for operator, claim, value, is_accepted in [
+            ("StringLike", "sub", own, True),
+            ("StringEquals", "namespace_id", "42", True),
+            ("StringLike", "sub", "*", False),
+            ("StringLike", "sub", "project_path:*:ref:main", False),
+            ("StringLike", "sub", [own, "?*"], False),
+            ("StringLike", "namespace_id", "*", False),
+            ("StringEquals", "sub", "project_path:${sts:RoleSessionName}", False),
+            ("StringEquals", "ref", "main", False),
+            ("StringNotEquals", "sub", own, False),
+            ("StringLikeIfExists", "sub", own, False),
+            ("ForAllValues:StringLike", "sub", own, False),
+            ("Null", "namespace_id", "false", False),
+        ]:
+            trust = self.trust(principal=gitlab, **{operator: {f"gitlab.com:{claim}": value}})
+            with self.subTest(operator=operator, claim=claim, value=value):
+                if is_accepted:
+                    self.role(trust)
+                else:
+                    self.assertRefused("MalformedPolicyDocument", lambda trust=trust: self.role(trust))
+
     def test_providers_are_kept_and_guarded(self):
         create, named = self.iam.create_open_id_connect_provider, {"OpenIDConnectProviderArn": self.provider}
         self.assertRefused("EntityAlreadyExists", create, Url=self.issuer.issuer)
@@ -193,6 +218,17 @@ class WebIdentityTests(WebIdentityTestCase):
         self.assertRefused("InvalidIdentityToken", self.assume, role=role, token=old)
         self.issuer.close()
         self.assume(role)
+
+
+class UpgradeTests(IAMTestCase):
+    def test_providers_wait_for_the_end_of_an_upgrade(self):
+        create, url = self.iam.create_open_id_connect_provider, "https://login.example"
+        # As in a cluster that an earlier release created.
+        ringfort("settings", "unset", "--data", self.store.data, "swift.enforce-policies")
+        self.assertRefused("InvalidInput", create, Url=url)
+        self.assertEqual(self.iam.list_open_id_connect_providers()["OpenIDConnectProviderList"], [])
+        ringfort("settings", "set", "--data", self.store.data, "swift.enforce-policies", "yes")
+        create(Url=url)
 
 
 class AddressTests(WebIdentityTestCase):

@@ -236,6 +236,13 @@ struct PolicyCondition: Sendable {
         return 9...11 ~= text.count || text.elementsEqual("0") ? Int64(String(decoding: text, as: UTF8.self)) : nil
     }
 
+    /// The text of each value before its first wildcard or variable; `nil` if the condition can hold without a match.
+    var requiredPrefixes: [[UInt8]]? {
+        guard !isNegated, !ifExists, quantifier != .all, comparison.kind == .string else { return nil }
+        let special: [UInt8] = Array("*?$".utf8)
+        return wanted.map { (text: [UInt8]) -> [UInt8] in Array(text.prefix(while: { !special.contains($0) })) }
+    }
+
     /// Whether it lets in only who comes from a certain place or is somebody certain.
     var isNarrow: Bool {
         guard !isNegated, !ifExists, quantifier != .all, comparison != .null else { return false }

@@ -8,8 +8,17 @@ internal import Access
 package struct TrustPolicy: Sendable {
     /// Bytes of a document.
     private static let limit = 2048
-    /// Anybody can get a token from these, for any audience.
-    private static let sharedIssuers: Set = ["token.actions.githubusercontent.com", "gitlab.com", "app.terraform.io"]
+    /// Anybody can get a token from these, for any audience. Each has the claims besides `sub` that say whose it is.
+    private static let sharedIssuers: [String: Set<String>] = [
+        "token.actions.githubusercontent.com": [
+            "repository", "repository_id", "repository_owner", "repository_owner_id", "enterprise", "enterprise_id",
+        ],
+        "gitlab.com": ["namespace_id", "namespace_path", "project_id", "project_path"],
+        "app.terraform.io": [
+            "terraform_organization_id", "terraform_organization_name", "terraform_project_id",
+            "terraform_workspace_id",
+        ],
+    ]
 
     private let document: PolicyDocument
 
@@ -32,12 +41,25 @@ package struct TrustPolicy: Sendable {
                     + "PROVIDER:CLAIM, where PROVIDER is the URL of a Federated principal without its scheme")
         }
         guard !statement.isDenial else { return }
-        for provider in statement.principals?.providers ?? [] where Self.sharedIssuers.contains(provider.name) {
-            let claims = Set(keys.compactMap { provider.claim(in: $0) })
-            guard claims.isSubset(of: ["aud", "oaud", "app_id", "iss"]) else { continue }
+        for provider in statement.principals?.providers ?? [] {
+            guard let claims = Self.sharedIssuers[provider.name] else { continue }
+            if statement.conditions.contains(where: { Self.namesOwner($0, at: provider, claims: claims) }) { continue }
             throw BucketPolicy.malformed(
-                "Anybody can get a token from \(provider.name): add a condition on \(provider.name):sub")
+                "Anybody can get a token from \(provider.name): add a StringEquals or StringLike condition on "
+                    + "\(provider.name):sub that names your organization before any wildcard")
         }
+    }
+
+    /// Whether a condition admits only the tokens of certain customers of a shared issuer.
+    private static func namesOwner(_ condition: PolicyCondition, at provider: FederatedPrincipal, claims: Set<String>)
+        -> Bool
+    {
+        guard let claim = provider.claim(in: condition.key), claim == "sub" || claims.contains(claim),
+            let prefixes = condition.requiredPrefixes
+        else { return false }
+        guard claim == "sub" else { return prefixes.allSatisfy { !$0.isEmpty } }
+        // All subjects begin with a label, such as `repo:`.
+        return prefixes.allSatisfy { $0.dropLast().contains(UInt8(ascii: ":")) }
     }
 
     /// Reads a stored policy, also one that would be refused today; see `problem`.

@@ -14,6 +14,13 @@ extension ServiceRequest {
         let account = place.account
         let url = String(decoding: try required("Url"), as: UTF8.self)
         try allow(on: principal(named: WebIdentityProvider.name(of: url)).arn)
+        // Older nodes cannot read a users file with a provider. This setting can be set only when there are none.
+        guard loop.swiftEnforcesPolicies else {
+            throw ServiceError(
+                "InvalidInput", 400,
+                "OpenID Connect providers are not available until an operator has upgraded all nodes and set "
+                    + "swift.enforce-policies.")
+        }
         try refuse("Tags.member.1.Key")
         guard url.utf8.count <= Self.maxValueLength, url.hasPrefix("https://") || url.hasPrefix("http://"),
             HTTPURL(url) != nil, !url.contains(where: "?#*".contains)
