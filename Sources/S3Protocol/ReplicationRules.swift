@@ -174,6 +174,12 @@ package struct ReplicationRules: Sendable {
             .sorted { $0.priority > $1.priority }
     }
 
+    /// The disabled rules for the destination whose prefix matches the key, the highest priority first.
+    package func pausedRules(for key: [UInt8], to destination: RemoteDestination) -> [Rule] {
+        rules.filter { !$0.isEnabled && $0.remoteDestination == destination && key.starts(with: $0.prefix) }
+            .sorted { $0.priority > $1.priority }
+    }
+
     /// Whether an enabled rule names the destination.
     package func isEnabled(_ destination: RemoteDestination) -> Bool {
         rules.contains { $0.isEnabled && $0.remoteDestination == destination }

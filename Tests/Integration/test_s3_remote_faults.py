@@ -7,6 +7,7 @@ import os
 import threading
 import time
 
+import boto3
 import botocore.exceptions
 
 from remotes import (
@@ -15,6 +16,7 @@ from remotes import (
     RemoteTestCase,
     add_remote,
     bodies,
+    client,
     contents,
     metric,
     replicate,
@@ -190,6 +192,20 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.drain()
         self.assertEqual(bodies(self.copy, "o"), [b"2", b"1"])
 
+    def test_lifecycle_rules_wait_for_a_paused_rule(self):
+        self.replicate(Status="Disabled")
+        ringfort("settings", "set", "s3.lifecycle-day", 1, "--data", self.here.data)
+        expiry = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [expiry]})
+        self.put("o", b"1")
+        self.put("o", b"2")
+        time.sleep(6)
+        self.assertEqual(bodies(self.bucket, "o"), [b"2", b"1"])
+        self.replicate()
+        eventually(lambda: len(self.bucket.list_object_versions()["Versions"]) == 1, "the old version expires", 60)
+        self.drain()
+        self.assertEqual(bodies(self.copy, "o"), [b"2", b"1"])
+
 
 class SiteTests(AnyRemoteTests, RemoteTestCase):
     def test_two_sites_do_not_loop(self):
@@ -214,6 +230,58 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.assertEqual((bodies(self.bucket, "o"), found["o"]["markers"]), ([b"3", b"2", b"1"], 1))
         self.assertEqual((self.status("o"), self.status("copied")), ("REPLICA", "COMPLETED"))
         self.assertEqual(self.verify()["findings"], [])
+
+    def test_verify_reports_a_replica_that_its_site_has_lost(self):
+        add_remote(self.there, "home", self.here)
+        self.replicate()
+        replicate(self.copy, rule("home", self.name))
+        version = self.copy.put_object(Key="o", Body=b"1")["VersionId"]
+        self.drain(self.there)
+        self.assertEqual(self.verify()["findings"], [])
+        self.copy.delete_object(Key="o", VersionId=version)
+        found = [(finding["key"], finding["difference"]) for finding in self.verify()["findings"]]
+        self.assertEqual(found, [("o", "replica not current")])
+
+    def test_writing_a_replica_needs_its_own_permission(self):
+        keys = {"aws_access_key_id": self.here.access_key, "aws_secret_access_key": self.here.secret}
+        iam = boto3.client("iam", endpoint_url=f"http://127.0.0.1:{self.here.port}", region_name="us-east-1", **keys)
+        self.addCleanup(iam.close)
+
+        def writer(name, *more):
+            allowed = {"Effect": "Allow", "Action": ["s3:PutObject", "s3:DeleteObject", *more], "Resource": "*"}
+            iam.create_user(UserName=name)
+            document = json.dumps({"Version": "2012-10-17", "Statement": [allowed]})
+            iam.put_user_policy(UserName=name, PolicyName="p", PolicyDocument=document)
+            key = iam.create_access_key(UserName=name)["AccessKey"]
+            s3 = client(self.here.port, key["AccessKeyId"], key["SecretAccessKey"])
+            self.addCleanup(s3.close)
+            s3.meta.events.register(
+                "before-sign.s3", lambda request, **_: request.headers.add_header("x-ringfort-origin", "a/1")
+            )
+            return s3
+
+        named = {"Bucket": self.name, "Key": "o"}
+        plain, objects = writer("plain"), writer("objects", "s3:ReplicateObject")
+        for refused in (plain.put_object, plain.delete_object, objects.delete_object):
+            with self.assertRaisesRegex(botocore.exceptions.ClientError, "s3:Replicate"):
+                refused(**named)
+        objects.put_object(**named)
+        self.assertEqual(self.status("o"), "REPLICA")
+        self.assertTrue(writer("markers", "s3:ReplicateDelete").delete_object(**named)["DeleteMarker"])
+
+    def test_a_resent_dynamic_object_keeps_its_full_copy(self):
+        self.replicate()
+        swift, segments = self.here.client(), f"{self.name}_segments"
+        swift("PUT", f"/{segments}")
+        swift("PUT", f"/{segments}/s1", b"full")
+        swift("PUT", f"/{self.name}/o", b"", {"X-Object-Manifest": f"{segments}/s"})
+        second = self.put("o", b"2")
+        self.drain()
+        swift("DELETE", f"/{segments}/s1")
+        self.bucket.delete_object(Key="o", VersionId=second)
+        self.drain()
+        self.assertEqual(self.verify("--repair")["findings"], [])
+        self.assertEqual(bodies(self.copy, "o"), [b"", b"2", b"full"])
 
     def test_a_presigned_url_cannot_write_a_replica(self):
         url = self.here.s3.generate_presigned_url("put_object", {"Bucket": self.name, "Key": "o"})

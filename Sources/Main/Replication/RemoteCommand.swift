@@ -17,7 +17,7 @@ struct RemoteCommand: ParsableCommand {
         subcommands: [Add.self, List.self, Remove.self], defaultSubcommand: List.self)
 
     /// The first version that can read a map with remotes.
-    private static let firstAble = [0, 10]
+    private static let firstAble = [0, 11]
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(

@@ -211,7 +211,11 @@ extension GatewayRequest {
     }
 
     private func begin(_ entry: S3Operation.Entry, _ account: [UInt8]) {
-        if facts?.versioning == .kept, !acceptsReplicaOrigin(in: account) { return }
+        if let facts, facts.versioning == .kept, call.replicaOrigin == nil,
+            let origin = head.value(of: "x-ringfort-origin")
+        {
+            return acceptReplicaOrigin(origin, in: facts) { [self] in begin(entry, account) }
+        }
         switch entry {
         case .bucket(let action), .object(let action): return enterPipeline(for: action)
         case .home, .newBucket, .open, .owner: break

@@ -63,7 +63,9 @@ final class S3ReplicationPut: S3DocumentRequest {
                 let item = ObjectHead.Header(name: S3Item.replicationStarts, value: starts.stored)
                 let stored = Array(rules.document.written().readableBytesView)
                 change(S3Item.replication, stored, beside: starts == known ? [] : [item]) { [self] in
-                    guard !added.isEmpty, loop.cluster.hasOtherProxies else { return respond(.ok, headers()) }
+                    guard !rules.remoteDestinations.isEmpty, loop.cluster.hasOtherProxies else {
+                        return respond(.ok, headers())
+                    }
                     // After this time every proxy queues its writes.
                     loop.eventLoop.assumeIsolated().scheduleTask(in: ContainerFactsCache.lifetime) { [self] in
                         if !isGone { respond(.ok, headers()) }
@@ -100,21 +102,24 @@ final class S3ReplicationDelete: GatewayRequest {
 }
 
 extension GatewayRequest {
-    /// Takes note of a request from another site's replication. Responds and returns false if it may not be one.
+    /// Takes note of a request from another site's replication. Responds instead if it may not be one.
     ///
-    /// A replica is not replicated further, so only the bucket's own account and those its policy admits can write one.
-    func acceptsReplicaOrigin(in account: [UInt8]) -> Bool {
-        guard let origin = head.value(of: "x-ringfort-origin") else { return true }
-        guard s3.signed?.isPresigned != true, s3.home != nil, s3.isLetIn || owns(account) else {
-            fail(
-                S3Error(.accessDenied, "Only the bucket's account, or one that its policy admits, can write replicas."))
-            return false
+    /// A replica is not replicated further, so the right to write objects is not enough to write one.
+    func acceptReplicaOrigin(_ origin: [UInt8], in bucket: ContainerFacts, then: @escaping () -> Void) {
+        let isDelete = Array(head.methodBytes) == Array("DELETE".utf8) && !s3.parameters.contains("tagging")
+        // Without a key, only DeleteObjects can make a replica.
+        let action: String = isDelete || s3.address.key == nil ? "s3:ReplicateDelete" : "s3:ReplicateObject"
+        consultPolicy(action, bucket, key: s3.address.key) { [self] verdict in
+            let isAllowed = verdict == .allowed || (verdict == .silent && owns(bucket.head.account))
+            guard isAllowed, s3.signed?.isPresigned != true, s3.home != nil else {
+                return fail(
+                    S3Error(.accessDenied, "Only the bucket's owner, or a user with \(action), can write replicas."))
+            }
+            guard ReplicaOrigin.isValid(origin) else {
+                return fail(S3Error(.invalidArgument, "Invalid x-ringfort-origin."))
+            }
+            call.replicaOrigin = origin
+            then()
         }
-        guard ReplicaOrigin.isValid(origin) else {
-            fail(S3Error(.invalidArgument, "Invalid x-ringfort-origin."))
-            return false
-        }
-        call.replicaOrigin = origin
-        return true
     }
 }

@@ -108,6 +108,34 @@ import Testing
         #expect(history.duplicates(in: others, origin: origin).isEmpty)
     }
 
+    @Test func aDynamicObjectKeepsACopyWithOtherBytes() {
+        let intent = Receipt(state: .sending, replaced: "full", isDynamic: true, replacedETag: "e")
+        #expect(Receipt(stored: intent.stored) == intent)
+        var (same, changed) = (intent, intent)
+        same.arrive(as: "new", etag: "e", sequence: 2)
+        changed.arrive(as: "new", etag: "empty", sequence: 2)
+        #expect(same.replaced == "full")
+        #expect(changed.replaced.isEmpty)
+        let remote = [
+            RemoteVersion(id: "new", etag: "empty"), RemoteVersion(id: "late", etag: "empty", origin: "here/1"),
+            RemoteVersion(id: "full", etag: "e", origin: "here/1"),
+        ]
+        let history = KeyHistory(versions: [version(1, changed)])
+        #expect(history.duplicates(in: remote, origin: origin).map(\.copy) == ["late"])
+    }
+
+    @Test func aReplicaIsComparedWithTheCurrentVersionAtTheRemote() {
+        let replica = ReceivedReplica(id: id(1), etag: "e", origin: "there/v")
+        let other = RemoteVersion(id: "x", isLatest: true, etag: "other")
+        #expect(replica.isCurrent(in: [RemoteVersion(id: "v", isLatest: true, etag: "large")]))
+        #expect(replica.isCurrent(in: [RemoteVersion(id: "restored", isLatest: true, etag: "e")]))
+        #expect(!replica.isCurrent(in: []))
+        #expect(!replica.isCurrent(in: [other, RemoteVersion(id: "v", etag: "e")]))
+        let marker = ReceivedReplica(id: id(2), isMarker: true)
+        #expect(marker.isCurrent(in: []))
+        #expect(!marker.isCurrent(in: [other]))
+    }
+
     @Test func aRepairSendsWhatIsMissingOrMisplaced() {
         func repair(_ ids: [String]) -> [String] {
             var history = KeyHistory(versions: [version(1, copied(1)), version(2, copied(2))])

@@ -8,6 +8,18 @@ import Testing
     private let down = ReplicationFailure(.unavailable, "down")
     private let denied = ReplicationFailure(.refused, "denied")
 
+    @Test func onlyARefusalThatCannotChangeIsFinal() {
+        func isFinal(_ status: Int, _ code: String) -> Bool {
+            ReplicationFailure(status: status, body: Array("<Error><Code>\(code)</Code></Error>".utf8)).isFinal
+        }
+        #expect(isFinal(400, "MetadataTooLarge"))
+        #expect(isFinal(400, "EntityTooLarge"))
+        #expect(!isFinal(403, "AccessDenied"))
+        #expect(!isFinal(503, "EntityTooLarge"))
+        let quota = "<Error><Code>EntityTooLarge</Code><Message>Upload exceeds quota.</Message></Error>"
+        #expect(!ReplicationFailure(status: 400, body: Array(quota.utf8)).isFinal)
+    }
+
     @Test func aDestinationBacksOffUpToAMinute() {
         var (schedule, now, waits) = (RetrySchedule(), Int64(1), [Int64]())
         for _ in 0..<8 {

@@ -103,7 +103,34 @@ package final class BucketComparison {
     private func isClearlyEqual(_ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope) -> Bool {
         let (claimed, etags) = (history.claimed, Set(history.receipts.map(\.receipt.etag)))
         let mayHaveDuplicate = theirs.contains { !$0.isMarker && !claimed.contains($0.id) && etags.contains($0.etag) }
+        guard possibleReplica(in: history, scope) == nil else { return false }
         return !mayHaveDuplicate && history.differences(from: theirs, scope, origin: link.origin).isEmpty
+    }
+
+    /// The current version, if the rules cover it and yet it has not been sent.
+    private func possibleReplica(in history: KeyHistory, _ scope: KeyHistory.Scope) -> KeyHistory.Version? {
+        guard let current = history.versions.last, scope.includes(current) else { return nil }
+        let state: Receipt.State = current.receipt?.state ?? .skipped
+        return state == .skipped ? current : nil
+    }
+
+    /// Yields `nil` unless the current version came from another site.
+    private func findReplica(
+        _ key: [UInt8], _ history: KeyHistory, _ scope: KeyHistory.Scope,
+        then: @escaping ReplicationCallback<ReceivedReplica?>
+    ) {
+        guard let version = possibleReplica(in: history, scope) else { return then(.success(nil)) }
+        link.find(version.isUnderKey ? key : VersionName.encode(key, version.id)) { result in
+            result.orFail(then) { found in
+                guard let object = found?.head, let origin = object.item(S3Item.replicaOrigin) else {
+                    return then(.success(nil))
+                }
+                let replica = ReceivedReplica(
+                    id: version.id, isMarker: version.isMarker, etag: RemoteVersion.etag(object.visibleETag),
+                    origin: String(decoding: origin, as: UTF8.self))
+                then(.success(replica))
+            }
+        }
     }
 
     private func count(_ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope) {
@@ -121,7 +148,11 @@ package final class BucketComparison {
                 excludeUnwanted(from: history, key, scope) { [self] result in
                     result.orFail(then) { history in
                         RemoteListing.versions(of: key, in: bucket, claimed: history.claimed) { [self] result in
-                            result.orFail(then) { report(key, history, $0, scope, then: then) }
+                            result.orFail(then) { theirs in
+                                findReplica(key, history, scope) { [self] found in
+                                    found.orFail(then) { report(key, history, theirs, scope, replica: $0, then: then) }
+                                }
+                            }
                         }
                     }
                 }
@@ -153,11 +184,14 @@ package final class BucketComparison {
 
     private func report(
         _ key: [UInt8], _ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope,
-        then: @escaping ReplicationCallback<Void>
+        replica: ReceivedReplica?, then: @escaping ReplicationCallback<Void>
     ) {
         count(history, theirs, scope)
-        let differences = history.differences(from: theirs, scope, origin: link.origin)
-        let failed = differences.count { $0.difference == .failed }
+        var differences = history.differences(from: theirs, scope, origin: link.origin)
+        if let replica, !replica.isCurrent(in: theirs) {
+            differences.append((id: replica.id, difference: .replicaNotCurrent))
+        }
+        let failed = differences.count { $0.difference == .failed || $0.difference == .replicaNotCurrent }
         summary.differences += differences.count
         summary.failed += failed
         for (id, difference) in differences.prefix(Self.maxFindings - summary.findings.count) {

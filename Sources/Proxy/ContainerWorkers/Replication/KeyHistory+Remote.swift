@@ -22,6 +22,8 @@ package enum ReplicationDifference: String, Sendable {
     case duplicate
     /// It can never be replicated, so a repair does not help.
     case failed
+    /// The current version here came from another site, and is not current at the remote. Replicas are never sent.
+    case replicaNotCurrent = "replica not current"
 }
 
 /// Compares receipts with what a remote has. `remote` is always newest first.
@@ -54,13 +56,15 @@ extension KeyHistory {
     /// Further copies that we made of versions whose proper copy is there, such as by a request that arrived late.
     func duplicates(in remote: [RemoteVersion], origin: (VersionID) -> String) -> [(id: VersionID, copy: String)] {
         let (claimed, present) = (claimed, Set(remote.map(\.id)))
-        var copied: [String: VersionID] = [:]
+        var copied: [String: (id: VersionID, receipt: Receipt)] = [:]
         for (id, receipt) in receipts where receipt.state == .copied && present.contains(receipt.copy) {
-            copied[origin(id)] = id
+            copied[origin(id)] = (id, receipt)
         }
         return remote.compactMap { version in
-            guard !claimed.contains(version.id), let id = version.origin.flatMap({ copied[$0] }) else { return nil }
-            return (id, version.id)
+            guard !claimed.contains(version.id), let proper = version.origin.flatMap({ copied[$0] }),
+                !proper.receipt.isDynamic || proper.receipt.etag == version.etag
+            else { return nil }
+            return (proper.id, version.id)
         }
     }
 
@@ -111,6 +115,21 @@ extension KeyHistory {
     }
 }
 
+/// A version or delete marker that another site has sent here.
+struct ReceivedReplica {
+    var id: VersionID
+    var isMarker = false
+    var etag = ""
+    /// See `ReplicaOrigin`.
+    var origin = ""
+
+    /// A large object has another ETag at the site it came from, so its version id there counts too.
+    func isCurrent(in remote: [RemoteVersion]) -> Bool {
+        guard let current = remote.first(where: { $0.isLatest && !$0.isMarker }) else { return isMarker }
+        return !isMarker && (current.etag == etag || origin.split(separator: "/").last == current.id[...])
+    }
+}
+
 extension Receipt {
     mutating func arrive(as copy: String, etag: String, sequence: UInt64) {
         state = .copied
@@ -119,5 +138,7 @@ extension Receipt {
         self.sequence = sequence
         isOwn = true
         upload = ""
+        if isDynamic, etag != replacedETag { replaced = "" }
+        replacedETag = ""
     }
 }

@@ -193,6 +193,10 @@ final class KeyReplication {
         intent.headers = headers.metadataDigest
         intent.tags = headers.tagsDigest
         let earlier = version.receipt ?? blank
+        intent.isDynamic = !body.isImmutable || earlier.isDynamic
+        if intent.isDynamic {
+            intent.replacedETag = intent.replaced == earlier.copy ? earlier.etag : earlier.replacedETag
+        }
         let resumes = body.isImmutable && earlier.headers == intent.headers && earlier.tags == intent.tags
         if resumes { intent.upload = earlier.upload }
         let upload = VersionUpload(
@@ -212,7 +216,7 @@ final class KeyReplication {
                     }
                 case .failure(var failure):
                     if encrypts, failure.status == 501 { failure.detail = "it may not support server-side encryption" }
-                    then(.failure(failure))
+                    fail(version, failure, then: then)
                 }
             })
         discard("uploadId", resumes ? "" : earlier.upload) { [self] result in
@@ -266,7 +270,8 @@ final class KeyReplication {
     }
 
     private func fail(_ version: KeyHistory.Version, _ failure: ReplicationFailure, then: @escaping Done) {
-        if failure.kind == .permanent { giveUp(version, failure.summary, then: then) } else { then(.failure(failure)) }
+        guard failure.kind == .permanent || failure.isFinal else { return then(.failure(failure)) }
+        giveUp(version, failure.summary, then: then)
     }
 
     private func giveUp(_ version: KeyHistory.Version, _ reason: String, then: @escaping Done) {

@@ -33,6 +33,8 @@ final class ReplicationLane {
     private var running: Set<[UInt8]> = []
     private var scan: BucketScan?
     private var nextScan = NIODeadline.distantPast
+    /// Until then a proxy may still follow earlier rules, and leave a write out of the backlog.
+    private var scanStart = NIODeadline.distantPast
     private var nextCount = NIODeadline.distantPast
     private var lastWork: NIODeadline
     private var timer: Scheduled<Void>?
@@ -117,7 +119,10 @@ final class ReplicationLane {
     }
 
     private func count(then: @escaping ReplicationCallback<Void>) {
-        if scan == nil, now >= nextScan { scan = BucketScan(link) }
+        if scan == nil, now >= nextScan {
+            scan = BucketScan(link)
+            scanStart = now + ContainerFactsCache.lifetime
+        }
         guard now >= nextCount else { return then(.success(())) }
         link.countBacklog { [self] result in
             result.orFail(then) { counted in
@@ -144,7 +149,7 @@ final class ReplicationLane {
 
     /// The scan keeps the backlog short, so that new changes do not wait behind all existing objects.
     private func advanceScan(then: @escaping ReplicationCallback<Void>) {
-        guard let scan, worker.control.timeToNextStep() == nil else { return then(.success(())) }
+        guard let scan, now >= scanStart, worker.control.timeToNextStep() == nil else { return then(.success(())) }
         let room = Self.shortBacklog - max(0, backlog.count - retries.refusedKeys)
         scan.advance(limit: room, until: now + Self.busyInterval) { [self] result in
             if scan.isComplete { (self.scan, nextScan) = (nil, now + Self.scanInterval) }

@@ -21,6 +21,11 @@ struct ReplicationLink {
     /// `nil` unless an enabled rule of the bucket names the destination.
     init?(_ loop: ProxyLoop, _ facts: ContainerFacts, _ destination: RemoteDestination) {
         guard let rules = facts.replication, rules.isEnabled(destination) else { return nil }
+        self.init(loop, facts, destination, rules: rules)
+    }
+
+    private init(_ loop: ProxyLoop, _ facts: ContainerFacts, _ destination: RemoteDestination, rules: ReplicationRules)
+    {
         self.loop = loop
         self.facts = facts
         self.destination = destination
@@ -51,18 +56,34 @@ struct ReplicationLink {
     }
 
     /// Whether a version has yet to reach a remote, or that cannot be told. Lifecycle rules must not delete it then.
+    ///
+    /// Disabled rules count, because they catch up when they are enabled again.
     static func isAwaited(
         _ loop: ProxyLoop, _ facts: ContainerFacts, _ key: [UInt8], _ id: VersionID, _ object: ObjectHead,
         then: @escaping (Bool) -> Void
     ) {
         let version = KeyHistory.Version(id: id, isMarker: object.contentType == DeletionMark.contentType)
-        let links = all(loop, facts).filter { $0.scope(of: key)?.includes(version) == true }
+        guard let rules = facts.replication else { return then(false) }
+        let links = rules.remoteDestinations.map { ReplicationLink(loop, facts, $0, rules: rules) }
         var isAwaited = false
         loop.forEach(links[...]) { link, next in
-            link.state(of: key, id) { result in next(result.map { isAwaited = isAwaited || $0 == .sending }) }
+            let isPaused = link.isPaused(version, of: key, object)
+            guard isPaused || link.scope(of: key)?.includes(version) == true else { return next(.success(())) }
+            link.state(of: key, id) { result in
+                result.orFail(next) { state in
+                    if state == .sending || (isPaused && state == .skipped) { isAwaited = true }
+                    next(.success(()))
+                }
+            }
         } then: { result in
             if case .success = result { then(isAwaited) } else { then(true) }
         }
+    }
+
+    /// Whether a disabled rule would send the version.
+    private func isPaused(_ version: KeyHistory.Version, of key: [UInt8], _ object: ObjectHead) -> Bool {
+        let paused = rules.pausedRules(for: key, to: destination)
+        return ReplicaHeaders.rule(for: object, among: paused) != nil && scope(under: paused)?.includes(version) == true
     }
 
     var table: TableTarget {
@@ -79,8 +100,9 @@ struct ReplicationLink {
     }
 
     /// `nil` if no rule covers the key.
-    func scope(of key: [UInt8]) -> KeyHistory.Scope? {
-        let rules = matchingRules(key)
+    func scope(of key: [UInt8]) -> KeyHistory.Scope? { scope(under: matchingRules(key)) }
+
+    private func scope(under rules: [ReplicationRules.Rule]) -> KeyHistory.Scope? {
         guard let first = rules.first else { return nil }
         return KeyHistory.Scope(
             since: rules.contains(where: \.copiesExisting) ? .never : start, includesMarkers: first.copiesMarks,

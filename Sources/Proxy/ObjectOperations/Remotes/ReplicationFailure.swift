@@ -21,12 +21,15 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
     var code = ""
     /// The remote's HTTP status; 0 without a response.
     var status = 0
+    /// Whether the same request would always be refused. A version whose upload fails so is given up.
+    var isFinal = false
 
     /// Codes with a status below 500 that say nothing about the object.
     private static let generalCodes: Set = [
         "InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed", "AuthorizationHeaderMalformed",
         "NoSuchBucket", "RequestTimeout", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "AllAccessDisabled",
     ]
+    private static let finalCodes: Set<String> = ["MetadataTooLarge", "EntityTooLarge"]
     private static let maxCodeLength = 64
 
     init(_ kind: Kind, _ summary: String) {
@@ -48,6 +51,7 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
             self.init(.unavailable, "the request to the remote was interrupted")
         }
         detail = error.description
+        isFinal = error.kind == .invalidRequest
     }
 
     /// Keeps only the code of an error document, because the rest can repeat the access key.
@@ -61,6 +65,11 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
             "the remote responded with \(status)" + (code.isEmpty ? "" : " \(code)"))
         self.code = code
         self.status = status
+        // Ringfort reports a full quota as `EntityTooLarge`, and a quota can be raised.
+        let message: [UInt8] = (try? XMLElement.parse(body))?.value(of: "Message") ?? []
+        let words: [ArraySlice<UInt8>] = message.split(whereSeparator: { !ASCII.isLetter($0) })
+        let isQuota = words.contains(where: { $0.elementsEqual("quota".utf8) })
+        isFinal = !isQuota && Self.finalCodes.contains(code) && status < 500
     }
 
     static let invalidResponse = ReplicationFailure(.unavailable, "the remote's response is not valid S3")
