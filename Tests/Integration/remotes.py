@@ -126,11 +126,7 @@ class RemoteTestCase(unittest.TestCase):
 
     def drain(self, site=None, seconds=90):
         def is_idle():
-            # Commands give up on a node that is silent for 1.2 s, which a debug build on a busy machine can be.
-            try:
-                reports = self.reports(site)
-            except AssertionError:
-                return False
+            reports = self.reports(site)
             return reports and not any(report["backlog"] or report["scanning"] for report in reports)
 
         try:

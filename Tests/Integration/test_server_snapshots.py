@@ -210,7 +210,7 @@ class ProtectionTests(ComputeTestCase):
         self.fails("vm_state rescued", "schedule", "run", "nightly")
         doctor = ("doctor", "--data", self.store.data)
         eventually(lambda: "nightly for tagged" in ringfort(*doctor, check=False).stdout, "doctor has it", 60, pause=1)
-        page = self.visitor("admin", self.store.credentials()["ST_KEY"]).get("servers", id=server)
+        page = self.visitor("admin", self.store.credentials()["ST_KEY"]).get("servers", id=server, tab="backups")
         self.assertIn("vm_state rescued", page.table("server-schedule-runs").text)
         self.admin.do(server, "unrescue")
         self.assertEqual(self.command("schedule", "run", "nightly")["status"], "active")

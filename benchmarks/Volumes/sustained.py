@@ -85,6 +85,9 @@ def main() -> None:
             fullest = max(fullest, used(mount))
         print(f"PUT/s in each {INTERVAL} s: first {rates[0]:,.0f}, median {statistics.median(rates):,.0f},", end=" ")
         print(f"lowest {min(rates):,.0f}, last {rates[-1]:,.0f}. At most {fullest:.0%} full.", flush=True)
+        # Without a store, the load generator reports at once instead of deleting its objects.
+        time.sleep(3)
+        store.kill()
         result = json.loads(bench.communicate()[0])["results"][-1]
         print(f"{result['requests']:,} requests, {result['errors']:,} failed. Latency in ms: {result['latency_ms']}")
 
