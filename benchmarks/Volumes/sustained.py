@@ -5,10 +5,8 @@ The store gets a file system of its own, in a file. This needs root.
 
 import argparse
 import contextlib
-import json
 import pathlib
 import shutil
-import signal
 import statistics
 import subprocess
 import sys
@@ -17,9 +15,10 @@ import time
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "Tests/Integration"))
+sys.path[:0] = [str(ROOT / "Tests/Integration"), str(ROOT / "benchmarks/Cluster")]
 
-from ringfort import BINARY, Store, call  # noqa: E402
+import generators  # noqa: E402
+from ringfort import Store  # noqa: E402
 
 # Three replicas of 4 KiB, with their records, rows and index entries.
 BYTES_PER_OBJECT = 3 * 5000
@@ -44,12 +43,6 @@ def file_system(size: int) -> Iterator[pathlib.Path]:
             subprocess.run(["losetup", "--detach", device], check=True)
 
 
-def puts(store: Store) -> int:
-    lines = call(store.port, "GET", "/metrics").body.decode().splitlines()
-    counters = [line for line in lines if line.startswith("ringfort_api_requests_total") and "PutObject" in line]
-    return sum(int(float(line.split()[-1])) for line in counters)
-
-
 def used(mount: pathlib.Path) -> float:
     usage = shutil.disk_usage(mount)
     return 1 - usage.free / usage.total
@@ -67,29 +60,20 @@ def main() -> None:
         store = Store(mount)
         store.start()
         stack.callback(store.kill)
-        load = ["mixed", "--read-percent", "0", "--size", "4KiB", "--concurrency", "32", "--json", "--quiet"]
-        load += ["--objects", str(options.objects), "--duration", f"{options.seconds}s", "--data", str(store.data)]
-        bench = stack.enter_context(subprocess.Popen([BINARY, "bench", *load], stdout=subprocess.PIPE, text=True))
-        stack.callback(bench.send_signal, signal.SIGKILL)
+        client = store.client()
+        client("PUT", "/objects")
         began = time.monotonic()
-        while (count := puts(store)) < options.objects:
-            if bench.poll() is not None:
-                sys.exit(f"The store could not be filled: {bench.communicate()[0]}")
-            time.sleep(0.5)
-        print(f"Filled to {used(mount):.0%} at {count / (time.monotonic() - began):,.0f} PUT/s", flush=True)
-        rates, fullest = [], 0.0
+        generators.fill(store.port, client, "/objects", options.objects)
+        print(f"Filled to {used(mount):.0%} in {time.monotonic() - began:.0f} s", flush=True)
+        load = {"op": "overwrite", "base": f"{client.account}/objects", "keys": options.objects, "size": 4096}
+        rates, failed, fullest = [], 0, 0.0
         for _ in range(options.seconds // INTERVAL):
-            time.sleep(INTERVAL)
-            before, count = count, puts(store)
-            rates.append((count - before) / INTERVAL)
+            done = generators.load([store.port], client.token, INTERVAL, **load)
+            rates.append((done["requests"] - done["bad_status"]) / done["seconds"])
+            failed += done["bad_status"] + done["errors"]
             fullest = max(fullest, used(mount))
-        print(f"PUT/s in each {INTERVAL} s: first {rates[0]:,.0f}, median {statistics.median(rates):,.0f},", end=" ")
-        print(f"lowest {min(rates):,.0f}, last {rates[-1]:,.0f}. At most {fullest:.0%} full.", flush=True)
-        # Without a store, the load generator reports at once instead of deleting its objects.
-        time.sleep(3)
-        store.kill()
-        result = json.loads(bench.communicate()[0])["results"][-1]
-        print(f"{result['requests']:,} requests, {result['errors']:,} failed. Latency in ms: {result['latency_ms']}")
+        print(f"Overwrites a second: first {rates[0]:,.0f}, median {statistics.median(rates):,.0f},", end=" ")
+        print(f"lowest {min(rates):,.0f}, last {rates[-1]:,.0f}. {failed:,} failed. At most {fullest:.0%} full.")
 
 
 if __name__ == "__main__":
