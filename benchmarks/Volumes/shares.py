@@ -121,7 +121,8 @@ def rebuild(store: Cloud) -> Iterator[None]:
     (store.data / "devices/d1").mkdir()
     store.start()
     deadline = time.monotonic() + 60
-    while stored("d1") == 0:
+    # A few new objects arrive before the rebuild begins.
+    while stored("d1") < before // 50:
         if time.monotonic() > deadline:
             raise RuntimeError("the rebuild does not begin")
         time.sleep(0.1)
