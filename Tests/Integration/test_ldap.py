@@ -201,6 +201,20 @@ class SignInTests(DirectoryTestCase):
         self.api("PATCH", f"/domains/{self.domain}/config", {"config": {"identity": {"driver": "nis"}}})
         self.assertIn("neither sql nor ldap", self.headers["Warning"])
 
+    def test_a_wrong_attribute_or_class_is_reported(self):
+        self.directory.add_users("olga")
+        self.directory.add_group("reported", person("olga"))
+        for option, attribute in [
+            ("user_id_attribute", "objectGUID"), ("user_name_attribute", "sAMAccountName"),
+            ("group_name_attribute", "ou"),
+        ]:  # fmt: skip
+            self.configure(**{option: attribute})
+            refusal = self.api("GET", f"/users?domain_id={self.domain}", status=503)
+            self.assertIn(f"has the attribute {attribute}; check {option}", refusal["error"]["message"])
+        self.configure(user_objectclass="user")
+        self.assertEqual(self.listed(), {})
+        self.assertIn("no matching users", self.finding("directory-empty"))
+
     def test_an_administrator_of_the_domain_cannot_configure_it(self):
         self.directory.add_users("boss")
         self.configure()
@@ -249,6 +263,18 @@ class MembershipTests(DirectoryTestCase):
         self.assertEqual([self.listed()[name]["enabled"] for name in ("gus", "hal")], [True, False])
         self.assertTrue(self.is_valid(self.sign_in("gus", scoped=True)))
         self.assertEqual(self.sign_in("hal"), 401)
+
+    def test_a_lock_that_is_not_a_boolean_disables_the_user(self):
+        locks = {"lock1": "TRUE", "lock2": "000001010000Z", "lock3": "FALSE"}
+        for name, lock in locks.items():
+            self.directory.add_users(name, employeeType=lock)
+        self.directory.add_users("lock4")
+        self.configure(
+            user_enabled_attribute="employeeType", user_enabled_mask=0, user_enabled_invert=True,
+            user_enabled_default="False",
+        )  # fmt: skip
+        self.assertEqual([self.listed()[name]["enabled"] for name in (*locks, "lock4")], [False, False, True, True])
+        self.assertEqual(self.sign_in("lock2"), 401)
 
     def test_a_renamed_user_keeps_the_id(self):
         self.directory.add_users("ida")
@@ -350,6 +376,20 @@ class OutageTests(DirectoryTestCase):
             self.assertNotIn(password, self.store.log.read_text())
             for file in (self.store.data / "cloud").glob("identity.db*"):
                 self.assertNotIn(password.encode(), file.read_bytes())
+
+    def test_doctor_reports_an_outage_that_only_a_sign_in_has_met(self):
+        self.configure(password="a mistyped password")
+        self.assertEqual(self.sign_in("anybody"), 503)
+        self.assertIn("refuses the configured user", self.finding("directory-unavailable"))
+
+    def test_doctor_reports_an_outage_before_the_next_update_is_due(self):
+        self.directory.add_users("pat")
+        self.configure(sync_interval=3600)
+        self.assertIn("pat", self.listed())
+        self.directory.stop()
+        self.addCleanup(self.directory.start)
+        self.assertEqual(self.sign_in("pat"), 503)
+        self.assertIn(self.directory.tls_url, self.finding("directory-unavailable"))
 
     def test_a_silent_directory_holds_up_no_other_domain(self):
         self.directory.process.send_signal(signal.SIGSTOP)

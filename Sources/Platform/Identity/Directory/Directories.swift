@@ -130,6 +130,13 @@ final class Directories: Sendable {
             return findings
         }
         if let failure = status.failure { findings.append(unavailable.because(failure)) }
+        if status.isEmpty {
+            findings.append(
+                .note(
+                    "directory-empty", "The directory of the domain \(name) has no matching users.",
+                    fix: "Check user_tree_dn, query_scope, user_objectclass and user_filter, and that the configured "
+                        + "user may read the entries."))
+        }
         if !directory.isProtected {
             findings.append(
                 .note(

@@ -18,12 +18,16 @@ final class Directory: Sendable {
         var failure: String?
         /// Entries that share an id or a name.
         var duplicates: [String] = []
+        /// Whether the directory was read, and no user was found.
+        var isEmpty = false
     }
 
     private struct State {
         var status = Status()
         var lastSync: (end: ContinuousClock.Instant, duration: Duration)?
         var isSyncQueued = false
+        /// Whether a sign-in has failed because of the directory.
+        var hasFailedSignIn = false
         /// Why the latest attempt to connect has failed.
         var outage: String?
         var isProbing = false
@@ -104,6 +108,7 @@ final class Directory: Sendable {
             try store(found.record, groups: try reader.groups(of: found))
             return found.record.id
         } catch let error as DirectoryError {
+            state.withLock { $0.hasFailedSignIn = true }
             throw Self.unavailable(error.description)
         }
     }
@@ -122,8 +127,10 @@ final class Directory: Sendable {
 
     /// Starts an update in the background if one is due. A directory that nobody has used is not contacted.
     func syncIfDue() throws {
-        guard try state.withLock({ $0.lastSync != nil }) || hasCopy() else { return }
-        let interval = Duration.seconds(settings.syncSeconds)
+        guard try state.withLock({ $0.lastSync != nil || $0.hasFailedSignIn }) || hasCopy() else { return }
+        // The health check knows only the outcome of updates, so one follows a sign-in that has met an outage.
+        let isOutageNew = state.withLock { $0.outage != nil && $0.status.failure == nil }
+        let interval = isOutageNew ? Self.listingFreshness : .seconds(settings.syncSeconds)
         guard isOlder(than: interval), !state.withLock({ exchange(&$0.isSyncQueued, with: true) }) else { return }
         syncThread.submit { [self] activity in
             if case .active = activity, isOlder(than: interval) { sync() }
@@ -158,6 +165,7 @@ final class Directory: Sendable {
             let reader = DirectoryReader(server: try connect(), settings: settings, domain: copy.domain)
             let (new, duplicates) = try reader.readAll()
             status.duplicates = duplicates + (try write(DirectoryCopy.changes(from: old, to: new)))
+            status.isEmpty = new.users.isEmpty && duplicates.isEmpty
         } catch {
             status.failure = Finding.reason(error)
         }

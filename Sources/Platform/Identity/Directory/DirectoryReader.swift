@@ -191,7 +191,16 @@ struct DirectoryReader {
             }
         }
         let names = Set(attributes.compactMap { $0?.lowercased() }).sorted()
-        return try entries(tree, settings.scope, [tree.filter, condition], names).compactMap { found($0, type, tree) }
+        let matches = try entries(tree, settings.scope, [tree.filter, condition], names)
+        let usable = matches.compactMap { found($0, type, tree) }
+        // A wrong attribute must not look like a directory that everybody has left.
+        if condition == nil, tree.isRequired, usable.isEmpty, !matches.isEmpty {
+            let hasIDs = matches.contains { !$0.values(tree.id).isEmpty }
+            throw DirectoryError(
+                "no \(type.rawValue) under \(tree.base) has the attribute \(hasIDs ? tree.name : tree.id); "
+                    + "check \(type.rawValue)_\(hasIDs ? "name" : "id")_attribute")
+        }
+        return usable
     }
 
     /// Searches the whole group tree, whatever the scope and the group filter are.
@@ -259,8 +268,10 @@ struct DirectoryReader {
         case .mask(let attribute, let fallback, let bits):
             return Int(entry.text(attribute) ?? fallback).map { $0 & bits != bits } ?? false
         case .flag(let attribute, let fallback, let isInverted):
-            let text = entry.text(attribute) ?? fallback
-            return (text.lowercased() == "true" || attribute == "enabled" && Int(text) ?? 0 != 0) != isInverted
+            let text = (entry.text(attribute) ?? fallback).lowercased()
+            // Any other value of a lock attribute counts as locked, such as the time in `pwdAccountLockedTime`.
+            if isInverted { return ["false", "no", "off", "0"].contains(text) }
+            return text == "true" || attribute == "enabled" && Int(text) ?? 0 != 0
         }
     }
 }
