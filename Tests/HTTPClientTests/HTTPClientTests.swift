@@ -55,6 +55,24 @@ struct HTTPClientTests {
         #expect(failure { try client.send(request) } == .interrupted)
     }
 
+    @Test(arguments: ["GET", "PUT", "DELETE", "POST", "PATCH"])
+    func onlyIdempotentRequestsAreResentWhenAReusedConnectionDies(method: String) throws {
+        let server = try ScriptedServer([ScriptedServer.ok(), ScriptedServer.hangUp, ScriptedServer.ok()])
+        defer { server.stop() }
+        let request = try HTTPClientRequest(method, url: server.url)
+        let body: HTTPClientBody = method.hasPrefix("P") ? .bytes([1, 2, 3]) : .none
+        #expect(try client.send(request, body: body).status == 200)
+        let error = failure { try client.send(request, body: body) }
+        let connections = server.requests.map(\.connection)
+        if method == "POST" || method == "PATCH" {
+            #expect(error == .interrupted)
+            #expect(connections == [0, 0])
+        } else {
+            #expect(error == nil)
+            #expect(connections == [0, 0, 1])
+        }
+    }
+
     @Test func limitsEndARequest() throws {
         let server = try ScriptedServer([ScriptedServer.ok("12345")])
         defer { server.stop() }

@@ -18,6 +18,9 @@ final class ScriptedServer: Sendable {
     var url: String { "http://127.0.0.1:\(port)" }
     var requests: [Request] { seen.withLock { $0 } }
 
+    /// In place of a response: closes the connection.
+    static let hangUp = ""
+
     /// A response with `Connection: close` ends its connection. Without responses left, the server stays silent.
     init(_ responses: [String]) throws {
         let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
@@ -57,6 +60,7 @@ final class ScriptedServer: Sendable {
         while let request = Self.read(connection, number) {
             seen.withLock { $0.append(request) }
             guard let response = responses.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) else { continue }
+            if response == Self.hangUp { return }
             send(connection, response, response.utf8.count, Int32(MSG_NOSIGNAL))
             if response.contains("Connection: close") { return }
         }

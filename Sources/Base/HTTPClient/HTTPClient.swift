@@ -7,8 +7,8 @@ import Synchronization
 ///     let response = try client.send(request, body: .bytes(data))
 ///
 /// Every status is a response. A request without a complete response throws `HTTPClientError`, or what one of the
-/// caller's closures threw. If a reused connection is closed before any of the response arrives, the request is sent
-/// once more on a new one. Event loops use `HTTPDispatcher` instead.
+/// caller's closures threw. If a reused connection is closed before any of the response arrives, an idempotent request
+/// is sent again on a new one; a POST or PATCH fails. Event loops use `HTTPDispatcher` instead.
 package final class HTTPClient: Sendable {
     private let configuration: HTTPClientConfiguration
     private let idleGroups = Mutex<[TransferGroup]>([])

@@ -63,8 +63,12 @@ package struct HTTPClientRequest: Sendable {
     /// after redirects. A proxy is told to connect to an address that passed, instead of to the name.
     package var allowsAddress: (@Sendable (String) -> Bool)?
     package var signing: AWSSigning?
-    /// Whether the request may be sent once more if a reused connection is closed before any of the response arrives.
+    /// Set it to false if a second copy of the request has an effect although its method is idempotent.
     package var isRepeatable = true
+
+    /// Whether the request may be sent again if a reused connection is closed before any of the response arrives.
+    /// libcurl would do that for every method, although the server may have carried it out (RFC 9110 9.2.2).
+    var allowsResend: Bool { isRepeatable && ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"].contains(method) }
 
     package init(
         _ method: String = "GET", _ url: HTTPURL, headers: [HTTPField] = [], deadline: ContinuousClock.Instant? = nil

@@ -82,7 +82,9 @@ final class Transfer {
             return
         }
         let place = request.url.authority
-        let reason = code == CURLE_OK ? "incomplete response" : String(cString: curl_easy_strerror(code))
+        var reason = code == CURLE_OK ? "incomplete response" : String(cString: curl_easy_strerror(code))
+        // Without a `failure`, only a refused resend aborts a transfer.
+        if code == CURLE_ABORTED_BY_CALLBACK { reason = "no response" }
         if isConnected {
             finish(HTTPClientError(.interrupted, "the connection to \(place) broke off: \(reason)"))
         } else if refusedAddress {
@@ -118,7 +120,7 @@ final class Transfer {
             { context, _, _, _, _ in
                 guard let transfer = Transfer.from(context) else { return CURL_PREREQFUNC_OK }
                 // libcurl calls this before each attempt to send the request.
-                if transfer.isConnected, !transfer.request.isRepeatable { return CURL_PREREQFUNC_ABORT }
+                if transfer.isConnected, !transfer.request.allowsResend { return CURL_PREREQFUNC_ABORT }
                 transfer.isConnected = true
                 return CURL_PREREQFUNC_OK
             })
