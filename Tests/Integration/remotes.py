@@ -87,6 +87,19 @@ def contents(bucket, etags=True):
     return keys
 
 
+def served(found):
+    """What a remote must have of `contents` after interrupted writes.
+
+    Such a write can leave a version that is listed above the current one, or without a current one. At a remote the
+    current version is always the newest, and only a delete marker hides it.
+    """
+    return {
+        key: sorted(entry["versions"], key=lambda version: not version["latest"])
+        for key, entry in found.items()
+        if entry["versions"]
+    }
+
+
 def bodies(bucket, key):
     """Of a key's versions, newest first."""
     rows = [row for row in bucket.list_object_versions(Prefix=key).get("Versions", []) if row["Key"] == key]
@@ -225,7 +238,7 @@ class AnyRemoteTests:
 class KilledTests:
     """For a `RemoteTestCase`."""
 
-    def write(self, stop, acknowledged):
+    def write(self, stop, acknowledged, interrupted):
         chance, live = random.Random(1), set()
         while not stop.wait(0.03):
             key, kind = f"key-{chance.randrange(25)}", chance.random()
@@ -244,13 +257,15 @@ class KilledTests:
                     self.put(key, body, Metadata={"n": str(len(acknowledged))}, Tagging=f"size={len(body)}")
                     acknowledged.append((key, hashlib.sha256(body).hexdigest()))
                     live.add(key)
-            except (botocore.exceptions.BotoCoreError, botocore.exceptions.ClientError):
+            except (botocore.exceptions.BotoCoreError, botocore.exceptions.ClientError) as error:
+                if not isinstance(error, botocore.exceptions.EndpointConnectionError):
+                    interrupted.add(key)
                 time.sleep(0.2)
 
     def test_both_sites_are_killed_meanwhile(self):
         self.replicate()
-        stop, acknowledged = threading.Event(), []
-        writer = threading.Thread(target=self.write, args=(stop, acknowledged))
+        stop, acknowledged, interrupted = threading.Event(), [], set()
+        writer = threading.Thread(target=self.write, args=(stop, acknowledged, interrupted))
         writer.start()
         try:
             for victims in ([self.there], [self.here], [self.here, self.there], [self.there], [self.here]):
@@ -263,9 +278,15 @@ class KilledTests:
             stop.set()
             writer.join()
         self.assertGreater(len(acknowledged), 30)
-        # A write that was cut off has no backlog entry, and can be listed above the current version until the next one.
-        for number in range(25):
-            self.put(f"key-{number}", b"last")
-        self.assert_equal_buckets()
-        copies = {(key, version["body"]) for key, found in contents(self.copy).items() for version in found["versions"]}
+        # Until the restarted worker has sent something, its status can be the one from before the kill.
+        self.put("after")
+        eventually(lambda: self.status("after") == "COMPLETED", "the worker runs again", 90, pause=0.3)
+        self.drain()
+        here, there = contents(self.bucket), contents(self.copy)
+        self.assertEqual(served(there), served(here), f"interrupted: {interrupted}")
+        # A kill can leave a surplus delete marker, and MinIO merges adjacent ones.
+        fewer = {key for key, found in here.items() if there.get(key, {"markers": 0})["markers"] < found["markers"]}
+        self.assertEqual(fewer - interrupted, set())
+        self.assertEqual(self.verify()["findings"], [])
+        copies = {(key, version["body"]) for key, found in there.items() for version in found["versions"]}
         self.assertEqual(set(acknowledged) - copies, set())

@@ -1,5 +1,6 @@
 """Replication to another site: faults, several sites, and objects that S3 has no plain equivalent of."""
 
+import functools
 import http.client
 import http.server
 import json
@@ -21,6 +22,7 @@ from remotes import (
     metric,
     replicate,
     rule,
+    served,
     versioned,
 )
 from ringfort import ringfort
@@ -30,7 +32,11 @@ from test_s3_uploads import PART, Upload
 
 
 class Relay(http.server.ThreadingHTTPServer):
-    """Passes requests on. `fault(method, path)` can return a status to respond with, or "lose" to drop the response."""
+    """Passes requests on.
+
+    `fault(method, path)` can return a status to respond with, "lose" to drop the response, or a function to call before
+    the response is dropped.
+    """
 
     class Handler(http.server.BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
@@ -46,7 +52,9 @@ class Relay(http.server.ThreadingHTTPServer):
                 status, headers, text = response.status, response.getheaders(), response.read()
                 connection.close()
                 self.server.passed.append((self.command, self.path))
-            if fault == "lose":
+            if callable(fault):
+                fault()
+            if fault == "lose" or callable(fault):
                 self.close_connection = True
                 return
             self.send_response_only(status)
@@ -66,6 +74,18 @@ class Relay(http.server.ThreadingHTTPServer):
 
     def handle_error(self, request, client_address):
         """The store may close a connection at any time."""
+
+
+def undo_pointer(site, bucket, key, previous=None):
+    """Leaves a key as a crash in its last write would: the version is stored, but the key does not point to it."""
+    swift, path = site.client(), f"/{bucket}/{key}?version-id="
+    response = swift("PUT", path + previous, b"") if previous else swift("DELETE", path + "null")
+    assert response.status < 300, response
+
+
+def current(bucket):
+    keys = [row["Key"] for row in bucket.list_objects_v2().get("Contents", [])]
+    return {key: bucket.get_object(Key=key)["Body"].read() for key in keys}
 
 
 class FaultTests(KilledTests, RemoteTestCase):
@@ -105,6 +125,70 @@ class FaultTests(KilledTests, RemoteTestCase):
         writes = [write for write in relay.passed if write[0] not in ("GET", "HEAD") and "partNumber=2" not in write[1]]
         self.assertEqual((len(seen), len(writes)), (7, len(set(writes))), writes)
         self.assertEqual(self.copy.list_multipart_uploads().get("Uploads", []), [])
+
+    def test_writes_that_are_interrupted_here(self):
+        self.replicate()
+        first = self.put("overwritten", b"1")
+        self.put("deleted", b"1")
+        self.bucket.delete_object(Key="deleted")
+        self.drain()
+        ringfort("workers", "pause", "bucket-replication", "--data", self.here.data)
+        for key, previous in (("overwritten", first), ("deleted", None), ("new", None)):
+            self.put(key, b"2")
+            undo_pointer(self.here, self.name, key, previous)
+        ringfort("workers", "resume", "bucket-replication", "--data", self.here.data)
+        self.drain()
+        self.assertEqual([current(self.bucket), current(self.copy)], [{"overwritten": b"1"}] * 2)
+        self.assertEqual(served(contents(self.copy)), served(contents(self.bucket)))
+        markers = {key: found["markers"] for key, found in contents(self.copy).items()}
+        self.assertEqual(markers, {"overwritten": 0, "deleted": 2, "new": 1})
+        self.assertEqual(
+            [bodies(self.bucket, "overwritten"), bodies(self.copy, "overwritten")], [[b"2", b"1"], [b"1", b"2"]]
+        )
+        self.assertEqual(self.verify()["findings"], [])
+        marker = self.copy.list_object_versions(Prefix="new")["DeleteMarkers"][0]["VersionId"]
+        self.copy.delete_object(Key="new", VersionId=marker)
+        self.assertEqual(self.verify("--repair")["keys_queued"], 1)
+        self.assertEqual(current(self.copy), {"overwritten": b"1"})
+        for key in markers:
+            self.put(key, b"3")
+        self.drain()
+        self.assertEqual(served(contents(self.copy)), served(contents(self.bucket)))
+        self.assertEqual(self.verify()["findings"], [])
+
+    def test_writes_that_are_interrupted_at_the_remote(self):
+        relay = self.relay()
+        self.put("overwritten", b"1")
+        self.drain()
+        previous = {"overwritten": self.copy.head_object(Key="overwritten")["VersionId"], "new": None, "parts": None}
+
+        def crash_once(method, path):
+            key, _, query = path.rsplit("/", 1)[1].partition("?")
+            makes_version = (method == "PUT" and not query) or (method == "POST" and "uploadId" in query)
+            if makes_version and key in previous:
+                return functools.partial(undo_pointer, self.there, self.name, key, previous.pop(key))
+
+        relay.fault = crash_once
+        for key in ("overwritten", "new"):
+            self.put(key, b"2")
+        upload = Upload(self.bucket, "parts")
+        upload.send(1, b"2")
+        upload.complete()
+        self.drain()
+        self.assertEqual((previous, current(self.copy)), ({}, dict.fromkeys(("new", "overwritten", "parts"), b"2")))
+        self.assert_equal_buckets()
+
+    def test_tags_that_change_back_after_a_lost_response(self):
+        relay = self.relay()
+        self.put("o", Tagging="k=old")
+        self.drain()
+        relay.fault = lambda method, path: "lose" if "tagging" in path else None
+        self.bucket.put_object_tagging(Key="o", Tagging={"TagSet": [{"Key": "k", "Value": "new"}]})
+        eventually(lambda: any(report["problem"] for report in self.reports()), "the response is lost", 60, pause=0.3)
+        self.assertEqual(self.copy.get_object_tagging(Key="o")["TagSet"], [{"Key": "k", "Value": "new"}])
+        self.bucket.put_object_tagging(Key="o", Tagging={"TagSet": [{"Key": "k", "Value": "old"}]})
+        relay.fault = lambda method, path: None
+        self.assert_equal_buckets()
 
     def test_a_full_remote_or_a_refused_key_loses_nothing(self):
         relay = self.relay()

@@ -179,7 +179,9 @@ struct S3Deletion {
                 version.modified = object.modified(reply.timestamp)
                 let isFree = { (reply: ObjectReply?) in reply.flatMap { ObjectHead(live: $0, loop) } == nil }
                 CurrentVersionWrite.run(loop, target, version, condition: isFree) { outcome in
-                    if case .unavailable(let failure) = outcome { again(failure) } else { again(nil) }
+                    if case .unavailable(let failure) = outcome { return again(failure) }
+                    // Replication may have seen the key without a current version.
+                    target.queueForRemotes(loop, then: again)
                 }
             }
         }

@@ -28,6 +28,7 @@ import Testing
                 steps.append("send \(version.id.timestamp.seconds)")
                 var receipt = copied(history.nextSequence)
                 receipt.replaced = version.receipt?.copy ?? ""
+                receipt.changed = version.changed
                 history.set(receipt, of: version.id)
             case .update(let version):
                 steps.append("update \(version.id.timestamp.seconds)")
@@ -86,6 +87,16 @@ import Testing
         #expect(history.arrivals(in: [foreign, RemoteVersion(id: "c1")], origin: origin).isEmpty)
         let found = history.arrivals(in: [foreign, own, RemoteVersion(id: "c1")], origin: origin).map(\.receipt)
         #expect(found == [Receipt(state: .copied, copy: "y", sequence: 2, etag: "e")])
+    }
+
+    @Test func aCopyThatNeverBecameCurrentIsReplaced() {
+        let history = KeyHistory(versions: [version(1, copied(1)), version(2, Receipt(state: .sending, etag: "e"))])
+        let own = RemoteVersion(id: "y", etag: "e", origin: "here/2")
+        let wanted = Receipt(state: .sending, etag: "e", replaced: "y", replacedETag: "e")
+        for remote in [[own], [own, RemoteVersion(id: "c1", isLatest: true)]] {
+            let found = history.arrivals(in: remote, origin: origin).map(\.receipt)
+            #expect(found == [wanted])
+        }
     }
 
     @Test func aDeleteMarkerThatMayBeOursIsKeptButNeverDeleted() {
@@ -174,6 +185,17 @@ import Testing
         #expect(early.hasUnsettled && early.versions.map(\.id) == [id(1)])
         let late = KeyHistory(rows, now: time(60))
         #expect(!late.hasUnsettled && late.versions.map(\.id) == [id(3), id(1)])
+    }
+
+    @Test func aKeyWithoutACurrentVersionGetsADeleteMarker() {
+        let rows = KeyRows(key: [97], versions: [row(VersionName.encode([97], id(3)), at: 3)])
+        let history = KeyHistory(rows, now: time(60))
+        #expect(transcript(history) == ["send 3", "send 0"])
+        #expect(transcript(history, KeyHistory.Scope(includesMarkers: false)) == ["send 3"])
+        #expect(transcript(history, KeyHistory.Scope(since: time(4))).isEmpty)
+        let recent = KeyHistory(rows, removed: time(59), now: time(60))
+        #expect(recent.hasUnsettled)
+        #expect(transcript(recent) == ["send 3"])
     }
 
     @Test func aReceiptKeepsAnyIDAndItsFormat() {

@@ -8,6 +8,7 @@ import StorageWire
 package final class BucketComparison {
     package struct Finding: Sendable {
         package var key: String
+        /// Empty for a delete marker that only the remote needs.
         package var version: String
         package var difference: ReplicationDifference
         /// Why the version has failed; empty otherwise.
@@ -136,7 +137,7 @@ package final class BucketComparison {
     private func count(_ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope) {
         let copies = Set(history.versions.compactMap { $0.receipt?.copy })
         summary.versions += history.versions.count {
-            history.isDue($0, scope) || ($0.receipt?.state ?? .skipped) != .skipped
+            !$0.isImpliedMarker && (history.isDue($0, scope) || ($0.receipt?.state ?? .skipped) != .skipped)
         }
         summary.onlyAtRemote += theirs.count { !copies.contains($0.id) }
     }
@@ -166,7 +167,9 @@ package final class BucketComparison {
         then: @escaping ReplicationCallback<KeyHistory>
     ) {
         var result = history
-        let unseen = history.versions.filter { history.isDue($0, scope) && $0.receipt?.state != .sending }
+        let unseen = history.versions.filter {
+            !$0.isImpliedMarker && history.isDue($0, scope) && $0.receipt?.state != .sending
+        }
         link.loop.forEach(unseen[...]) { [link] version, next in
             link.find(version.isUnderKey ? key : VersionName.encode(key, version.id)) { found in
                 found.orFail(next) { object in
@@ -196,9 +199,10 @@ package final class BucketComparison {
         summary.failed += failed
         for (id, difference) in differences.prefix(Self.maxFindings - summary.findings.count) {
             let receipt = history.versions.first { $0.id == id }?.receipt
+            let version = id == KeyHistory.Version.impliedMarkerID ? [] : id.s3Text
             summary.findings.append(
                 Finding(
-                    key: String(decoding: key, as: UTF8.self), version: String(decoding: id.s3Text, as: UTF8.self),
+                    key: String(decoding: key, as: UTF8.self), version: String(decoding: version, as: UTF8.self),
                     difference: difference, reason: receipt?.reason ?? ""))
         }
         guard repairs, differences.count > failed else { return then(.success(())) }

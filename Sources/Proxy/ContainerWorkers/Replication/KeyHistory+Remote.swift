@@ -32,6 +32,8 @@ extension KeyHistory {
     var claimed: Set<String> { Set(receipts.flatMap { [$0.receipt.copy, $0.receipt.replaced] }) }
 
     /// Receipts for the interrupted attempts that did reach the remote.
+    ///
+    /// A remote that has crashed can list a copy that never became current. Its version is sent again, to replace it.
     func arrivals(in remote: [RemoteVersion], origin: (VersionID) -> String) -> [(id: VersionID, receipt: Receipt)] {
         var claimed = claimed
         var sequence = nextSequence
@@ -44,6 +46,10 @@ extension KeyHistory {
             guard let copy = own ?? lookalike else { return nil }
             claimed.insert(copy.id)
             var receipt = intent
+            guard copy.isLatest || remote.prefix(while: { $0.id != copy.id }).contains(where: \.isLatest) else {
+                if receipt.replaced.isEmpty { (receipt.replaced, receipt.replacedETag) = (copy.id, copy.etag) }
+                return (id, receipt)
+            }
             receipt.arrive(as: copy.id, etag: copy.etag, sequence: sequence)
             receipt.isOwn = own != nil
             // Its status has yet to be set, which an update does.

@@ -14,6 +14,12 @@ struct KeyHistory {
         /// The tick of its last change, including one of its tags or metadata.
         var changed: UInt64 = 0
         var receipt: Receipt?
+
+        /// A delete marker that only the remote has. A key can have no current version here although its newest version
+        /// is not a marker, as after an interrupted write. A remote would serve that version.
+        var isImpliedMarker: Bool { id == Self.impliedMarkerID }
+
+        static let impliedMarkerID = VersionID(.never)
     }
 
     /// Which versions of the key the rules want.
@@ -42,7 +48,7 @@ struct KeyHistory {
     var versions: [Version]
     /// The receipts of versions that have been deleted here.
     var orphans: [VersionID: Receipt] = [:]
-    /// Whether a version was left out because its write is still under way and may yet be undone.
+    /// Whether a version was left out because a write is still under way and may yet be undone.
     var hasUnsettled = false
 
     /// `nil` when the remote is up to date.
@@ -69,7 +75,9 @@ struct KeyHistory {
 
     /// Whether a version that has no copy is to be sent, or at least looked at.
     func isDue(_ version: Version, _ scope: Scope) -> Bool {
-        let isWanted = scope.includes(version)
+        let isWanted =
+            version.isImpliedMarker
+            ? scope.includesMarkers && versions.dropLast().last?.receipt?.state == .copied : scope.includes(version)
         guard let receipt = version.receipt else { return isWanted }
         switch receipt.state {
         case .sending: return true
@@ -99,8 +107,10 @@ extension KeyHistory {
     /// After this time a version counts even though its key never came to point to it.
     private static let settleSeconds: Int64 = 20
 
-    /// - Parameter nullID: of what is stored under the key itself. Rows do not have it, so without it it is estimated.
-    init(_ rows: KeyRows, nullID: VersionID? = nil, now: Timestamp) {
+    /// - Parameters:
+    ///   - nullID: of what is stored under the key itself. Rows do not have it, so without it it is estimated.
+    ///   - removed: when a key that has no row ceased to point to a version.
+    init(_ rows: KeyRows, nullID: VersionID? = nil, removed: Timestamp = .never, now: Timestamp) {
         self.init(versions: [])
         for row in rows.receipts {
             guard let id = VersionName.decode(row.name)?.id else { continue }
@@ -133,6 +143,17 @@ extension KeyHistory {
             versions.append(Version(id: id, isUnderKey: true, changed: row.timestamp.ticks, receipt: receipt))
         } else if let index = versions.lastIndex(where: { $0.id == current }) {
             versions.append(versions.remove(at: index))
+        }
+        if rows.name == nil, versions.last?.isMarker == false { addImpliedMarker(removed: removed, now: now) }
+    }
+
+    private mutating func addImpliedMarker(removed: Timestamp, now: Timestamp) {
+        let receipt = orphans.removeValue(forKey: Version.impliedMarkerID)
+        // While a version is being deleted, its key points nowhere for a moment.
+        if receipt == nil, hasUnsettled || !orphans.isEmpty || now.seconds - removed.seconds < Self.settleSeconds {
+            hasUnsettled = true
+        } else {
+            versions.append(Version(id: Version.impliedMarkerID, isMarker: true, receipt: receipt))
         }
     }
 }

@@ -71,6 +71,7 @@ final class KeyReplication {
         guard bucket.isOpen() else { return then(.failure(RemoteBucket.closed)) }
         let next: Done = { [self] in $0.orFail(then) { link.loop.turns.take { [self] in takeSteps(then: then) } } }
         switch step {
+        case .send(let version) where version.isImpliedMarker: sendMarker(version, version.intent, then: next)
         case .send(let version): read(version, next) { [self] in send(version, $0, then: next) }
         case .update(let version): read(version, next) { [self] in update(version, $0, then: next) }
         case .deleteReplaced(let id, var receipt):
@@ -154,11 +155,10 @@ final class KeyReplication {
             return finish(version, receipt, then: then)
         }
         if let reason = ReplicaHeaders.obstacle(in: object) { return giveUp(version, reason, then: then) }
-        var intent = Receipt(state: .sending, isMarker: version.isMarker, changed: version.changed)
-        intent.replaced = earlier.state == .copied && earlier.isOwn ? earlier.copy : earlier.replaced
+        let intent = version.intent
         guard !version.isMarker else { return sendMarker(version, intent, then: then) }
         link.target(name(of: version)).orFail(then) { place in
-            VersionBody.open(link, object, at: place) { [self, intent] result in
+            VersionBody.open(link, object, at: place) { [self] result in
                 switch result {
                 case .success(let body): upload(version, object, body, intent, keyID: rule?.replicaKeyID, then: then)
                 case .failure(let failure): fail(version, failure, then: then)
@@ -237,22 +237,35 @@ final class KeyReplication {
         guard !version.isMarker, receipt.tags != headers.tagsDigest, let tags = object.tagSet else {
             return finish(version, receipt, then: then)
         }
+        // If the response is lost the remote can have either set, and the tags here can change back meanwhile.
+        var inDoubt = receipt
+        (inDoubt.tags, inDoubt.changed) = ("", 0)
         receipt.tags = headers.tagsDigest
+        store(inDoubt, of: version.id) { [self, receipt] result in
+            result.orFail(then) {
+                sendTags(tags, of: version.id, to: receipt.copy) { [self] result in
+                    result.orFail(then) { finish(version, receipt, then: then) }
+                }
+            }
+        }
+    }
+
+    private func sendTags(_ tags: TagSet, of id: VersionID, to copy: String, then: @escaping Done) {
         var xml = XMLWriter("Tagging")
         xml.add(tags)
         var request = RemoteBucket.Request(
-            method: "DELETE", key: key, query: [("tagging", []), ("versionId", Array(receipt.copy.utf8))],
-            headers: [MetadataItem(ReplicaOrigin.header, link.origin(of: version.id))])
+            method: "DELETE", key: key, query: [("tagging", []), ("versionId", Array(copy.utf8))],
+            headers: [MetadataItem(ReplicaOrigin.header, link.origin(of: id))])
         if !tags.tags.isEmpty {
             request.method = "PUT"
             request.body = .document(Array(xml.finish().readableBytesView))
         }
-        bucket.send(request) { [self, receipt] result in
+        bucket.send(request) { result in
             // A copy that the remote has deleted comes back only through a repair.
             if case .failure(let failure) = result, !["NoSuchVersion", "NoSuchKey"].contains(failure.code) {
                 return then(.failure(failure))
             }
-            finish(version, receipt, then: then)
+            then(.success(()))
         }
     }
 
@@ -292,6 +305,15 @@ final class KeyReplication {
                 }
             }
         }
+    }
+}
+
+extension KeyHistory.Version {
+    /// The receipt to store before the version is sent.
+    fileprivate var intent: Receipt {
+        var intent = Receipt(state: .sending, isMarker: isMarker, changed: changed)
+        if let receipt { intent.replaced = receipt.state == .copied && receipt.isOwn ? receipt.copy : receipt.replaced }
+        return intent
     }
 }
 

@@ -29,7 +29,7 @@ struct Receipt: Equatable {
     var changed: UInt64 = 0
     /// The ETag of the copy; while it is being sent, the expected one.
     var etag = ""
-    /// Digests of the headers and of the tags that were sent.
+    /// Digests of the headers and of the tags that were sent. The latter is empty while new tags are being sent.
     var headers = ""
     var tags = ""
     /// Of a skipped version: a digest of the rules that excluded it.

@@ -168,7 +168,8 @@ struct ReplicationLink {
                     let reason = "the key has more than \(KeyCursor.maxVersions) versions"
                     return then(.failure(ReplicationFailure(.refused, reason)))
                 }
-                guard rows.name != nil, rows.currentID == nil else { return then(.success(KeyHistory(rows, now: now))) }
+                guard rows.name != nil else { return history(ofUnlisted: rows, then: then) }
+                guard rows.currentID == nil else { return then(.success(KeyHistory(rows, now: now))) }
                 find(key) { result in
                     let id = result.map { object in
                         object.flatMap {
@@ -176,6 +177,22 @@ struct ReplicationLink {
                         }
                     }
                     then(id.map { KeyHistory(rows, nullID: $0, now: now) })
+                }
+            }
+        }
+    }
+
+    /// For a key without a row of its own. Only the key's tombstone tells since when it has had none.
+    private func history(ofUnlisted rows: KeyRows, then: @escaping ReplicationCallback<KeyHistory>) {
+        let history = KeyHistory(rows, now: now)
+        guard history.versions.last?.isImpliedMarker == true else { return then(.success(history)) }
+        target(rows.key).orFail(then) { place in
+            ObjectRemoval.find(loop, place) { found in
+                switch found {
+                case .unavailable(let failure): then(.failure(ReplicationFailure(failure)))
+                case .missing(let removed): then(.success(KeyHistory(rows, removed: removed, now: now)))
+                // Its row is on the way.
+                case .found: then(.success(KeyHistory(rows, removed: now, now: now)))
                 }
             }
         }

@@ -143,7 +143,9 @@ final class VersionDelete: ObjectRequest {
             ObjectRemoval.announce(loop, target, found) { [self] failure in
                 if let failure { return fail(failure) }
                 NameRemoval.run(loop, target, ifLeadsTo: current) { [self] failure, _ in
-                    answer(failure.map { .unavailable($0) } ?? .removed(loop.timestamps.next(after: found.timestamp)))
+                    if let failure { return answer(.unavailable(failure)) }
+                    let time = loop.timestamps.next(after: found.timestamp)
+                    target.queueForRemotes(loop) { [self] in answer($0.map { .unavailable($0) } ?? .removed(time)) }
                 }
             }
         }
