@@ -75,6 +75,14 @@ class BucketFormTests(unittest.TestCase):
         self.assertEqual(page.message, "Deleted 2 items.")
         self.assertIn("No lifecycle rules", self.tab("Lifecycle").text)
 
+    def test_a_prefix_keeps_the_line_breaks_that_a_browser_drops(self):
+        for prefix, sent, saved in (("\n", "", "\n"), ("a\nb", "ab", "a\nb"), ("a\nb", "c", "c")):
+            rule = {"ID": "odd", "Status": "Enabled", "Filter": {"Prefix": prefix}, "Expiration": {"Days": 1}}
+            self.s3.put_bucket_lifecycle_configuration(Bucket=self.name, LifecycleConfiguration={"Rules": [rule]})
+            self.user.do(self.tab("Lifecycle").row("odd"), "Edit", key_prefix=sent)
+            (stored,) = self.s3.get_bucket_lifecycle_configuration(Bucket=self.name)["Rules"]
+            self.assertEqual(stored["Filter"], {"Prefix": saved})
+
     def test_cors_rules(self):
         user = self.user
         user.do(
@@ -97,13 +105,15 @@ class BucketFormTests(unittest.TestCase):
         self.assertRegex(user.submit(user.click(tab, "Edit object lock")).errors[0], "(?i)versioning")
         user.do(self.tab("General"), "Edit versioning", versions="on")
         self.assertEqual(user.submit(user.click(tab, "Edit object lock"), lock_mode="Governance").status, 400)
+        self.assertIn("Choose a default", user.submit(user.click(tab, "Edit object lock"), period="30").errors[0])
+        self.assertIn("Object lock State Off", user.get(tab.url).text)
         user.do(tab, "Edit object lock", lock_mode="Governance", period="2", period_unit="Years")
         user.do(tab, "Edit object lock")
         stored = self.s3.get_object_lock_configuration(Bucket=self.name)["ObjectLockConfiguration"]
         self.assertEqual(stored["Rule"], {"DefaultRetention": {"Mode": "GOVERNANCE", "Years": 2}})
         user.upload(f"{self.name}/kept", b"kept")
         self.assertEqual(self.s3.head_object(Bucket=self.name, Key="kept")["ObjectLockMode"], "GOVERNANCE")
-        user.do(tab, "Edit object lock", lock_mode="None")
+        user.do(tab, "Edit object lock", lock_mode="None", period="")
         stored = self.s3.get_object_lock_configuration(Bucket=self.name)["ObjectLockConfiguration"]
         self.assertEqual(stored, {"ObjectLockEnabled": "Enabled"})
 
@@ -115,9 +125,10 @@ class BucketFormTests(unittest.TestCase):
             head = self.s3.head_object(Bucket=self.name, Key="note")
             return head.get("ServerSideEncryption"), head.get("SSEKMSKeyId")
 
+        self.assertIn("Choose SSE-KMS", user.submit(user.click(tab, "Edit encryption"), key_id="payroll").errors[0])
         user.do(tab, "Edit encryption", algorithm="With a named key", key_id="payroll", blocks_clients="on")
         self.assertEqual(upload(), ("aws:kms", "payroll"))
-        user.do(tab, "Edit encryption", algorithm="With the cluster")
+        user.do(tab, "Edit encryption", algorithm="With the cluster", key_id="")
         self.assertEqual(upload(), ("AES256", None))
         self.assertIn("Encrypted (SSE-S3) Refused SSE-C", user.get(tab.url).text)
         user.do(tab, "Edit encryption", algorithm="Only if", blocks_clients=[])

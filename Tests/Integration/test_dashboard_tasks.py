@@ -3,6 +3,7 @@
 import datetime
 import json
 import time
+import uuid
 
 import msgpack
 from cryptography.fernet import Fernet
@@ -114,6 +115,15 @@ class ServerTests(MemberTestCase):
         self.assertRegex(refused.errors[0], r"^This worked for 2 of 3, but not for these: two: .* two is locked")
         self.assertEqual([member.settle(server, None)["status"] for server in servers], ["ACTIVE", "SHUTOFF", "ACTIVE"])
 
+    def test_a_selected_row_that_is_gone_does_not_stop_the_others(self):
+        user, gone = self.user, [str(uuid.uuid4()), str(uuid.uuid4())]
+        server = self.member.boot(self.image, name="kept")
+        self.assertEqual(user.get("servers", action="stop", id=gone).status, 404)
+        form = user.get("servers", action="stop", id=[gone[0], server])
+        self.assertIn("no longer exist: 1 of the selected", form.form.text)
+        user.submit(form)
+        self.member.settle(server, "SHUTOFF")
+
     def test_names_instead_of_ids(self):
         user, member = self.user, self.member
         network = member.network(MARKUP)
@@ -172,12 +182,25 @@ class StackTests(MemberTestCase):
 
 
 class SessionTests(MemberTestCase):
-    def aged(self, age, left):
-        """A visitor who signed in `age` seconds ago, and whose token has `left` seconds."""
+    PROVIDERS = "/identity/v3/OS-FEDERATION/identity_providers"
+    PASSWORD, TOKEN, MAPPED = 2, 4, 16
+
+    def setUp(self):
+        super().setUp()
+        self.add_provider("acme", authorization_ttl=2000)
+
+    def add_provider(self, name, **fields):
+        self.api("PUT", f"{self.PROVIDERS}/{name}", {"identity_provider": {"enabled": True, **fields}})
+        self.addCleanup(self.api, "DELETE", f"{self.PROVIDERS}/{name}")
+
+    def aged(self, age, left, methods=MAPPED, provider="acme"):
+        """A visitor who came from an identity provider `age` seconds ago, and whose token has `left` seconds."""
         keys = sorted((self.store.data / "cloud/fernet-keys").glob("[0-9]*"), key=lambda path: int(path.name))
         key, now = Fernet(keys[-1].read_text().strip()), int(time.time())
         payload = msgpack.unpackb(key.decrypt(self.member.token + "=" * (-len(self.member.token) % 4)))
-        payload[-2] = float(now + left)
+        payload[2], payload[-2] = methods, float(now + left)
+        if provider:
+            payload[0], payload[4:4] = 5, [[], [False, provider], "openid"]
         self.store.execute("identity", "UPDATE user SET tokens_since = 0; UPDATE project SET tokens_from = 0")
         visitor = Visitor(self.store.cloud_port)
         token = key.encrypt_at_time(msgpack.packb(payload), now - age).decode().rstrip("=")
@@ -208,6 +231,42 @@ class SessionTests(MemberTestCase):
         self.assertAlmostEqual(self.seconds_left(visitor), 1200, delta=120)
         visitor.post(f"switch?project={self.member.project}")
         self.assertAlmostEqual(self.seconds_left(visitor), 1200, delta=120)
+
+    def test_a_token_of_the_api_does_not_become_a_longer_session(self):
+        for methods, provider in ((self.PASSWORD, None), (self.MAPPED | self.TOKEN, "acme")):
+            self.member = self.api.new_user()
+            visitor = self.aged(3000, 600, methods, provider)
+            for _ in range(2):
+                self.assertEqual(visitor.get("").url, "/dashboard/")
+                self.assertAlmostEqual(self.seconds_left(visitor), 600, delta=120)
+                visitor.post(f"switch?project={self.member.project}")
+
+    def test_it_ends_with_the_authorization_of_the_provider(self):
+        self.add_provider("brief", authorization_ttl=80)
+        for provider, left in (("acme", 3600), ("brief", 1800), (None, 1800)):
+            visitor = self.aged(3000, 600, provider=provider)
+            visitor.get("")
+            self.assertAlmostEqual(self.seconds_left(visitor), left, delta=120, msg=provider)
+        self.add_provider("usual")
+        visitor = self.aged(3000, 600, provider="usual")
+        visitor.get("")
+        self.assertAlmostEqual(self.seconds_left(visitor), 600, delta=120)
+
+    def test_a_renewed_session_ends_with_the_users_rights(self):
+        (role,) = self.api("GET", "/identity/v3/roles?name=member")["roles"]
+        for method, path, body in (
+            ("PATCH", "users/{user}", {"user": {"enabled": False}}),
+            ("PATCH", "users/{user}", {"user": {"password": "another"}}),
+            ("PATCH", "projects/{project}", {"project": {"enabled": False}}),
+            ("DELETE", "projects/{project}/users/{user}/roles/" + role["id"], None),
+        ):
+            self.member = self.api.new_user()
+            visitor = self.aged(3000, 600)
+            visitor.get("")
+            self.assertAlmostEqual(self.seconds_left(visitor), 3600, delta=120)
+            (user,) = self.api("GET", f"/identity/v3/users?name={self.member.name}")["users"]
+            self.api(method, "/identity/v3/" + path.format(user=user["id"], project=self.member.project), body)
+            self.assertEqual(visitor.get("").url, "/dashboard/sign-in", (path, body))
 
     def test_the_root_leads_browsers_to_the_dashboard(self):
         port = self.store.cloud_port

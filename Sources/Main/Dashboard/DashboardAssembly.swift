@@ -13,7 +13,7 @@ extension Dashboard {
         directory: ClusterDirectory, http: HTTPConfiguration, group: any EventLoopGroup, logger: Logger
     ) throws -> Dashboard {
         let access = IdentityAccess(
-            renew: { try identity.renew($0, until: $1) }, memberName: { try identity.name(ofUser: $0, in: $1) },
+            renew: { try identity.renew($0, since: $1) }, memberName: { try identity.name(ofUser: $0, in: $1) },
             providers: { try identity.browserProviders() })
         var configuration = DashboardConfiguration(
             key: try directory.open().accessKey.derive("dashboard"), http: http, recorder: proxy.frontend.recorder,

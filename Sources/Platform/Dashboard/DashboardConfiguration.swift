@@ -28,8 +28,8 @@ package struct DashboardConfiguration: Sendable {
 package struct IdentityAccess: Sendable {
     package typealias Provider = (id: String, protocolID: String, description: String?)
 
-    /// A token that lasts longer, though not past the limit in seconds since 1970; `nil` if there is none.
-    let renew: @Sendable (_ token: String, _ limit: Int64) throws -> String?
+    /// A token that lasts longer, for a sign-in at these seconds since 1970; `nil` if there is none.
+    let renew: @Sendable (_ token: String, _ began: Int64) throws -> String?
     /// The name of a user who has a role in the project.
     let memberName: @Sendable (_ user: String, _ project: String) throws -> String?
     /// Where a browser can sign in.

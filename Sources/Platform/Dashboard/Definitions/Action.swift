@@ -155,6 +155,8 @@ struct Field: Sendable {
     let refused: String
     /// The field that it must equal. It is not part of `$form`.
     let confirmed: String?
+    /// What must hold for the form if the field is filled in, and the message if it does not.
+    let requirement: (condition: Condition, message: String)?
     let choices: [Labeled]
     let source: Source?
     /// The label of choosing nothing; for a required field, what to do if there are no choices.
@@ -193,6 +195,15 @@ struct Field: Sendable {
         noneLink = try definition.labeled("none_link").first
         refused = definition.string("refuse") ?? ""
         confirmed = definition.string("confirms")
+        requirement = try definition.string("needs").map { (try Condition($0), try definition.required("unmet")) }
+    }
+
+    /// The current value if it has line breaks and was left as it is. Browsers drop them from a one-line input.
+    func unchanged(_ entered: [String], in scope: Scope) -> JSONValue? {
+        guard kind == .text, let current = initial?.value(in: scope).string else { return nil }
+        let shown = current.utf8.filter { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }
+        guard shown.count < current.utf8.count, shown.elementsEqual((entered.first ?? "").utf8) else { return nil }
+        return .string(current)
     }
 
     /// The value of what was entered; null if nothing was. Throws with a message for the user.

@@ -10,6 +10,8 @@ struct ActionPages {
     private var targets: [Scope] = []
     /// The names of the chosen resources whose state rules the action out.
     private var skipped: [String] = []
+    /// How many of the chosen resources no longer exist.
+    private var missing = 0
 
     private static let maxTargets = 100
     private var request: WebRequest { page.request }
@@ -28,19 +30,7 @@ struct ActionPages {
     func respond() throws -> WebResponse {
         if request.method == "PUT" { return try upload() }
         guard request.method == "POST" else { return try form(targets) }
-        var (values, errors): ([JSONMember], [String: String]) = ([], [:])
-        for field in action.fields where field.condition.holds(in: targets[0]) {
-            do throws(Fault) {
-                let value = try field.value(of: request.form.values(field.name))
-                if let other = field.confirmed {
-                    if request.form[field.name] != request.form[other] {
-                        errors[field.name] = "The two entries differ."
-                    }
-                } else if value != .null {
-                    values.append(JSONMember(field.name, value))
-                }
-            } catch { errors[field.name] = error.message }
-        }
+        let (values, errors) = readFields()
         guard errors.isEmpty else { return try form(targets, errors: errors, status: 400) }
         if let changes = try unconfirmedPreview(of: values) { return changes }
         var (done, failed): ([Scope], [(scope: Scope, fault: Fault)]) = ([], [])
@@ -63,6 +53,32 @@ struct ActionPages {
         let note = finished == 0 ? [] : ["This worked for \(finished) of \(chosen), but not for these:"]
         let refusal = [culprit(of: fault.message, among: values): (note + text).joined(separator: "\n")]
         return try form(failed.map(\.scope), errors: refusal, status: fault.status == 401 ? 403 : fault.status)
+    }
+
+    /// What the user has entered, and a message for each field that is wrong.
+    private func readFields() -> (values: [JSONMember], errors: [String: String]) {
+        var (values, errors): ([JSONMember], [String: String]) = ([], [:])
+        for field in action.fields where field.condition.holds(in: targets[0]) {
+            do throws(Fault) {
+                let entered = request.form.values(field.name)
+                var value = field.unchanged(entered, in: targets[0]) ?? JSONValue.null
+                if value == .null { value = try field.value(of: entered) }
+                if let other = field.confirmed {
+                    if request.form[field.name] != request.form[other] {
+                        errors[field.name] = "The two entries differ."
+                    }
+                } else if value != .null {
+                    values.append(JSONMember(field.name, value))
+                }
+            } catch { errors[field.name] = error.message }
+        }
+        var scope = targets[0]
+        scope["$form"] = .object(values)
+        for field in action.fields where scope["$form"][field.name] != nil {
+            guard let requirement = field.requirement, !requirement.condition.holds(in: scope) else { continue }
+            errors[field.name] = requirement.message
+        }
+        return (values, errors)
     }
 
     /// The form again with what the action would change, unless the user has seen just that for just these values.
@@ -111,7 +127,12 @@ struct ActionPages {
             throw Fault.invalid(action.isBulk ? "Select 1 to \(Self.maxTargets) rows first." : "Select one row first.")
         }
         for id in ids {
-            var scope = resources.scope.with(try resources.item(id))
+            var scope = resources.scope
+            do { scope.item = try resources.item(id) } catch let fault as Fault where fault.status == 404 {
+                missing += 1
+                if missing == ids.count { throw fault }
+                continue
+            }
             let name = resources.name(of: scope.item)
             scope["$item"] = scope.item
             scope["$id"] = .string(id)
@@ -210,7 +231,9 @@ struct ActionPages {
     private var keyNote: String { page.api.hasCreatedKey ? " An S3 access key has been created for you." : "" }
 
     private var skippedNote: String? {
-        skipped.isEmpty ? nil : "Skipped because of their state: \(skipped.joined(separator: ", "))."
+        var notes = skipped.isEmpty ? [] : ["Skipped because of their state: \(skipped.joined(separator: ", "))."]
+        if missing > 0 { notes.append("Skipped because they no longer exist: \(missing) of the selected.") }
+        return notes.isEmpty ? nil : notes.joined(separator: " ")
     }
 
     /// The page on which the user chose the action.

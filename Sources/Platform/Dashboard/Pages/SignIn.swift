@@ -11,7 +11,6 @@ struct SignIn {
     private static let expiryMessage = "The password is expired and needs to be changed for user: "
     private static let receiptHeader = "openstack-auth-receipt"
     private static let tokens = "/identity/v3/auth/tokens"
-    private static let maxSessionSeconds: Int64 = 86_400
     /// A token is renewed when it has less than this left of its hour.
     private static let renewalSeconds: Int64 = 3300
     private var request: WebRequest { visit.request }
@@ -27,7 +26,7 @@ struct SignIn {
         else { return [] }
         do {
             let identity = visit.dashboard.configuration.identity
-            guard let token = try identity.renew(session.token, began + Self.maxSessionSeconds) else { return [] }
+            guard let token = try identity.renew(session.token, began) else { return [] }
             var renewed = credentials
             renewed.token = token
             return [try visit.dashboard.cookies.header(renewed, for: request)]
@@ -141,7 +140,9 @@ struct SignIn {
 
     private func signIn() throws -> WebResponse {
         var session = try authenticate()
-        let began = Moment.seconds(session.text("issued_at"))
+        // Only a sign-in is renewed. Any other token that is sent here, perhaps a stolen one, keeps its end.
+        let isSignIn = request.form["token"] == nil || session.details["methods"] == ["mapped"]
+        let began = isSignIn ? Moment.seconds(session.text("issued_at")) : nil
         // Without a default project the token has no scope yet.
         for kind in ["project", "domain"] where session.project == nil {
             api.token = session.token

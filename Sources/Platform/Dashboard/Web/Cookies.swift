@@ -67,7 +67,7 @@ struct Cookies: Sendable {
 struct Credentials: Sendable {
     let user: String
     var token: String
-    /// When the user signed in, in seconds since 1970. A session of an earlier version has none, and is not renewed.
+    /// When the user signed in, in seconds since 1970. A session without it is not renewed.
     let began: Int64?
     /// What forms must send back. It outlasts renewals but not a switch, so a page of another project cannot act here.
     let csrfToken: String
