@@ -556,6 +556,22 @@ class AdministrationTests(ComputeTestCase):
         for images, status in (([self.image], 202), ([], 400), ([self.image] * 2, 400), ([str(uuid.uuid4())], 400)):
             self.refused(status, "POST", path, {"cache": [{"id": image} for image in images]}, user=self.admin)
 
+    def check_the_zones_of_copies(self, volume):
+        """Snapshots and backups are in their volume's zone, unless a backup is given another."""
+
+        def create(kind, **fields):
+            made = self.user("POST", f"/volume/v3/{kind}s", {kind: {"volume_id": volume, **fields}})[kind]
+            path = f"/volume/v3/{kind}s/{made['id']}"
+            eventually(lambda: self.user("GET", path)[kind]["status"] == "available", f"the {kind} is available", 60)
+            return self.user("GET", path)[kind]
+
+        snapshot = create("snapshot")["id"]
+        for zone, expected in (("east", [snapshot]), ("nova", [])):
+            found = self.user("GET", f"/volume/v3/snapshots?volume_id={volume}&availability_zone={zone}")["snapshots"]
+            self.assertEqual([one["id"] for one in found], expected)
+        self.assertEqual(create("backup")["availability_zone"], "east")
+        self.assertEqual(create("backup", availability_zone="nova")["availability_zone"], "nova")
+
     def test_zones_and_disabled_hosts(self):
         self.run_client("aggregate create --zone east rack")
         self.run_client("aggregate add host rack one")
@@ -566,6 +582,7 @@ class AdministrationTests(ComputeTestCase):
         found = self.user("GET", f"{volumes}/detail?availability_zone=east")["volumes"]
         self.assertEqual([(one["id"], one["availability_zone"]) for one in found], [(volume["id"], "east")])
         self.assertEqual(self.user.status("POST", volumes, {"volume": {"size": 1, "availability_zone": "west"}}), 400)
+        self.check_the_zones_of_copies(self.user.new_volume(availability_zone="east"))
         fault = self.user.settle(self.user.launch(self.image, availability_zone="nova"), "ERROR")["fault"]
         self.assertIn("availability zone nova", fault["message"])
         self.assertIn("must stay in their zone", self.openstack("aggregate", "remove", "host", "rack", "one", status=1))

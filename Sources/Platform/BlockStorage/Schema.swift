@@ -100,5 +100,6 @@ enum Schema {
         CREATE INDEX attachment_by_instance ON attachment (instance_id);
         """,
         "ALTER TABLE volume ADD COLUMN zone TEXT DEFAULT '\(HostService.zone)';",
+        "ALTER TABLE backup ADD COLUMN zone TEXT DEFAULT '\(HostService.zone)';",
     ]
 }

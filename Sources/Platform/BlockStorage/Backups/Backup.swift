@@ -31,11 +31,14 @@ struct Backup: Resource {
     let dataTimestamp: Int64
     let createdAt: Int64
     var updatedAt: Int64?
+    /// A label, as for volumes.
+    var zone = HostService.zone
 
     var usage: JSONValue {
         [
             "volume_id": .string(volumeID), "size": .integer(size), "status": status.stored,
             "parent_id": JSONValue(parentID), "snapshot_id": JSONValue(snapshotID), "backup_percent": .integer(percent),
+            "availability_zone": .string(zone),
         ]
     }
 
@@ -67,7 +70,7 @@ struct Backup: Resource {
         let view: JSONValue = [
             "description": JSONValue(description), "status": status.stored, "size": .integer(size),
             "volume_id": .string(volumeID), "snapshot_id": JSONValue(snapshotID), "container": JSONValue(container),
-            "availability_zone": .string(HostService.zone), "object_count": .integer(objectCount),
+            "availability_zone": .string(zone), "object_count": .integer(objectCount),
             "fail_reason": JSONValue(failReason), "is_incremental": .bool(parentID != nil),
             "has_dependent_backups": false,
             "data_timestamp": Timestamp.view(dataTimestamp), "created_at": Timestamp.view(createdAt),

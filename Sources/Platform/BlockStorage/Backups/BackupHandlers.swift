@@ -106,6 +106,7 @@ struct BackupHandlers: Sendable {
             archive: archive,
             metadata: try Validation.metadata(request.metadata), dataTimestamp: snapshot?.createdAt ?? change.now,
             createdAt: change.now)
+        backup.zone = request.availabilityZone.nonEmpty ?? volume.zone
         guard request.incremental == true else { return backup }
         let earlier = try Backup.all(
             where:

@@ -12,7 +12,8 @@ struct SnapshotHandlers: Sendable {
             filters: [
                 "name": .text(column: "name"), "display_name": .text(column: "name"), "status": .text(column: "status"),
                 "volume_id": .text(column: "volume_id"), "project_id": .text(column: "project_id"),
-                "metadata": .metadata(column: "metadata"), "availability_zone": .constant(HostService.zone),
+                "metadata": .metadata(column: "metadata"),
+                "availability_zone": .text(column: "(SELECT zone FROM volume WHERE volume.id = snapshot.volume_id)"),
                 "consumes_quota": .boolean(column: "1"),
             ])
     }
