@@ -118,7 +118,6 @@ class ProxyTests(PackagedCloudTestCase):
         metadata = " ".join(f"-m 'item_{number}:{'v' * 190}'" for number in range(20))
         printed = self.shell(f"""
             . {DATA}/credentials.env
-            export ST_AUTH_VERSION=1.0
             aws s3 mb s3://photos
             aws s3 cp large 's3://photos/a//b c+d'
             aws s3 cp 's3://photos/a//b c+d' back

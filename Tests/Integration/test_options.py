@@ -5,12 +5,14 @@ import os
 import pathlib
 import re
 import socket
+import subprocess
 import unittest
 
 from botocore.exceptions import ClientError
 from operating import give_away, NOBODY, Server, catalog, cloud_sign_in, run, s3_client, scratch_directory, sourced
-from ringfort import Client, Process, call, free_port, ringfort, ringfort_json, sign_in
+from ringfort import CLIENT, Client, Process, call, free_port, ringfort, ringfort_json, sign_in
 from test_join import eventually
+from test_tls import shown, trusting
 
 PASSWORD = 'it\'s "$HOME" \\ #1'
 SECRET = "secret/with+signs and spaces"
@@ -199,6 +201,29 @@ class StartTests(unittest.TestCase):
         urls = catalog(cloud_sign_in(store.cloud_port, variables["ST_KEY"], host="::1"))
         self.assertTrue(urls["object-store"].startswith(f"http://[::1]:{store.port}/v1/"), urls)
         self.assertEqual(call(store.port, "GET", "/healthcheck", host="::1").status, 200)
+
+    def test_a_public_url_may_have_a_certificate_of_the_machines_authorities(self):
+        other = Server(self.addCleanup, self.scratch, "--tls", name="proxy").start()
+        for number, option in enumerate(("--public-url", "--cloud-public-url")):
+            store = Server(self.addCleanup, self.scratch, "--tls", option, "https://cloud.test", name=f"node-{number}")
+            store.prefix = ["env", f"SSL_CERT_FILE={other.data / 'ca.pem'}"]
+            store.with_cloud().start()
+            files = [sourced(store.data / file) for file in ("credentials.env", "openrc")]
+            (trusted,) = {files[0]["AWS_CA_BUNDLE"], files[0]["OS_CACERT"], files[1]["OS_CACERT"]}
+            self.assertIn(f"cacert: {trusted}\n", (store.data / "clouds.yaml").read_text())
+            for server in (store, other):
+                self.assertIn("subject", shown(server.port, trusting(trusted)))
+
+    def test_swift_and_rclone_work_with_both_files_loaded(self):
+        store = Server(self.addCleanup, self.scratch).with_cloud().start()
+        script = f"""
+            . {store.data}/openrc; . {store.data}/credentials.env
+            {CLIENT} post photos
+            unset ${{!OS_@}}
+            rclone --config /dev/null lsf :swift,env_auth=true:
+        """
+        done = subprocess.run(["bash", "-ec", script], capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.stdout, "photos/\n", done.stderr)
 
     def test_the_authority_file_is_quoted(self):
         store = Server(self.addCleanup, self.scratch, "--tls", name="with space").with_cloud().start()

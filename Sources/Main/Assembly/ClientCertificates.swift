@@ -72,12 +72,28 @@ final class ClientCertificates: Sendable {
     }
 
     private static let authorityName = "ca.pem"
+    private static let maxAuthorityBytes = 16 << 20
 
     /// Where the certificate of the cluster's own authority is, for clients that may run anywhere on this machine.
     static func authorityFile(_ directory: ClusterDirectory) -> String {
         guard let path = realpath(directory.path, nil) else { return directory.file(authorityName) }
         defer { free(path) }
         return String(cString: path) + "/" + authorityName
+    }
+
+    /// The file of authorities that clients are told to trust.
+    ///
+    /// A public URL may lead to this node, or to a proxy with a certificate from elsewhere. For one, this writes a file
+    /// with both the cluster's authority and the machine's.
+    static func trustFile(_ directory: ClusterDirectory, hasPublicURL: Bool) throws -> String {
+        let own = authorityFile(directory)
+        let machineFile = getenv("SSL_CERT_FILE").map { String(cString: $0) } ?? "/etc/ssl/certs/ca-certificates.crt"
+        guard hasPublicURL, let authority = try AtomicFile.read(own, limit: maxAuthorityBytes),
+            let others = try? AtomicFile.read(machineFile, limit: maxAuthorityBytes)
+        else { return own }
+        let path = String(own.dropLast(authorityName.count)) + "ca-bundle.pem"
+        try AtomicFile.write(authority + [UInt8(ascii: "\n")] + others, to: path, mode: 0o644)
+        return path
     }
 
     /// Exports when the certificate in use expires.

@@ -42,7 +42,7 @@ struct MemberRun {
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
-                encryption: places.encryption, publicURL: places.frontend.publicURL)
+                encryption: places.encryption, frontend: places.frontend)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
             do { cloud = try openCloud(beside: proxy, health) } catch {
                 health?.close()

@@ -282,7 +282,9 @@ final class CloudAssembly: Sendable {
                     isOnEveryAddress: isOnEveryAddress && frontend.publicURL == nil),
                 place("image", "glance", "/image"),
             ] + assemblies.flatMap(\.catalog).map { place($0.type, $0.name, $0.path) })
-        let authority = encryption == .own ? ClientCertificates.authorityFile(directory) : nil
+        let authority =
+            encryption == .own
+            ? try ClientCertificates.trustFile(directory, hasPublicURL: frontend.cloudOrigin != nil) : nil
         try AtomicFile.write(
             Array(clouds(password, authority).utf8), to: directory.file("clouds.yaml"), mode: 0o600)
         try AtomicFile.write(Array(variables(password, authority).utf8), to: directory.file("openrc"), mode: 0o600)

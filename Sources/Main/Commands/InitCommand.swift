@@ -250,7 +250,9 @@ struct InitCommand: ParsableCommand {
         if let url = storeURL {
             print("S3 and Swift \(url) (credentials in \(directory.file("credentials.env")))")
         }
-        if let authority = store["OS_CACERT"] { print("Browsers and other machines' clients must trust \(authority)") }
+        if store["OS_CACERT"] != nil {
+            print("Browsers and other machines' clients must trust \(ClientCertificates.authorityFile(directory))")
+        }
         if runsServers { print("To start a server: ringfort launch debian-13") }
         Terminal.flush()
     }

@@ -88,7 +88,7 @@ struct JoinCommand: ServingCommand {
                 // Written again with the right port when the node answers.
                 try ReadyLine(
                     listen: places.listen, port: places.port, data: data, encryption: places.encryption,
-                    publicURL: places.frontend.publicURL
+                    frontend: places.frontend
                 ).writeCredentials(to: directory, firstKey: answer.firstKey)
             }
             // Last: from here on the node starts without a token.

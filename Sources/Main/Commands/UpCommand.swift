@@ -235,7 +235,7 @@ struct ReadyLine {
     let port: Int
     let data: String
     let encryption: ClientEncryption
-    let publicURL: String?
+    let frontend: FrontendSettings
 
     /// The address to use from this machine.
     private var host: String { listen == "0.0.0.0" || listen == "::" ? "127.0.0.1" : listen }
@@ -261,14 +261,17 @@ struct ReadyLine {
     func writeCredentials(to directory: ClusterDirectory, firstKey: [UInt8]?) throws {
         let path = directory.file("credentials.env")
         guard let bytes = try firstKey ?? Self.firstKey(in: directory) else { return }
-        let (key, url) = (String(decoding: bytes, as: UTF8.self), publicURL ?? url)
+        let (key, url) = (String(decoding: bytes, as: UTF8.self), frontend.publicURL ?? url)
         var variables = [
             ("ST_AUTH", "\(url)/auth/v1.0"), ("ST_USER", "admin:admin"), ("ST_KEY", key),
             ("OS_STORAGE_URL", "\(url)/v1/AUTH_admin"), ("AWS_ENDPOINT_URL", url), ("AWS_ACCESS_KEY_ID", "admin:admin"),
             ("AWS_SECRET_ACCESS_KEY", key), ("AWS_DEFAULT_REGION", "us-east-1"),
+            // Otherwise `swift` takes the version from `openrc`. rclone and restic refuse "1.0".
+            ("ST_AUTH_VERSION", "1"),
         ]
         if encryption == .own {
-            variables += ["OS_CACERT", "AWS_CA_BUNDLE"].map { ($0, ClientCertificates.authorityFile(directory)) }
+            let file = try ClientCertificates.trustFile(directory, hasPublicURL: frontend.cloudOrigin != nil)
+            variables += ["OS_CACERT", "AWS_CA_BUNDLE"].map { ($0, file) }
         }
         let text = variables.map { "export \($0)=\(Quoting.shell($1))\n" }.joined()
         try AtomicFile.write(Array(text.utf8), to: path, mode: 0o600)

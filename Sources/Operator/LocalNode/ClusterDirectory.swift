@@ -54,6 +54,7 @@ package struct CommandError: Error, CustomStringConvertible {
 ///     DIR/{account,container,object}.ring.gz, .builder
 ///     DIR/credentials.env              how to sign in (0600)
 ///     DIR/ca.pem                       the authority that clients are to trust, with `--tls`
+///     DIR/ca-bundle.pem                the same and the machine's authorities, with `--tls` and a public URL
 ///     DIR/node.json                    where the running store can be asked
 ///     DIR/exports.sock                 where volume exports ask the running node (0600)
 ///     DIR/health.json                  what the running node knows about its cloud
