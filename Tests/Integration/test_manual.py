@@ -158,9 +158,11 @@ class HowToTests(unittest.TestCase):
         self.assertIn("admin", self.shell(". data/openrc; openstack project list"))
 
     def test_identity(self):
+        self.start("--cloud-port", "5000")
         self.assertIn("| ann ", self.follow("Documentation/identity.md"))
 
     def test_images(self):
+        self.start("--cloud-port", "5000")
         self.assertIn("precious", self.follow("Documentation/images.md"))
 
 
@@ -194,6 +196,12 @@ class CoverageTests(unittest.TestCase):
     def test_every_page_with_sh_blocks_is_followed(self):
         names = {pathlib.Path(page).name for page in PAGES if manual.shell_blocks(page)}
         self.assertEqual(names - self.followed, set())
+
+    def test_pages_for_the_package_use_no_path_of_a_checkout(self):
+        examples = {page: manual.first_example(page) for page in PAGES if page.startswith("Documentation/")}
+        local = re.compile(r" (\./data\b|data/|Documentation/)")
+        found = {pathlib.Path(page).name for page, first in examples.items() if first and local.search(first[1])}
+        self.assertEqual(found, {"adding-an-endpoint.md"})
 
     def test_the_tests_that_exemptions_name_exist(self):
         for name in re.findall(r"test_\w+\.py", " ".join(NOT_RUN.values())):

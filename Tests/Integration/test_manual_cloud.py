@@ -94,9 +94,19 @@ class ServicePageTests(PageTestCase):
         self.assertRegex(self.follow("hypervisors.md"), r"nova-compute .* enabled +\| up")
 
     def test_orchestration(self):
-        (self.home / "data").symlink_to(DATA)
-        (self.home / "Documentation").symlink_to("/usr/share/doc/ringfort/Documentation")
         self.assertIn("UPDATE_COMPLETE", self.follow_first_example("orchestration.md"))
+
+    def test_block_storage(self):
+        # The example's socket is in /tmp.
+        self.addCleanup(run, "rm", "-f", "/tmp/data.sock")
+        self.assertIn("ready nbd+unix:", self.follow_first_example("block-storage.md"))
+
+    def test_identity_images_and_the_dashboard(self):
+        self.assertIn("| ann ", self.follow_first_example("identity.md"))
+        self.assertIn("| debian ", self.follow_first_example("images.md"))
+        password = self.follow_first_example("dashboard.md").strip()
+        sign_in = f"curl -sS -i --cacert {DATA}/ca.pem -d user=admin --data-urlencode password={password}"
+        self.assertIn("303 See Other", self.shell(f"{sign_in} https://127.0.0.1:5000/dashboard/sign-in"))
 
     def test_kubernetes(self):
         self.follow("install.md")
@@ -178,18 +188,10 @@ class StorePageTests(PageTestCase):
 
 
 class OwnNodePageTests(PageTestCase):
-    """These pages start a node of their own."""
-
-    def test_block_storage(self):
-        # The example's socket is in /tmp.
-        self.addCleanup(run, "rm", "-f", "/tmp/data.sock")
-        self.assertIn("ready nbd+unix:", self.follow_first_example("block-storage.md"))
+    """This page starts a node of its own."""
 
     def test_adding_an_endpoint(self):
         self.assertIn('"users":', self.follow_first_example("adding-an-endpoint.md"))
-
-    def test_dashboard(self):
-        self.assertIn("http://127.0.0.1:5000/dashboard/", self.follow_first_example("dashboard.md"))
 
 
 class RealGuestPageTests(PageTestCase):
