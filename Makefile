@@ -308,7 +308,8 @@ upgrade:
 	swift build $(RELEASE) --product ringfort $(CHECKS)
 	scripts/build-previous $(PREVIOUS)
 	cd Tests/Integration && \
-		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest test_upgrade test_s3_documents.StoredDocumentTests
+		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest test_upgrade test_s3_documents.StoredDocumentTests \
+		test_iam_web_identity.UpgradeTests
 
 format:
 	scripts/install-dependencies test

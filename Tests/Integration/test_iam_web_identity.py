@@ -11,10 +11,12 @@ import urllib.parse
 import boto3
 from cloud_client import run_aws
 from openid_provider import Provider
-from ringfort import call, ringfort
+from ringfort import BINARY, call, ringfort
 from s3 import Bucket
 from test_iam import IAMTestCase, policy, statement
+from test_join import JoinTestCase, eventually
 
+PREVIOUS = os.environ.get("RINGFORT_PREVIOUS")
 POD = "system:serviceaccount:shop:backup"
 
 
@@ -220,15 +222,59 @@ class WebIdentityTests(WebIdentityTestCase):
         self.assume(role)
 
 
-class UpgradeTests(IAMTestCase):
-    def test_providers_wait_for_the_end_of_an_upgrade(self):
-        create, url = self.iam.create_open_id_connect_provider, "https://login.example"
+class UpgradeTests(JoinTestCase):
+    """Nodes before 0.11 cannot read a users file with a provider."""
+
+    def create(self, url):
+        facts = self.nodes[0].credentials()
+        iam = boto3.client(
+            "iam",
+            endpoint_url=self.nodes[0].url,
+            aws_access_key_id=facts["AWS_ACCESS_KEY_ID"],
+            aws_secret_access_key=facts["AWS_SECRET_ACCESS_KEY"],
+            region_name="us-east-1",
+        )
+        self.addCleanup(iam.close)
+        try:
+            iam.create_open_id_connect_provider(Url=url)
+        except iam.exceptions.InvalidInputException as refusal:
+            self.assertIn("all nodes to be reachable and to run 0.11", str(refusal))
+            return False
+        return True
+
+    def users_format(self):
+        return int((self.nodes[0].data / "users.json").read_text().split()[1])
+
+    def test_the_first_provider_needs_all_nodes_and_no_setting(self):
         # As in a cluster that an earlier release created.
-        ringfort("settings", "unset", "--data", self.store.data, "swift.enforce-policies")
-        self.assertRefused("InvalidInput", create, Url=url)
-        self.assertEqual(self.iam.list_open_id_connect_providers()["OpenIDConnectProviderList"], [])
-        ringfort("settings", "set", "--data", self.store.data, "swift.enforce-policies", "yes")
-        create(Url=url)
+        ringfort("settings", "unset", "--data", self.nodes[0].data, "swift.enforce-policies")
+        second = self.node("two").join(self.nodes[0].token("--role", "proxy"))
+        second.kill()
+        self.assertFalse(self.create("https://login.example"))
+        self.assertLess(self.users_format(), 6)
+        self.assertIn("nodes=two", self.nodes[0].log.read_text())
+        second.again("up")
+        eventually(lambda: self.create("https://login.example"), "the first provider is accepted")
+        self.assertEqual(self.users_format(), 6)
+        second.kill()
+        self.assertTrue(self.create("https://other.example"))
+
+    @unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier binary")
+    def test_a_node_of_an_earlier_release_holds_providers_back(self):
+        self.nodes = []
+        first = self.node("first")
+        self.nodes.append(first)
+        second = self.node("second")
+        first.binary = second.binary = PREVIOUS
+        first.up().stop()
+        first.binary = BINARY
+        second.join(first.again("up").token("--role", "proxy"))
+        self.assertFalse(self.create("https://login.example"))
+        self.assertLess(self.users_format(), 6)
+        second.stop()
+        second.binary = BINARY
+        second.again("up")
+        eventually(lambda: self.create("https://login.example"), "the first provider is accepted")
 
 
 class AddressTests(WebIdentityTestCase):

@@ -160,7 +160,7 @@ final class Member: Sendable {
                 registry: process.registry,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
                 joins: JoinService(secrets: directory.joinSecrets(identity), map: self.map, workers: process.workers),
-                storage: storage,
+                storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
                 logger: process.logger)
         }
         if let proxy {

@@ -37,7 +37,7 @@ final class ProxyAssembly: Sendable {
         frontend: Frontend, group: MultiThreadedEventLoopGroup,
         workers: WorkerPool, buffers: BufferBudget,
         registry: MetricsRegistry, tieBreak: UInt64, joins: JoinService? = nil,
-        storage: StorageAssembly? = nil, logger: Logger
+        storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil, logger: Logger
     ) throws {
         self.logger = logger
         self.buffers = buffers
@@ -66,7 +66,7 @@ final class ProxyAssembly: Sendable {
             seed: (
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
-            ), publicURL: frontend.settings.publicURL)
+            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
         let digestLanes = DigestLanes(workers, maxWorkers: System.coreCount / 2)

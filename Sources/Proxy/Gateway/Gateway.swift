@@ -1,13 +1,16 @@
 package import Access
 package import HTTPServer
 package import Logging
-import NIOCore
+package import NIOCore
 import S3Protocol
 package import StorageWire
 import Synchronization
 
 /// What the requests of both APIs share, on all event loops.
 package final class Gateway: Sendable {
+    /// Returns the names of the nodes that do not confirm that they support a version of the storage protocol.
+    package typealias VersionCheck = @Sendable (WireVersion, any EventLoop) -> EventLoopFuture<[String]>
+
     package let users: UserDirectory
     package let constraints: Constraints
     package let facts = ContainerFactsCache()
@@ -26,13 +29,17 @@ package final class Gateway: Sendable {
     /// The origin that clients are told to use; `nil`: the one that each of them came by.
     let publicURL: [UInt8]?
     let version: String
+    /// `nil` without a cluster map.
+    let nodesLacking: VersionCheck?
     private let transactionIDs: Mutex<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
     package init(
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
-        timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil
+        timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
+        nodesLacking: VersionCheck? = nil
     ) {
+        self.nodesLacking = nodesLacking
         self.publicURL = publicURL.map { Array($0.utf8) }
         self.users = users
         policySubjects = PolicySubjects(users)

@@ -1,5 +1,7 @@
 import Access
 import HTTPClient
+import Logging
+import NIOCore
 import S3Protocol
 import StorageWire
 
@@ -14,13 +16,6 @@ extension ServiceRequest {
         let account = place.account
         let url = String(decoding: try required("Url"), as: UTF8.self)
         try allow(on: principal(named: WebIdentityProvider.name(of: url)).arn)
-        // Older nodes cannot read a users file with a provider. This setting can be set only when there are none.
-        guard loop.swiftEnforcesPolicies else {
-            throw ServiceError(
-                "InvalidInput", 400,
-                "OpenID Connect providers are not available until an operator has upgraded all nodes and set "
-                    + "swift.enforce-policies.")
-        }
         try refuse("Tags.member.1.Key")
         guard url.utf8.count <= Self.maxValueLength, url.hasPrefix("https://") || url.hasPrefix("http://"),
             HTTPURL(url) != nil, !url.contains(where: "?#*".contains)
@@ -34,7 +29,34 @@ extension ServiceRequest {
             clientIDs.append(id)
         }
         let provider = WebIdentityProvider(url: url, clientIDs: clientIDs, thumbprints: try thumbprints())
-        let kind = PrincipalKind.provider
+        // Nodes before 0.11 cannot read a users file with a provider, and would not start again.
+        guard users.principals(.provider, of: account).isEmpty, let nodesLacking = gateway.nodesLacking else {
+            return try add(provider)
+        }
+        nodesLacking(.version9, loop.eventLoop).assumeIsolated().whenSuccess { [self] nodes in
+            do throws(ServiceError) {
+                try expectAllUpgraded(except: nodes)
+                try add(provider)
+            } catch {
+                fail(error)
+            }
+        }
+    }
+
+    private func expectAllUpgraded(except nodes: [String]) throws(ServiceError) {
+        guard !nodes.isEmpty else { return }
+        // Accounts are not told the names of nodes.
+        gateway.logger.warning(
+            "Refused an OpenID Connect provider because nodes are unreachable or older than 0.11",
+            metadata: ["nodes": "\(nodes.joined(separator: ", "))"])
+        throw ServiceError(
+            "InvalidInput", 400,
+            "An account's first OpenID Connect provider needs all nodes to be reachable and to run 0.11 or later. "
+                + "Try again later, or ask an operator.")
+    }
+
+    private func add(_ provider: WebIdentityProvider) throws(ServiceError) {
+        let (account, kind) = (place.account, PrincipalKind.provider)
         guard users.principals(kind, of: account).count < kind.quota else {
             throw ServiceError("LimitExceeded", 409, "An account has at most \(kind.quota) OpenID Connect providers.")
         }
