@@ -1,4 +1,5 @@
 import NIOCore
+import Synchronization
 import Testing
 
 @testable import DeviceLog
@@ -54,10 +55,30 @@ struct FullDeviceTests {
         for step in 0..<2 * count {
             random = random &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
             let outcome = log.put(step < count ? step : (random >> 33) % count, at: step + 1, body)
-            try #require(
-                outcome.isStored, "write \(step)")
+            try #require(outcome.isStored, "write \(step)")
             outcome.confirm(log)
             if step % 20 == 0 { while try log.compact() { log.tidyIndex() } }
+        }
+        #expect(log.statistics().objects == count)
+    }
+
+    @Test func overwritesDoNotMultiplyTheIndex() throws {
+        var configuration = Configuration.test
+        configuration.indexRunSize = 4 << 10
+        let log = try DeviceLog.open(
+            directory: "/device", identity: testIdentity, fileSystem: MemoryFileSystem(capacity: 1 << 30),
+            configuration: configuration, logger: quietLogger)
+        let index = try #require(log.catalog.index as? RunIndex)
+        let count: UInt64 = 400
+        var withoutOverwrites: Int64 = 0
+        for step in 0..<5 * count {
+            log.put(step % count, at: step + 1).confirm(log)
+            guard step % 100 == 99 else { continue }
+            try log.flushIndex()
+            log.tidyIndex()
+            let bytes = try index.version.runs.reduce(0) { $0 + $1.size }
+            if step < count { withoutOverwrites = bytes }
+            try #require(bytes < 2 * withoutOverwrites, "after write \(step)")
         }
         #expect(log.statistics().objects == count)
     }
@@ -77,6 +98,32 @@ struct FullDeviceTests {
         // A compaction that is paused holds up one commit.
         queue.waitForCompaction(milliseconds: 1)
         queue.waitForCompaction(milliseconds: 3_600_000)
+    }
+
+    enum Release: CaseIterable { case onlyGarbage, end, close }
+
+    @Test(.timeLimit(.minutes(1)), arguments: Release.allCases)
+    func aCommitThatWaitsForCompactionIsWoken(by release: Release) async {
+        let queue = WriteQueue(maximumWrites: 10, maximumBytes: 1000)
+        _ = queue.beginPacing()
+        let isReleased = Mutex(false)
+        let wasReleased = await withCheckedContinuation { continuation in
+            _ = DeviceThread(name: "commit") {
+                queue.waitForCompaction(milliseconds: 3_600_000)
+                continuation.resume(returning: isReleased.withLock { $0 })
+            }
+            Pause.milliseconds(20)
+            // Another client's write does not end the wait.
+            _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 100))
+            Pause.milliseconds(20)
+            isReleased.withLock { $0 = true }
+            switch release {
+            case .onlyGarbage: queue.releaseCommit()
+            case .end: queue.endPacing()
+            case .close: queue.close()
+            }
+        }
+        #expect(wasReleased)
     }
 
     @Test func compactionEndsOnADeviceThatHadLargerSegments() throws {
@@ -102,7 +149,9 @@ struct FullDeviceTests {
         #expect(disk.contents().allSatisfy { $0.length <= 64 << 10 })
     }
 
-    @Test func sparesGiveWayWhenSpaceIsShort() throws {
+    /// With one and a half segments free, writes are still accepted, but the device is under pressure.
+    @Test(arguments: [0, 96 << 10] as [Int64])
+    func sparesGiveWayWhenSpaceIsShort(free: Int64) throws {
         let disk = FaultyFileSystem(seed: 1)
         let log = try DeviceLog.open(
             directory: "/device", identity: testIdentity, fileSystem: disk, configuration: .test, logger: quietLogger)
@@ -111,7 +160,8 @@ struct FullDeviceTests {
         }
         while try log.compact() {}
         #expect(log.files.hasSpare)
-        disk.plan.capacity = disk.contents().reduce(0) { $0 + Int64($1.length) }
+        try disk.appendZeros("/device/other", at: 0, count: 1 << 20)
+        disk.plan.capacity = disk.contents().reduce(free) { $0 + Int64($1.length) }
         try log.recycleEmptySegments()
         #expect(!log.files.hasSpare)
         #expect(log.put(2, at: 1).isStored)

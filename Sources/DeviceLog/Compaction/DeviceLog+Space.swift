@@ -14,16 +14,21 @@ extension DeviceLog {
         case critical
     }
 
-    /// The headroom also covers what several devices on one file system copy before they free a segment.
+    /// The room above the reserve at which pressure begins. It also covers what several devices on one file system copy
+    /// before they free a segment.
+    private var headroom: Int64 {
+        let total = (try? space.fileSystem.space(at: space.directory).total) ?? 0
+        return min(max(total / 20, 8 * Int64(configuration.segmentSize)), total / 8)
+    }
+
     var pressure: Pressure {
-        guard let total = try? space.fileSystem.space(at: space.directory).total else { return .none }
-        let headroom = min(max(total / 20, 8 * Int64(configuration.segmentSize)), total / 8)
-        let room = space.room()
+        let (room, headroom) = (space.room(), headroom)
         return room > headroom ? .none : room > headroom * 3 / 4 ? .high : .critical
     }
 
-    /// Whether spare segments may stay on a device with `room` bytes free above the reserve.
-    func canAffordSpare(room: Int64) -> Bool { room > Int64(configuration.segmentSize) }
+    /// Whether spare segments may stay on a device with `room` bytes free above the reserve. Under pressure they would
+    /// take the room that garbage and compaction's copies need.
+    func canAffordSpare(room: Int64) -> Bool { room > max(headroom, Int64(configuration.segmentSize)) }
 
     /// Whether a spare segment may be prepared. A new one must still be affordable when it is complete.
     var hasRoomForDraft: Bool {

@@ -1,3 +1,5 @@
+internal import Ring
+
 /// Makes one run of several, a piece at a time.
 struct RunMerge {
     /// Neighbours, the newest first.
@@ -79,6 +81,18 @@ struct MergePolicy {
         let removals = sizes.reduce(0) { $0 + $1.removals }
         return removals >= Self.manyRemovals && removals * 4 >= entries && sizes.count > 1 ? sizes.count : nil
     }
+
+    /// If a third of all entries are superseded, the size that a merge of all runs will about have. Overwrites would
+    /// otherwise grow the index to eight times its live size.
+    ///
+    /// - Parameter live: objects, tombstones and rows. Other entries are not counted, so the newer runs must also be large.
+    func sizeWithoutSuperseded(_ sizes: [Size], live: Int64) -> Int64? {
+        let bytes = sizes.reduce(0) { $0 + $1.bytes }
+        let entries = sizes.reduce(0) { $0 + Int64($1.entries) }
+        guard let oldest = sizes.last?.bytes, bytes >= smallest, 2 * bytes >= 3 * oldest else { return nil }
+        guard live > 0, 2 * entries >= 3 * live else { return nil }
+        return max(oldest, Int64(Double(bytes) * Double(live) / Double(entries)))
+    }
 }
 
 extension RunIndex {
@@ -135,13 +149,10 @@ extension RunIndex {
         let sizes = runs.map { run in
             MergePolicy.Size(bytes: run.size, entries: run.tail.count, removals: isWhole ? run.tail.removals : 0)
         }
-        guard failed == nil, let count = policy.due(sizes) else { return !merges.isEmpty }
+        guard failed == nil, let count = runsToMerge(sizes, counters: isWhole ? version.state?.counters : nil) else {
+            return !merges.isEmpty
+        }
         let inputs = Array(runs.prefix(count))
-        // On a disk that is nearly full only small ones begin, without which deletes would pile up runs. One that is under way goes on: its end
-        // gives back more than it takes.
-        let bytes = inputs.reduce(0) { $0 + $1.size }
-        let isSmall = policy.tier(bytes) <= 1
-        guard space.room(withReserve: isSmall) >= bytes else { return !merges.isEmpty }
         let entries = inputs.reduce(UInt64(0)) { $0 + $1.tail.count }
         let writer = try beginRun(limit: Int(entries))
         do throws(DeviceLogError) {
@@ -151,6 +162,20 @@ extension RunIndex {
             throw error
         }
         return true
+    }
+
+    /// - Parameter counters: of the index, if `sizes` has all its runs.
+    private func runsToMerge(_ sizes: [MergePolicy.Size], counters: Counters?) -> Int? {
+        let live = counters.map { $0.objects + $0.tombstones + $0.quarantined + $0.rows } ?? 0
+        // This merge frees space, so it may borrow from the reserve as compaction does.
+        let size = policy.sizeWithoutSuperseded(sizes, live: live)
+        if let size, space.room(with: .essential, segmentSize: 0) >= size { return sizes.count }
+        guard let count = policy.due(sizes) else { return nil }
+        // On a disk that is nearly full only small ones begin, without which deletes would pile up runs. One that is under way goes on: its end
+        // gives back more than it takes.
+        let bytes = sizes.prefix(count).reduce(0) { $0 + $1.bytes }
+        let isSmall = policy.tier(bytes) <= 1
+        return space.room(withReserve: isSmall) >= bytes ? count : nil
     }
 
     /// Ends the last one.
