@@ -137,9 +137,9 @@ package struct ReplicationRules: Sendable {
             throw notImplemented("SourceSelectionCriteria")
         }
         guard rule.remote != nil else {
-            if encryption != nil { throw notImplemented("EncryptionConfiguration") }
-            if existing == true { throw notImplemented("ExistingObjectReplication") }
-            if kms == true { throw notImplemented("SourceSelectionCriteria") }
+            if encryption != nil { throw needsRemote("EncryptionConfiguration") }
+            if existing == true { throw needsRemote("ExistingObjectReplication") }
+            if kms == true { throw needsRemote("SourceSelectionCriteria") }
             return
         }
         rule.copiesExisting = existing ?? false
@@ -149,6 +149,12 @@ package struct ReplicationRules: Sendable {
             (1...maxKeyIDLength).contains(key.count), key.allSatisfy({ 33..<127 ~= $0 })
         else { throw S3Error(.invalidArgument, "EncryptionConfiguration needs a valid ReplicaKmsKeyID.") }
         rule.replicaKeyID = key
+    }
+
+    private static func needsRemote(_ name: StaticString) -> S3Error {
+        S3Error(
+            .notImplemented, "\(name) needs a destination at another site: arn:ringfort:replication::REMOTE:BUCKET.",
+            details: [S3Error.Detail("Element", "\(name)".utf8)])
     }
 
     private static func notImplemented(_ name: StaticString) -> S3Error {

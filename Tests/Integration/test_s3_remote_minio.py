@@ -45,3 +45,13 @@ class MinIOTests(AnyRemoteTests, KilledTests, RemoteTestCase):
         self.copy.delete_object(Key="folder/")
         self.assertEqual(self.verify("--repair")["keys_queued"], 1)
         self.assertEqual(self.copy.head_object(Key="folder/")["ContentLength"], 0)
+
+    def test_keys_that_minio_refuses_leave_the_backlog(self):
+        self.replicate()
+        for key in ("x//y", "../up", "fine"):
+            self.put(key)
+        self.bucket.delete_object(Key="x//y")
+        self.drain()
+        self.assertEqual((self.status("../up"), self.status("fine")), ("FAILED", "COMPLETED"))
+        findings = [(finding["key"], finding["difference"]) for finding in self.verify("--repair")["findings"]]
+        self.assertEqual(findings, [("../up", "failed"), ("x//y", "failed"), ("x//y", "failed")])

@@ -64,13 +64,22 @@ package final class BucketComparison {
                 }
                 var summaries: [Summary] = []
                 loop.forEach(links[...]) { link, next in
+                    func stop(_ failure: ReplicationFailure) {
+                        let hint = links.count > 1 ? "; choose another remote with --remote" : ""
+                        next(.failure(ReplicationFailure(failure.kind, "\(link.destination): \(failure)\(hint)")))
+                    }
                     do throws(ReplicationFailure) {
                         let other = try RemoteBucket(loop, link.destination, for: account, in: remotes)
-                        BucketComparison(link, other, repairs: repairs).proceed {
-                            next($0.map { summaries.append($0) })
+                        BucketComparison(link, other, repairs: repairs).proceed { result in
+                            switch result {
+                            case .success(let summary):
+                                summaries.append(summary)
+                                next(.success(()))
+                            case .failure(let failure): stop(failure)
+                            }
                         }
                     } catch {
-                        next(.failure(error))
+                        stop(error)
                     }
                 } then: { result in
                     then(result.map { summaries })

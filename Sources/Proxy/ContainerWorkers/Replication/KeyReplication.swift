@@ -173,9 +173,9 @@ final class KeyReplication {
             result.orFail(then) {
                 bucket.send(RemoteBucket.Request(method: "DELETE", key: key, headers: [origin], makesVersion: true)) {
                     [self] result in
-                    result.flatMap { VersionUpload.Copy.of($0, key: key, etag: nil, isMarker: true) }.orFail(then) {
-                        copy in
-                        arrived(version, intent, copy, then: then)
+                    switch result.flatMap({ VersionUpload.Copy.of($0, key: key, etag: nil, isMarker: true) }) {
+                    case .success(let copy): arrived(version, intent, copy, then: then)
+                    case .failure(let failure): fail(version, failure, then: then)
                     }
                 }
             }

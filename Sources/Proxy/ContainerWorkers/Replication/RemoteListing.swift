@@ -79,6 +79,7 @@ final class RemoteListing {
         then: @escaping ReplicationCallback<[RemoteVersion]>
     ) {
         RemoteListing(bucket, prefix: key).next { result in
+            if case .failure(let failure) = result, failure.refusesKey { return then(.success([])) }
             result.orFail(then) { keys in
                 let versions = keys.first { $0.key == key }?.versions ?? []
                 let unknown = versions.indices.filter { !versions[$0].isMarker && !claimed.contains(versions[$0].id) }

@@ -30,6 +30,9 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
         "NoSuchBucket", "RequestTimeout", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "AllAccessDisabled",
     ]
     private static let finalCodes: Set<String> = ["MetadataTooLarge", "EntityTooLarge"]
+    private static let keyCodes: Set<String> = [
+        "KeyTooLongError", "XMinioInvalidObjectName", "XMinioInvalidResourceName",
+    ]
     private static let maxCodeLength = 64
 
     init(_ kind: Kind, _ summary: String) {
@@ -69,8 +72,11 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
         let message: [UInt8] = (try? XMLElement.parse(body))?.value(of: "Message") ?? []
         let words: [ArraySlice<UInt8>] = message.split(whereSeparator: { !ASCII.isLetter($0) })
         let isQuota = words.contains(where: { $0.elementsEqual("quota".utf8) })
-        isFinal = !isQuota && Self.finalCodes.contains(code) && status < 500
+        isFinal = !isQuota && Self.finalCodes.contains(code) && status < 500 || refusesKey
     }
+
+    /// Whether the remote can have no object of this name.
+    var refusesKey: Bool { status == 400 && Self.keyCodes.contains(code) }
 
     static let invalidResponse = ReplicationFailure(.unavailable, "the remote's response is not valid S3")
     static let notVersioned = ReplicationFailure(.unavailable, "versioning is not enabled on the remote bucket")
