@@ -72,7 +72,8 @@ class SessionTests(DashboardTestCase):
         refused = visitor.submit(visitor.get("volumes"), user=MARKUP, password="wrong")
         self.assertEqual(refused.errors, ["The user name or password is wrong."])
         self.assertIn(MARKUP, [field["value"] for field in refused.all("input")])
-        self.assertEqual(visitor.submit(refused, user=f"member-{self.name}", password="pw").url, "/dashboard/volumes")
+        accepted = visitor.submit(refused, user=f"member-{self.name}", password="pw", domain="Default ")
+        self.assertEqual(accepted.url, "/dashboard/volumes")
         for target in ("//example.com/", "/dashboard/../identity", "/dashboard/\\example.com"):
             form = urllib.parse.urlencode({"user": f"member-{self.name}", "password": "pw", "next": target})
             response = visitor.send("POST", "sign-in", form)

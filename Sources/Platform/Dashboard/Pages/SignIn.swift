@@ -117,7 +117,10 @@ struct SignIn {
             return session
         }
         guard let name = request.form["user"] else { throw Fault.invalid("Enter your user name and password.") }
-        let user: JSONValue = ["name": .string(name), "domain": ["name": .string(request.form["domain"] ?? "Default")]]
+        // A phone's keyboard puts a space after a word that it has completed.
+        var domain = request.form["domain"] ?? "Default"
+        while domain.last == " " { domain.removeLast() }
+        let user: JSONValue = ["name": .string(name), "domain": ["name": .string(domain)]]
         func method(_ method: String, _ field: String, _ secret: String) -> [JSONMember] {
             [JSONMember(method, ["user": user.with([JSONMember(field, .string(secret))])])]
         }
