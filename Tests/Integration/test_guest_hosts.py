@@ -1,7 +1,11 @@
-"""A real guest on two hosts: it writes a counter to a volume through live migrations and an evacuation."""
+"""A real guest on two hosts: it writes a counter to a volume through live migrations and an evacuation.
+
+During the migrations fio also overwrites another part of the volume at random, and verifies it in order.
+"""
 
 import os
 import re
+import shutil
 import subprocess
 import unittest
 
@@ -21,6 +25,19 @@ while printf '%0511d\\n' $n | dd of=/dev/vdb bs=512 seek=$n conv=fsync 2>/dev/nu
     echo "flushed $n." > /dev/console; n=$((n + 1)); usleep 100000
 done
 echo 'the counter has failed' > /dev/console
+"""
+
+# The pattern tells an older version of a block from the present one.
+VERIFIER = """
+fio="/fio/ld-linux-x86-64.so.2 --library-path /fio /fio/fio --name=verify --thread --filename=/dev/vdb --offset=512M
+    --size=2M --bs=4k --direct=1 --verify=pattern --verify_fatal=1 --verify_state_save=0"
+turn=1
+while :; do
+    pattern=--verify_pattern=$(printf 0x%04x $turn)%o
+    $fio $pattern --rw=randwrite --randseed=$turn --fsync=64 --do_verify=0 && $fio $pattern --rw=read ||
+        { echo 'fio has failed' > /dev/console; exit; }
+    echo "verified $turn." > /dev/console; turn=$((turn + 1))
+done
 """
 
 
@@ -51,25 +68,35 @@ class TwoHostTests(unittest.TestCase):
         self.volume = api.new_volume()
         disk = {"source_type": "volume", "destination_type": "volume", "uuid": self.volume}
         fields = {"networks": [{"uuid": network}], "key_name": "key", "block_device_mapping_v2": [disk]}
-        self.server = api.boot(api.tiny_image(), flavorRef=api.flavor(ram=128), host="two", config_drive=True, **fields)
+        self.server = api.boot(api.tiny_image(), flavorRef=api.flavor(ram=256), host="two", config_drive=True, **fields)
         self.address = api.ports(f"device_id={self.server}")[0]["fixed_ips"][0]["ip_address"]
         self.ssh = Shell(self.address, key, prefix=("ip", "netns", "exec", "probe"))
         api.wait_for_console(self.server)
 
+    def start_fio(self):
+        """Copies this machine's fio and its libraries into the guest."""
+        program = shutil.which("fio")
+        libraries = re.findall(r"/\S+", subprocess.check_output(["ldd", program], text=True))
+        archive = subprocess.check_output(["tar", "-chP", "--transform=s|.*/||", program, *libraries])
+        unpack = "mkdir /fio && mount -t tmpfs none /fio && tar -xC /fio"
+        subprocess.run([*self.ssh.command, unpack], input=archive, check=True, timeout=BOOT_SECONDS)
+        self.ssh(f"cat > /verifier <<'END'\n{VERIFIER}\nEND\nsetsid sh /verifier >/dev/null 2>/dev/console &")
+
     def guest_files(self, node):
         return node.data / "hypervisor/lib/ringfort" / self.server
 
-    def flushed(self, node):
-        """The last number that the guest has printed on this host."""
+    def printed(self, node, word):
+        """The last number that the guest has printed after this word on this host."""
         log = (self.guest_files(node) / "console.log").read_text(errors="replace")
         self.assertNotIn("has failed", log)
-        return int((re.findall(r"flushed (\d+)\.", log) or [-1])[-1])
+        return int((re.findall(rf"{word} (\d+)\.", log) or [-1])[-1])
 
     def assert_counting_on(self, node):
         self.assertEqual(self.api.server(self.server)[HOST], node.name)
-        before = self.flushed(node)
+        flushed, verified = self.printed(node, "flushed"), self.printed(node, "verified")
         try:
-            eventually(lambda: self.flushed(node) > before + 3, "the counter goes on", BOOT_SECONDS)
+            eventually(lambda: self.printed(node, "flushed") > flushed + 3, "the counter goes on", BOOT_SECONDS)
+            eventually(lambda: self.printed(node, "verified") > verified, "fio goes on", BOOT_SECONDS)
         except AssertionError as error:
             files = self.guest_files(node)
             for log in (files / "console.log", *files.glob("private/*.log"), *node.data.glob("hypervisor/log/qemu/*")):
@@ -83,6 +110,7 @@ class TwoHostTests(unittest.TestCase):
         api, server, ssh = self.api, self.server, self.ssh
         boot_id = ssh.boot_id()
         ssh(f"cat > /counter <<'END'\n{COUNTER}\nEND\nsync; setsid sh /counter >/dev/null 2>&1 &")
+        self.start_fio()
         self.assert_counting_on(self.two)
         # PostgreSQL's default allows 100. Each node keeps a listener, a writer and a reader for each of its ten
         # databases, which makes 60. Exports and token checks add a few.
@@ -107,7 +135,7 @@ class TwoHostTests(unittest.TestCase):
         api("PUT", f"os-services/{service['id']}", {"forced_down": True})
         self.assertEqual(api.do(server, "evacuate")[HOST], "one")
         api.wait_for_console(server)
-        count = self.flushed(self.two) + 1
+        count = self.printed(self.two, "flushed") + 1
         self.assertNotEqual(ssh.boot_id(), boot_id)
         self.assertEqual(list(map(int, ssh(f"head -n {count} /dev/vdb").split())), list(range(count)))
 

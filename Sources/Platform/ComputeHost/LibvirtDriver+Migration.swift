@@ -104,7 +104,10 @@ extension LibvirtDriver {
         try Files.remove(sockets.path(of: "libvirt"))
         let listener = try destination.forward(sockets.path(of: "libvirt"), request)
         defer { withExtendedLifetime(sockets) { try? listener.close().wait() } }
-        try domain.migrate(to: "qemu+unix:///system?socket=\(LibvirtDaemon.guestsInXML)/\(guest)/private/libvirt")
+        // The emulator of older QEMU versions can miss writes to pages that it has already sent, which corrupts memory.
+        let isLive = try configuration.virtType == .kvm || connection().node().hypervisorVersion >= 10_000_000
+        try domain.migrate(
+            to: "qemu+unix:///system?socket=\(LibvirtDaemon.guestsInXML)/\(guest)/private/libvirt", isLive: isLive)
     }
 
     // MARK: Requests from other nodes

@@ -152,12 +152,14 @@ package final class Domain {
 
     // MARK: Migration
 
-    /// Moves the domain live, through libvirt's own connection to `uri`. It arrives paused, and is undefined here.
-    package func migrate(to uri: String) throws {
+    /// Moves the domain through libvirt's own connection to `uri`. It arrives paused, and is undefined here.
+    ///
+    /// - Parameter isLive: whether it keeps running while its memory is copied.
+    package func migrate(to uri: String, isLive: Bool) throws {
         let call: @convention(c) (OpaquePointer, Text, OpaquePointer?, UInt32, UInt32) -> Int32 =
             try Library.function("virDomainMigrateToURI3")
-        // LIVE, PEER2PEER, TUNNELLED, PERSIST_DEST, UNDEFINE_SOURCE and PAUSED; ABORT_ON_ERROR and AUTO_CONVERGE.
-        try connection.check(call(pointer, uri, nil, 0, 0x303F))
+        // PEER2PEER, TUNNELLED, PERSIST_DEST, UNDEFINE_SOURCE, PAUSED and ABORT_ON_ERROR; then LIVE and AUTO_CONVERGE.
+        try connection.check(call(pointer, uri, nil, 0, 0x103E | (isLive ? 0x2001 : 0)))
     }
 
     package func hasJob() throws -> Bool {
