@@ -5,6 +5,9 @@ import NIOCore
 /// Its methods block and belong to one thread. `disk` may be used from other threads meanwhile.
 package final class DiskSession {
     package let disk: OpenDisk
+    /// Called between windows of background requests while the client writes. It should block for as long as the window
+    /// took: a client that waits for each flush has one request in flight, and background work has 32.
+    package var giveWay: (() -> Void)?
 
     private let catalog: Catalog
     private let limits: DiskLimits
@@ -15,6 +18,7 @@ package final class DiskSession {
     private var garbage: [(id: ObjectID, kind: ObjectID.Kind)] = []
     private var bytesAtCheckpoint = 0
     private var changesAtLastRound = 0
+    private var changesAtLastWindow = 0
     /// The last round found the disk idle and had nothing to do.
     private var isSettled = false
 
@@ -97,7 +101,7 @@ package final class DiskSession {
         let scattered = piecesToGather(isIdle: usual.isIdle) { batch in
             !isStoreFull && batch.disk == key && !pinned.contains(batch.position)
         }
-        try move(scattered, isOptional: true)
+        try move(scattered, isOptional: true, isIdle: usual.isIdle)
         // Further rounds of gathering will empty the batches that compaction would choose now, so it waits as long as
         // on a busy disk.
         let policy = scattered.isEmpty ? usual : MaintenancePolicy(limits: limits, isIdle: false)
@@ -106,7 +110,7 @@ package final class DiskSession {
             guard batch.id.disk == key else { return !isStoreFull && 4 * batch.liveBytes < batch.size }
             return !pinned.contains(batch.id.position)
         }
-        try move(pieces, isOptional: false)
+        try move(pieces, isOptional: false, isIdle: usual.isIdle)
         return !pieces.isEmpty || !scattered.isEmpty
     }
 
@@ -126,7 +130,7 @@ package final class DiskSession {
     }
 
     /// - Parameter isOptional: whether to stop when the store turns out to be full.
-    private func move(_ pieces: [Piece], isOptional: Bool) throws {
+    private func move(_ pieces: [Piece], isOptional: Bool, isIdle: Bool) throws {
         var pieces = pieces[...]
         while let first = pieces.popFirst() {
             var group = [first]
@@ -135,7 +139,14 @@ package final class DiskSession {
                 group.append(pieces.removeFirst())
                 bytes += piece.range.count
             }
-            try rewrite(group.sorted { $0.range.lowerBound < $1.range.lowerBound })
+            var moves: [(piece: Piece, bytes: ByteBuffer)] = []
+            // Pieces of one batch share requests only within a window, so an idle disk takes larger ones.
+            try inTurns(Self.windows(of: group, batches: isIdle ? 8 * requestWindow : requestWindow)) {
+                moves += try fetch($0.sorted { $0.range.lowerBound < $1.range.lowerBound })
+            }
+            moves.sort { $0.piece.range.lowerBound < $1.piece.range.lowerBound }
+            disk.update { $0.relocate(moves) }
+            try flush()
             // On a full store, what was moved is freed before more is written.
             guard disk.update({ $0.reserve.isInUse }) else { continue }
             try checkpoint()
@@ -143,7 +154,29 @@ package final class DiskSession {
         }
     }
 
-    private func rewrite(_ pieces: [Piece]) throws {
+    /// Divides pieces into runs that each need at most so many batches.
+    private static func windows(of pieces: [Piece], batches limit: Int) -> [[Piece]] {
+        var (windows, batches): ([[Piece]], Set<ObjectID?>) = ([[]], [])
+        for piece in pieces {
+            if batches.insert(piece.batch).inserted, batches.count > limit {
+                windows.append([])
+                batches = [piece.batch]
+            }
+            windows[windows.count - 1].append(piece)
+        }
+        return windows
+    }
+
+    private func inTurns<Window>(_ windows: [Window], _ body: (Window) throws -> Void) rethrows {
+        for (number, window) in windows.enumerated() {
+            let changes = disk.update { $0.changeCount }
+            if number > 0, changes != changesAtLastWindow { giveWay?() }
+            changesAtLastWindow = changes
+            try body(window)
+        }
+    }
+
+    private func fetch(_ pieces: [Piece]) throws -> [(piece: Piece, bytes: ByteBuffer)] {
         var parts = try waitFor { disk.read(pieces: pieces, then: $0) }[...]
         var moves: [(piece: Piece, bytes: ByteBuffer)] = []
         for piece in pieces {
@@ -156,8 +189,7 @@ package final class DiskSession {
                 done += part.readableBytes
             }
         }
-        disk.update { $0.relocate(moves) }
-        try flush()
+        return moves
     }
 
     private func checkpoint() throws {
@@ -188,7 +220,8 @@ package final class DiskSession {
         else { return }
         let retention = Retention(record, batchesInUse: pinned)
         let unused = garbage.filter { !retention.keeps($0.id, $0.kind, isFence: false) }
-        try catalog.store.delete(unused.map { $0.id.name($0.kind) })
+        let windows = stride(from: 0, to: unused.count, by: requestWindow).map { unused[$0...].prefix(requestWindow) }
+        try inTurns(windows) { try catalog.store.delete($0.map { $0.id.name($0.kind) }) }
         // What a snapshot keeps is found by listing when the snapshot is deleted.
         garbage = []
     }

@@ -104,6 +104,31 @@ import Testing
         #expect(try readWhole(next) <= 13)
     }
 
+    @Test(arguments: [false, true])
+    func mergingSmallBatchesGivesWayOnlyToAClientThatWrites(keepsWriting: Bool) throws {
+        var limits = DiskLimits()
+        (limits.smallBatches, limits.checkpointGarbage) = (100, 0)
+        let store = FaultyStore(MemoryDiskStore())
+        let library = DiskLibrary(store: store, limits: limits)
+        try library.create("busy", size: 1 << 30)
+        let session = try library.attach("busy")
+        let blocks = 0..<4 * requestWindow
+        for number in blocks {
+            try session.write(.pattern(number, count: 4096), at: number << 20)
+            try session.flush()
+        }
+        var turns = 0
+        session.giveWay = { turns += 1 }
+        if keepsWriting { store.beforeRequest = { session.disk.write(.pattern(0, count: 1), at: 0) { _ in } } }
+        #expect(try session.maintain())
+        store.beforeRequest = {}
+        // Between four windows of reads, and as many of deletions.
+        #expect(keepsWriting ? turns >= 6 : turns == 0, "\(turns)")
+        for number in blocks {
+            #expect(try session.read((number << 20)..<(number << 20) + 4096) == .pattern(number, count: 4096))
+        }
+    }
+
     @Test func gatheringDoesNotStoreADiskTwice() throws {
         var limits = DiskLimits()
         (limits.compactionBytes, limits.checkpointGarbage, limits.garbageAllowance) = (1 << 20, 0, 0)

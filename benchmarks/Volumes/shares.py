@@ -4,19 +4,22 @@ Each round measures the small requests alone, the transfers alone, and both toge
 """
 
 import argparse
+import collections
 import contextlib
 import functools
 import http.client
 import os
+import pathlib
 import shutil
 import statistics
+import tempfile
 import threading
 import time
 import urllib.parse
 from collections.abc import Callable, Iterator
 
 import boto3
-from bench import Target, exported, fio, nbd
+from bench import exported, fio, nbd
 
 # isort: split
 from ringfort import ringfort_json
@@ -75,14 +78,28 @@ class Transfers:
         return result, rate
 
 
-def flushes(volume: Target, seconds: int) -> float:
+@contextlib.contextmanager
+def flushes(volumes: Volumes, seconds: int, *more: str) -> Iterator[Callable[[], float]]:
+    """Yields a measurement on a new volume, so that no earlier measurement has left it small batches to merge."""
     options = ["--rw=randwrite", "--bs=4k", "--iodepth=1", "--fsync=1", "--time_based", f"--runtime={seconds}"]
-    return fio(volume, 1024, options)["IOPS"]
+    with exported(volumes, volumes.create()) as export:
+        yield lambda: fio(nbd("Ringfort", export.uri), 1024, [*options, *more])["IOPS"]
 
 
-def small_requests(store: Cloud, load: str, seconds: int) -> float:
+def flushes_by_second(volumes: Volumes, seconds: int) -> list[int]:
+    with tempfile.TemporaryDirectory() as directory:
+        with flushes(volumes, seconds, f"--write_lat_log={directory}/fio") as measure:
+            measure()
+        lines = pathlib.Path(directory, "fio_lat.1.log").read_text().splitlines()
+    counts = collections.Counter(int(line.split(",")[0]) // 1000 for line in lines)
+    return [counts[second] for second in range(seconds)]
+
+
+@contextlib.contextmanager
+def small_requests(store: Cloud, load: str, seconds: int) -> Iterator[Callable[[], float]]:
     options = ["--size", "4KiB", "--concurrency", "4", "--objects", "16", "--duration", f"{seconds}s", "--quiet"]
-    return float(ringfort_json("bench", load, "--data", store.data, *options)["results"][0]["requests_per_second"])
+    command = ["bench", load, "--data", store.data, *options]
+    yield lambda: float(ringfort_json(*command)["results"][0]["requests_per_second"])
 
 
 def wait(seconds: int) -> float:
@@ -134,16 +151,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true", help="check in a minute that it works")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--transfers-only", action="store_true", help="leave out the backup and the rebuild")
+    parser.add_argument("--transfers-only", action="store_true", help="leave out merging, the backup and the rebuild")
     options = parser.parse_args()
     seconds, rounds, mebibytes = (1, 1, 64) if options.quick else (4, options.rounds, 2048)
     with contextlib.ExitStack() as stack:
         store = Cloud()
         stack.callback(store.remove)
         volumes = Volumes(store.start(), store.cloud_port)
-        volume = nbd("Ringfort", stack.enter_context(exported(volumes, volumes.create())).uri)
+        volumes.request("PUT", f"os-quota-sets/{volumes.project}", {"quota_set": {"volumes": -1}})
         transfers = Transfers(store)
-        flush = functools.partial(flushes, volume, seconds)
+        flush = functools.partial(flushes, volumes, seconds)
         put, get = (functools.partial(small_requests, store, load, seconds) for load in ("put", "get"))
         print("| Small requests | Beside | A second: alone; together | Transfers' MB/s: alone; together |")
         print("|---|---|--:|--:|")
@@ -155,20 +172,28 @@ def main() -> None:
         ):
             results: list[tuple[float, ...]] = []
             for _ in range(rounds):
-                small_alone = small()
+                with small() as measure:
+                    small_alone = measure()
                 _, large_alone = transfers.beside(method, functools.partial(wait, seconds))
-                small_both, large_both = transfers.beside(method, small)
+                with small() as measure:
+                    small_both, large_both = transfers.beside(method, measure)
                 results.append((small_alone, small_both, large_alone, large_both))
             row(name, f"Four 16 MiB {method}s", results)
         if options.transfers_only:
             return
+        # Long enough for the volume to merge its small batches several times.
+        rates = flushes_by_second(volumes, 10 * seconds)
+        first = statistics.mean(rates[:seconds])
+        row("A volume's flushes", "Its own merging", [(first, statistics.mean(rates))])
+        row("The same", "In the worst second", [(first, min(rates))])
         full = volumes.create(-(-mebibytes // 1024))
         with exported(volumes, full) as export:
             fio(nbd("Ringfort", export.uri), mebibytes, ["--rw=write", "--bs=4M", "--refill_buffers", "--end_fsync=1"])
         for name, work in (("A backup", backup(volumes, full)), ("A disk's rebuild", rebuild(store))):
-            alone = flush()
-            with work:
-                row("A volume's flushes", name, [(alone, flush())])
+            with flush() as measure:
+                alone = measure()
+            with flush() as measure, work:
+                row("A volume's flushes", name, [(alone, measure())])
 
 
 if __name__ == "__main__":

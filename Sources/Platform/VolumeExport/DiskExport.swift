@@ -33,6 +33,8 @@ struct DiskExport {
     private static let shutdownTimeout = TimeAmount.seconds(20)
     private static let maintenanceSeconds = 0.5
     /// How often free memory goes back to the system. A host has many exports, and most are idle.
+    /// The longest that background work waits for the client between two windows of requests.
+    private static let longestTurn = TimeAmount.milliseconds(100)
     private static let trimInterval = TimeAmount.seconds(2)
     private static let mapSeconds = 1.0
 
@@ -129,6 +131,12 @@ struct DiskExport {
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
         var (nextTrim, nextCheck) = (NIODeadline.now(), NIODeadline.now())
+        var resumed = NIODeadline.now()
+        session.giveWay = {
+            let worked = min(NIODeadline.now() - resumed, Self.longestTurn)
+            _ = stop.wait(seconds: Double(worked.nanoseconds) / 1e9)
+            resumed = .now()
+        }
         while !stop.wait(seconds: hasMoreWork ? 0 : Self.maintenanceSeconds) {
             if NIODeadline.now() >= nextTrim {
                 kernel_give_back_memory()
@@ -140,6 +148,7 @@ struct DiskExport {
                     nextCheck = NIODeadline.now() + .seconds(1)
                 }
                 try firmware?.save()
+                resumed = .now()
                 hasMoreWork = try session.maintain()
             } catch DiskError.fenced {
                 throw CommandError("the export was fenced: another process took over, changed or deleted the volume")
