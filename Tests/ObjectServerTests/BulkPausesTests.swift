@@ -58,6 +58,13 @@ import Testing
         #expect(node.run(seconds: 5, alone: [10, 1], beside: [1, 0.1]).small.min() > 0.5)
     }
 
+    @Test func aNewTransferDoesNotInheritRareProbes() {
+        var node = Node()
+        _ = node.run(seconds: 10, alone: [10, 1], beside: [9, 0.9])
+        node.now += 2_000_000
+        #expect(node.run(seconds: 3, alone: [10, 1], beside: [1, 0.1]).small.min() > 0.4)
+    }
+
     @Test func aTransferNeverPausesAloneOrWhenItIsSlow() {
         var node = Node()
         #expect(node.run(seconds: 3, alone: .zero, beside: .zero).bulk == 1)

@@ -42,6 +42,8 @@ package struct BulkPauses: Sendable {
     /// Fewer small requests than this in the recent pauses prove nothing.
     private static let minimumCount = 8.0
     private static let maximumSkippedPeriods = 16
+    /// After so many periods without a transfer, the next one is probed at once: it may be of another kind.
+    private static let forgetAfterPeriods: Int64 = 4
 
     private let limits: Limits
     private var start = Sample(time: 0, counts: .zero)
@@ -81,6 +83,7 @@ package struct BulkPauses: Sendable {
     private mutating func beginPeriod(_ sample: Sample) {
         let isNext = sample.time / limits.period == start.time / limits.period + 1
         let isMixed = isNext && any(sample.counts .> start.counts) && (bytes >= limits.busyBytes || isContended)
+        if sample.time - start.time > Self.forgetAfterPeriods * limits.period { (periodsToSkip, nextSkip) = (0, 0) }
         if !isMixed {
             isContended = false
         } else if pauses {
