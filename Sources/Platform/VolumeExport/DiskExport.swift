@@ -32,9 +32,9 @@ struct DiskExport {
     /// How long the last flush may wait for the store.
     private static let shutdownTimeout = TimeAmount.seconds(20)
     private static let maintenanceSeconds = 0.5
-    /// How often free memory goes back to the system. A host has many exports, and most are idle.
     /// The longest that background work waits for the client between two windows of requests.
     private static let longestTurn = TimeAmount.milliseconds(100)
+    /// How often free memory goes back to the system. A host has many exports, and most are idle.
     private static let trimInterval = TimeAmount.seconds(2)
     private static let mapSeconds = 1.0
 
