@@ -262,15 +262,18 @@ class FaultTests(KilledTests, RemoteTestCase):
         time.sleep(2)
         self.assertEqual(self.here.client()("HEAD", "/" + self.name).status, 404)
 
-    def test_lifecycle_rules_wait_for_the_remote(self):
-        relay = self.relay()
-        relay.fault = lambda method, path: 503
+    def leave_a_version_past_its_expiry(self):
         ringfort("settings", "set", "s3.lifecycle-day", 1, "--data", self.here.data)
         expiry = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}
         self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [expiry]})
         self.put("o", b"1")
         self.put("o", b"2")
         time.sleep(6)
+
+    def test_lifecycle_rules_wait_for_the_remote(self):
+        relay = self.relay()
+        relay.fault = lambda method, path: 503
+        self.leave_a_version_past_its_expiry()
         relay.fault = lambda method, path: None
         eventually(lambda: len(self.bucket.list_object_versions()["Versions"]) == 1, "the old version expires", 60)
         self.drain()
@@ -278,12 +281,7 @@ class FaultTests(KilledTests, RemoteTestCase):
 
     def test_lifecycle_rules_wait_for_a_paused_rule(self):
         self.replicate(Status="Disabled")
-        ringfort("settings", "set", "s3.lifecycle-day", 1, "--data", self.here.data)
-        expiry = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NoncurrentDays": 1}}
-        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [expiry]})
-        self.put("o", b"1")
-        self.put("o", b"2")
-        time.sleep(6)
+        self.leave_a_version_past_its_expiry()
         self.assertEqual(bodies(self.bucket, "o"), [b"2", b"1"])
         self.replicate()
         eventually(lambda: len(self.bucket.list_object_versions()["Versions"]) == 1, "the old version expires", 60)
