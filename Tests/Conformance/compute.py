@@ -49,6 +49,7 @@ EXPECTED_FAILURES = {
     "test_inject_network_info": "injectNetworkInfo is not supported",
     "test_volume_assisted_snapshot": "assisted snapshots are not supported",
     "test_novnc": "the URL has no `path` parameter, and simulated guests have no console",
+    "test_rebuild_volume_backed_server": "it signs in to the guest even though validation is off",
     "test_shelve_unshelve_server": "it expects an image, but a shelved server keeps its disks",
     "test_shelve_shelved_server": "it expects an image too",
 }
