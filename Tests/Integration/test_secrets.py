@@ -4,6 +4,7 @@ import json
 import subprocess
 import tempfile
 import unittest
+import urllib.parse
 
 from balanced import Identity
 from mode import full_only
@@ -57,6 +58,16 @@ class SecretTests(CloudTestCase):
         run(f"container delete {container}")
         run(f"delete --force {text}")
         self.assertEqual([item["Name"] for item in run("list")], ["key"])
+
+    def test_project_cleanup_which_sends_addresses_as_ids(self):
+        secret = self.secret(**PASSWORD)
+        self.api("POST", f"{BASE}/containers", {"type": "generic"})
+        mistaken = urllib.parse.quote(f"http://cloud.test{secret}".replace("/secrets/", "/containers/"), safe="")
+        self.assertEqual(self.api.status("DELETE", f"{BASE}/secrets/{mistaken}"), 404)
+        user = {"OS_USERNAME": self.api.name, "OS_PASSWORD": "secret", "OS_PROJECT_NAME": self.api.name}
+        self.openstack("project", "cleanup", "--auth-project", "--auto-approve", **user)
+        for kind in ("secrets", "containers"):
+            self.assertEqual(self.api("GET", f"{BASE}/{kind}")["total"], 0, kind)
 
     def test_who_has_access(self):
         secret = self.secret(**PASSWORD)

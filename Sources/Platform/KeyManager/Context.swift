@@ -23,12 +23,12 @@ struct Context: Sendable {
 
     /// The item in the path.
     func read<Value: Item>(_ type: Value.Type, _ call: Call) throws -> Value {
-        try database.read { try readable(type, call["id"], call, in: $0) }
+        try database.read { try readable(type, Value.id(in: call), call, in: $0) }
     }
 
     /// The same for the members of its project alone.
     func owned<Value: Item>(_ type: Value.Type, _ call: Call, in rows: SQLConnection) throws -> Value {
-        let item = try readable(type, call["id"], call, in: rows)
+        let item = try readable(type, Value.id(in: call), call, in: rows)
         guard call.caller.map(item.mayBeChanged) == true else { throw Fault.forbidden("\(Value.table):put") }
         return item
     }
@@ -40,7 +40,8 @@ struct Context: Sendable {
         _ body: (inout Value, SQLConnection) throws -> Void
     ) throws -> Value {
         try database.write { rows in
-            var item = try isOpenToReaders ? readable(type, call["id"], call, in: rows) : owned(type, call, in: rows)
+            let id = Value.id(in: call)
+            var item = try isOpenToReaders ? readable(type, id, call, in: rows) : owned(type, call, in: rows)
             try body(&item, rows)
             item.updatedAt = world.now
             try item.update(in: rows)

@@ -39,6 +39,12 @@ extension Item {
 
     static func url(of id: String, _ call: Call) -> String { "\(call.base)/v1/\(collection)/\(id)" }
 
+    /// The id in the path. openstacksdk sends the whole address of an item that it has listed.
+    static func id(in call: Call) -> String {
+        let parts = call["id"].split(separator: "/").suffix(3)
+        return parts.dropLast().elementsEqual(["v1", collection[...]]) ? String(parts.last ?? "") : call["id"]
+    }
+
     func url(_ call: Call) -> JSONValue { .string(Self.url(of: id, call)) }
 
     /// The members that the views of both kinds have.

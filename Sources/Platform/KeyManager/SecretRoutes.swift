@@ -157,7 +157,7 @@ struct SecretMetadataRoutes: Sendable {
             Route("GET", path, reading) { Reply(200, ["metadata": try context.read(Secret.self, $0).metadata.stored]) },
             Route("PUT", path, .member("secret_meta:put")) { call in
                 try change(call) { $0 = try call.decode("metadata") }
-                return Reply(201, ["metadata_ref": .string(Secret.url(of: call["id"], call) + "/metadata")])
+                return Reply(201, ["metadata_ref": .string(Secret.url(of: Secret.id(in: call), call) + "/metadata")])
             },
             Route("POST", path, .member("secret_meta:post")) { call in
                 let pair = try call.request(Pair.self, named: "metadata")

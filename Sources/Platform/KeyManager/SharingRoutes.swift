@@ -60,7 +60,7 @@ struct SharingRoutes<Value: Item>: Sendable {
             item.acl = AccessList(users: Set(users).sorted(), createdAt: item.acl?.createdAt ?? now, updatedAt: now)
             item.isPrivate = access?.projectAccess.map { !$0 } ?? (isPartial && item.isPrivate)
         }
-        return Reply(200, ["acl_ref": .string(Value.url(of: call["id"], call) + "/acl")])
+        return Reply(200, ["acl_ref": .string(Value.url(of: Value.id(in: call), call) + "/acl")])
     }
 
     private var consumerRoutes: [Route] {
