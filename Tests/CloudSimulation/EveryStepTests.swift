@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import TestRun
 import TestWorld
 import Testing
@@ -23,6 +24,12 @@ struct EveryStepTests {
             cloud.inject = { _, _ in }
             let inconsistencies = try cloud.inconsistencies()
             #expect(inconsistencies == [], faults.comment)
+            // Few rules hold for a server in `ERROR`. All of them must once it has been repaired.
+            for server in try cloud.servers() where server.vmState == .error && server.host != nil {
+                try cloud.act(on: server.id, "reboot", ["type": "HARD"])
+                let remaining = try cloud.inconsistencies()
+                #expect(remaining == [], faults.comment)
+            }
             let leaks = try cloud.leaks(keeping: tenant.image)
             try #require(leaks == [], faults.comment)
         }
@@ -84,6 +91,24 @@ struct EveryStepTests {
         try cloud.finishOperations()
         #expect(failures == 2)
         #expect(try cloud.server(server.id).host != server.host)
+        #expect(try cloud.inconsistencies() == [])
+    }
+
+    @Test func aRevertGivesTheClaimBackAfterAFailure() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let request = try #require(Scenario.all.first { $0.kind == RevertResize.kind }).prepare(tenant)
+        var hasFailed = false
+        cloud.inject = { point, _ in
+            guard point.step == "restore claim", !hasFailed else { return }
+            hasFailed = true
+            throw Fault(500, "Injected.")
+        }
+        try request()
+        try cloud.finishOperations()
+        #expect(hasFailed)
+        #expect(try cloud.servers().map(\.vmState) == [.active])
         #expect(try cloud.inconsistencies() == [])
     }
 

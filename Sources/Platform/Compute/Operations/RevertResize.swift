@@ -17,10 +17,11 @@ struct RevertResize: MoveOperation {
             let migration = try move.migration()
             return try migration.hasSwitched && !migration.wasStopped ? common.ordering(.start)(server) : nil
         }
+        // The row names the old host by now, and a later repair of the server would not move the claim.
         let restoreClaim = ServerStep("restore claim") { _ in
             try move.giveBack()
             return nil
-        }
+        }.failing(.retry)
         return [
             shutDown, move.leaveSource, move.switchBack, restoreClaim, common.connect, move.arrive, common.releaseDisks,
             common.finish(checking: common.requirePortsUp, { try move.end(as: .reverted, &$0, $1) }),
