@@ -126,9 +126,9 @@ def first_failure(program, number, tests, cases):
         command, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
     ) as child:
         for line in child.stdout:
-            if found := re.search(r"recorded an issue.*?\.swift:\d+:\d+: (.*)", line):
+            if found := re.search(r"recorded an issue(?: with 1 argument (.*?) at)?.*?\.swift:\d+:\d+: (.*)", line):
                 child.kill()
-                return found[1]
+                return f"{found[1]}: {found[2]}" if found[1] else found[2]
     return f"the tests ended with {child.returncode}" if child.returncode else None
 
 
