@@ -45,6 +45,8 @@ final class SimulatedNode: @unchecked Sendable {
         var world = process.makeWorld()
         world.checkpoint = { [unowned self] point in
             cloud.trace("\(name): \(point.kind) \(point.isUndoing ? "undoes" : "does") \(point.step ?? "fail")")
+            // The model's database is one file, so a timer lets a cut-off node take a lease that a real one could not.
+            if isCutOff { try loseLeases() }
             try cloud.observe(point)
             try cloud.inject(point, self)
         }
