@@ -24,8 +24,12 @@ def trace(build, seed, *options, **environment):
 class SimulationTests(unittest.TestCase):
     def test_the_first_seeds_find_no_violation(self):
         """These are the seeds that find the planted bugs."""
-        for first, count in [(1, 1000)] if IS_FULL else [(1, 250), (407, 1), (466, 1), (774, 1)]:
+        runs = [(1, 1000, "")] if IS_FULL else [(1, 250, ""), (407, 1, ""), (420, 1, "")]
+        runs += [(seed, 1, "--with erasure") for seed in (4, 45, 50, 93)]
+        runs += [(seed, 1, "--with small short rot") for seed in (115, 338)]
+        for first, count, emphases in [*runs, (277, 1, "--with short eventual partitions unsparing")]:
             options = ["--seed", str(first), "--seeds", str(count), "--seconds", "100000", "--jobs", "1", "--shorten", "0"]
+            options += emphases.split()
             done = subprocess.run([PROGRAMS["release"], *options], capture_output=True, text=True)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertRegex(done.stdout, rf"(?m)^{count} seeds? in .* 0 broken promises")

@@ -210,6 +210,16 @@ MEMBERSHIP_BUGS = [
 ]
 BUGS += MEMBERSHIP_BUGS
 
+# Options for the bugs whose names begin so. Without them, the faults that these bugs need are too rare.
+ROT = ("--with", "small", "short", "rot")
+OPTIONS = {
+    "erasure:": ("--with", "erasure"),
+    "membership:": ("--membership",),
+    "damaged copies": ROT,
+    "replay stops": ROT,
+    "handoffs give up": ("--with", "short", "eventual", "partitions", "unsparing"),
+}
+
 
 def run(*command, **options):
     return subprocess.run([str(word) for word in command], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
@@ -248,12 +258,11 @@ def planted(root):
     return texts
 
 
-def look(number, seeds, is_membership=False):
+def look(number, seeds, options, first=1):
     """The first broken promise with one of the bugs, as the simulation prints it."""
     found = run(
-        BUILD / "release/ringfort-simulate", "--seed", 1, "--seeds", seeds, "--seconds", 3_600, "--jobs", 1, "--shorten", 0,
-        *(("--with", "erasure") if number and BUGS[number - 1][0].startswith("erasure:") else ()),
-        *(["--membership"] if is_membership else []),
+        BUILD / "release/ringfort-simulate", "--seed", first, "--seeds", seeds, "--seconds", 3_600, "--jobs", 1, "--shorten", 0,
+        *options,
         env={**os.environ, "PLANTED": str(number)},
     )
     return re.search(r"^seed (\d+): (.*)$", found.stdout, re.M) if found.returncode != 0 else None
@@ -272,14 +281,15 @@ def main():
     for path, text in planted(COPY).items():
         path.write_text(text)
     build()
-    if found := look(0, options.seeds) or look(0, options.seeds, True):
-        sys.exit(f"planted: a promise is broken without any of the bugs, {found[0]}")
     missed = 0
     print("| planted | seed | |\n|---|--:|---|")
     for number, (name, *_) in enumerate(BUGS, 1):
         if options.only and options.only not in name:
             continue
-        found = look(number, options.seeds, BUGS[number - 1] in MEMBERSHIP_BUGS)
+        chosen = next((value for start, value in OPTIONS.items() if name.startswith(start)), ())
+        found = look(number, options.seeds, chosen)
+        if found and (unplanted := look(0, 1, chosen, first=found[1])):
+            sys.exit(f"planted: a check fails without any of the bugs, {unplanted[0]}")
         missed += found is None
         seed, words = found.groups() if found else ("none", f"not seen in {options.seeds} seeds")
         print(f"| {name} | {seed} | {words[:160]} |", flush=True)
