@@ -14,12 +14,12 @@ from ringfort import Store, ringfort
 from test_join import eventually
 from test_server_snapshots import now
 
-# Record N is the Nth sector of a region behind the file system: first on vda, then on vdb, each time with a flush.
+# Record N is the Nth sector of a region behind the file system: first on vda, then on another disk, each with a flush.
 FIRST_SECTOR = 1 << 20
 WRITER = f"""
 n=$1
 while :; do
-    for disk in vda vdb; do echo $n | dd of=/dev/$disk seek=$(({FIRST_SECTOR} + n)) conv=sync,fsync 2>/dev/null; done
+    for disk in vda $2; do echo $n | dd of=/dev/$disk seek=$(({FIRST_SECTOR} + n)) conv=sync,fsync 2>/dev/null; done
     n=$((n + 1))
     echo $n >/dev/count.new && mv /dev/count.new /dev/count
     usleep 20000
@@ -40,6 +40,10 @@ class LogTests(unittest.TestCase):
         keys = {"aws_access_key_id": cls.user, "aws_secret_access_key": secret, "region_name": "us-east-1"}
         boto3.client("s3", endpoint_url=f"http://127.0.0.1:{cls.port}", **keys).create_bucket(Bucket="backups")
         (cls.remote.scratch / "secret").write_text(secret)
+
+    def setUp(self):
+        self.addCleanup(lambda: self.cloud.remove())
+        self.new_cloud()
 
     def new_cloud(self):
         self.cloud = GuestCloud()
@@ -63,7 +67,8 @@ class LogTests(unittest.TestCase):
         eventually(lambda: self.count() > start + 10, "the guest writes", BOOT_SECONDS)
 
     def start_writing(self, first):
-        self.ssh(f"echo {first} >/dev/count; setsid sh -c '{WRITER}' - {first} >/dev/null 2>&1 </dev/null &")
+        writer = f"setsid sh -c '{WRITER}' - {first} {self.last_disk}"
+        self.ssh(f"echo {first} >/dev/count; {writer} >/dev/null 2>&1 </dev/null &")
         self.write_some()
 
     def during(self, action):
@@ -76,15 +81,16 @@ class LogTests(unittest.TestCase):
 
     def assert_log(self, lengths):
         read = f"dd if=/dev/%s bs=1M skip={FIRST_SECTOR // 2048} count=4 2>/dev/null | tr -d '\\0'"
-        first, second = ([int(number) for number in self.ssh(read % disk).split()] for disk in ("vda", "vdb"))
+        disks = ("vda", self.last_disk)
+        first, second = ([int(number) for number in self.ssh(read % disk).split()] for disk in disks)
         self.assertEqual(first, list(range(len(first))))
         self.assertIn(second, (first, first[:-1]))
         self.assertIn(len(second), lengths)
         self.start_writing(len(second))
 
-    def test_the_log_is_whole_and_the_disks_agree(self):
-        self.addCleanup(lambda: self.cloud.remove())
-        self.new_cloud()
+    def boot_and_roll_back(self, volumes):
+        """Returns the SSH key."""
+        self.last_disk = "vd" + chr(ord("a") + volumes)
         key = self.api.key_pair().rename(self.remote.scratch / "ssh-key")
         disk = {"source_type": "blank", "destination_type": "volume", "volume_size": 1}
         server = self.api.boot(
@@ -93,7 +99,7 @@ class LogTests(unittest.TestCase):
             flavorRef=self.flavor,
             networks=[{"uuid": self.network}],
             key_name="key",
-            block_device_mapping_v2=[disk],
+            block_device_mapping_v2=[disk] * volumes,
         )
         self.ssh = Shell(self.api.floating_address(server, self.public), key)
         self.ssh("sync")
@@ -101,7 +107,16 @@ class LogTests(unittest.TestCase):
         lengths = self.during(lambda: self.command("server", "snapshot", "create", "web", "first"))
         self.command("server", "snapshot", "rollback", "web", "first")
         self.assert_log(lengths)
+        return key
 
+    def test_raw_disks_agree_although_the_agent_freezes_only_file_systems(self):
+        # Without the store, the export of each disk would take its whole timeout to end.
+        self.addCleanup(lambda: [self.api.remove(server["id"]) for server in self.api("GET", "servers")["servers"]])
+        # The disks between the first and the last give a running guest the time to write.
+        self.boot_and_roll_back(volumes=8)
+
+    def test_the_log_is_whole_and_the_disks_agree(self):
+        key = self.boot_and_roll_back(volumes=1)
         lengths = self.during(lambda: self.command("server", "backup", "create", "web"))
         self.cloud.remove()
         self.new_cloud()

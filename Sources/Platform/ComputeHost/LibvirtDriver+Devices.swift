@@ -91,7 +91,8 @@ extension LibvirtDriver {
                 }
                 // Pausing makes QEMU flush all disks.
                 try domain.perform(.suspend)
-                if isFrozen { try domain.perform(.resume) }
+                // Disks are copied one after the other, and a freeze does not stop writes to raw devices or ZFS.
+                if isFrozen, record.disks.count < 2 { try domain.perform(.resume) }
                 try body()
             }
             try translatingErrors { try unquiesce(&record, connection().domain(guest)) }

@@ -78,7 +78,7 @@ package protocol HypervisorDriver: AnyObject, Sendable {
     /// Runs `body`, which takes volume snapshots, while the guest's writes are durable and it makes no new ones.
     ///
     /// File systems are frozen if the guest runs QEMU's agent; otherwise it is paused, or with `requiringFreeze` the
-    /// call is `refused`. If the guest is not running, `body` just runs.
+    /// call is `refused`. A guest with several disks is always paused. If it is not running, `body` just runs.
     func whileQuiesced(_ guest: String, requiringFreeze: Bool, _ body: () throws -> Void) throws
 
     // MARK: Looking inside
