@@ -132,10 +132,15 @@ def finish(connection):
     return response
 
 
-def get(client, address, port=80, path="/", headers=(), **options):
-    """A response on a new connection, or None."""
+def fetch(client, address, port=80, path="/", headers=(), **options):
+    """A response on a new connection."""
+    with contextlib.closing(connect(client, address, port, **options)) as connection:
+        connection.request("GET", path, headers=dict(headers))
+        return finish(connection)
+
+
+def get(*arguments, **options):
+    """The same, or None."""
     with contextlib.suppress(OSError, http.client.HTTPException):
-        with contextlib.closing(connect(client, address, port, **options)) as connection:
-            connection.request("GET", path, headers=dict(headers))
-            return finish(connection)
+        return fetch(*arguments, **options)
     return None

@@ -11,7 +11,7 @@ import time
 import unittest
 
 import isolation
-from balanced import Identity, WebServer, connect, finish, get
+from balanced import Identity, WebServer, connect, fetch, finish, get
 from mode import assert_faster
 from network_api import path_of
 from network_hosts import run
@@ -80,7 +80,8 @@ class Balancing:
         return get(self.client, self.vip, *arguments, **options)
 
     def spread(self, count=12, *arguments, **options):
-        return collections.Counter(self.get(*arguments, **options).seen.get("server") for _ in range(count))
+        responses = (fetch(self.client, self.vip, *arguments, **options) for _ in range(count))
+        return collections.Counter(response.seen.get("server") for response in responses)
 
     def states(self, port=80):
         """Of the members behind a listener, by address."""
