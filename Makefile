@@ -135,12 +135,15 @@ simulate:
 	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --membership --seconds $$(($(SECONDS) / 4 + 1)))
 
 # The OpenStack services under faults at every step, and from SEEDS new seeds. `make simulate-cloud SEED=7 TRACE=1` shows one run.
+# A simulation has one thread, so two halves of the tests run side by side.
 SEEDS ?= 100
+CLOUD_FILTERS := $(if $(SEED),'.*RandomTests','.(Stack|Database)' '.(?!Stack|Database)')
 .PHONY: simulate-cloud
 simulate-cloud:
 	RINGFORT_TEST_ALL=1 $(MAKE) build-tests
-	RINGFORT_TEST_ALL=1 TRACE=$(TRACE) $(if $(SEED),RINGFORT_TEST_SEED=$(SEED) SEEDS=1,SEEDS=$(SEEDS)) \
-		scripts/test-units --filter $(if $(SEED),'CloudSimulation.*RandomTests',CloudSimulation)
+	printf 'CloudSimulation%s\n' $(CLOUD_FILTERS) | \
+		RINGFORT_TEST_ALL=1 TRACE=$(TRACE) $(if $(SEED),RINGFORT_TEST_SEED=$(SEED) SEEDS=1,SEEDS=$(SEEDS)) \
+		xargs -P 2 -n 1 scripts/test-units --filter
 
 # Bugs that are planted into a copy of the sources and switched on one after the other: each has to be found. `make planted ARGS="--only digests"`.
 planted:
