@@ -143,7 +143,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         throw cloud.time.random(below: 2) == 0 ? HypervisorError.failed("injected") : .unavailable("injected")
     }
 
-    private func set(_ guest: String, to state: PowerState) {
+    func set(_ guest: String, to state: PowerState) {
         domains[guest]?.state = state
         receiver(.changed(guest: guest))
     }

@@ -1,3 +1,4 @@
+import Hypervisor
 import JSON
 import PlatformKit
 import SQL
@@ -46,6 +47,19 @@ struct RandomTests {
         try tenant.launch(fromVolume: false)
         cloud.time.run(upTo: .seconds(20))
         #expect(try cloud.servers().map(\.vmState) == [.active])
+    }
+
+    @Test func aGuestThatCrashesWhileItIsResumedBootsAgain() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try cloud.server(tenant.newServer())
+        try cloud.act(on: server.id, "suspend")
+        try cloud.finishOperations()
+        // As after a resume that was undone while its host had no power.
+        try #require(cloud.nodes.first { $0.name == server.host }).host.set(server.id, to: .crashed)
+        #expect(try cloud.inconsistencies() == [])
+        #expect(try cloud.server(server.id).vmState == .active)
     }
 
     /// Three machines, of which one at a time is lost, cut off or in maintenance. No operator forces a host down.

@@ -83,8 +83,10 @@ final class Reconciler: Sendable {
         let wasOn = [.running, .paused, .crashed].contains(server.power)
         let shouldRun = [.active, .paused, .rescued].contains(server.state) || server.state == .resized && wasOn
         let wasNotRestarted = server.power == .crashed && guest?.state == .shutOff
+        // The host was lost during a resume, which had used up the saved memory.
+        let wasResumed = server.state == .suspended && guest?.state == .crashed
         var failure, deviceFailure: (any Error)?
-        if shouldRun, guest?.state ?? .crashed == .crashed || wasNotRestarted {
+        if shouldRun || wasResumed, guest?.state ?? .crashed == .crashed || wasNotRestarted {
             agent.logger.notice(
                 "Restarting a guest that has crashed or whose host was restarted", metadata: ["server": "\(id)"])
             do { try driver.start(agent.control.specification(of: server)) } catch { failure = error }
