@@ -40,16 +40,23 @@ class Target(NamedTuple):
 
 
 # The sequential write comes first, so that reads find data.
-WORKLOADS = [
-    Workload("4 MiB write, depth 8", "--rw=write --bs=4M --iodepth=8 --end_fsync=1", "MB/s"),
+FILL = Workload("4 MiB write, depth 8", "--rw=write --bs=4M --iodepth=8 --end_fsync=1", "MB/s")
+FLUSHED_WRITES = Workload(
+    "4 KiB random write, flush after each", "--rw=randwrite --bs=4k --iodepth=1 --fsync=1", "IOPS"
+)
+SEQUENTIAL_READS = [
     Workload("4 MiB read, depth 8", "--rw=read --bs=4M --iodepth=8", "MB/s"),
     Workload("128 KiB read, depth 1", "--rw=read --bs=128k --iodepth=1", "MB/s"),
+]
+WORKLOADS = [
+    FILL,
+    *SEQUENTIAL_READS,
     Workload("4 KiB random read, depth 1", "--rw=randread --bs=4k --iodepth=1", "IOPS"),
     Workload("4 KiB random read, depth 32", "--rw=randread --bs=4k --iodepth=32", "IOPS"),
     Workload("4 KiB random write, depth 32", "--rw=randwrite --bs=4k --iodepth=32 --end_fsync=1", "IOPS"),
-    Workload("4 KiB random write, flush after each", "--rw=randwrite --bs=4k --iodepth=1 --fsync=1", "IOPS"),
+    FLUSHED_WRITES,
 ]
-AGED = [workload._replace(name=f"Aged: {workload.name}") for workload in WORKLOADS[1:3]]
+AGED = [workload._replace(name=f"Aged: {workload.name}") for workload in SEQUENTIAL_READS]
 
 
 def nbd(name: str, uri: str) -> Target:
@@ -127,7 +134,7 @@ def compare(targets: list[Target], mebibytes: int, seconds: int, runs: int) -> N
 
 def age(target: Target, mebibytes: int) -> None:
     """Writes the whole disk, and then a quarter of it in random 4 KiB blocks, as a database does."""
-    fio(target, mebibytes, WORKLOADS[0].options.split())
+    fio(target, mebibytes, FILL.options.split())
     options = ["--rw=randwrite", "--bs=4k", "--iodepth=32", f"--io_size={mebibytes // 4}M", "--randseed=7"]
     fio(target, mebibytes, [*options, "--end_fsync=1"])
 
@@ -140,7 +147,7 @@ def read_after_aging(target: Target, mebibytes: int) -> float:
 def measure(workloads: list[Workload], targets: list[Target], mebibytes: int, seconds: int, runs: int) -> None:
     for workload in workloads:
         options = workload.options.split()
-        if workload is not WORKLOADS[0]:
+        if workload is not FILL:
             options += ["--time_based", f"--runtime={seconds}"]
         rounds = [[fio(target, mebibytes, options)[workload.unit] for target in targets] for _ in range(runs)]
         medians = [f"{statistics.median(rates):,.0f}" for rates in zip(*rounds, strict=True)]
@@ -165,7 +172,7 @@ def measure_snapshot(volumes: Volumes, mebibytes: int) -> None:
     gibibytes = -(-mebibytes // 1024)
     volume = volumes.create(gibibytes)
     with exported(volumes, volume) as export:
-        fio(nbd("Ringfort", export.uri), mebibytes, WORKLOADS[0].options.split())
+        fio(nbd("Ringfort", export.uri), mebibytes, FILL.options.split())
     started = time.monotonic()
     snapshot = volumes.snapshot(volume)
     between = time.monotonic()

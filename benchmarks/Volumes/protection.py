@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from bench import WORKLOADS, fio, nbd
+from bench import FILL, FLUSHED_WRITES, fio, nbd
 
 # isort: split
 from compute_api import ComputeAPI, ComputeCloud
@@ -66,14 +66,14 @@ def measure_times(api: Any, mebibytes: int) -> None:
     """Each snapshot follows 1,000 flushed writes that no checkpoint has yet."""
     server = Server(api, mebibytes)
     with server.export() as export:
-        fio(nbd("Ringfort", export.uri), mebibytes, WORKLOADS[0].options.split())
+        fio(nbd("Ringfort", export.uri), mebibytes, FILL.options.split())
     server.keep_history()
     rounds = []
     for _ in range(ROUNDS):
         with server.export() as export:
-            fio(nbd("Ringfort", export.uri), mebibytes, [*WORKLOADS[3].options.split(), "--io_size=2000k"])
+            fio(nbd("Ringfort", export.uri), mebibytes, [*FLUSHED_WRITES.options.split(), "--io_size=2000k"])
             moment = datetime.datetime.now(datetime.UTC).isoformat()
-            fio(nbd("Ringfort", export.uri), mebibytes, [*WORKLOADS[3].options.split(), "--io_size=2000k"])
+            fio(nbd("Ringfort", export.uri), mebibytes, [*FLUSHED_WRITES.options.split(), "--io_size=2000k"])
             snapshot = timed(server.act, "os-snapshots", {"snapshot": {}})
         newest = api("GET", f"os-server-snapshots?server_id={server.id}")["snapshots"][0]["id"]
         sources = ({"snapshot_id": newest}, {"time": moment})
@@ -86,7 +86,7 @@ def measure_times(api: Any, mebibytes: int) -> None:
 def measure_image(api: Any, mebibytes: int) -> None:
     server = Server(api, mebibytes, is_root=True)
     with server.export() as export:
-        fio(nbd("Ringfort", export.uri), mebibytes, WORKLOADS[0].options.split())
+        fio(nbd("Ringfort", export.uri), mebibytes, FILL.options.split())
     times = [timed(server.act, "action", {"createImage": {"name": "image"}}) for _ in range(ROUNDS)]
     print(f"With {mebibytes} MiB written: an image of the server {statistics.median(times):.2f} s")
 
@@ -96,7 +96,7 @@ def measure_window(api: Any, mebibytes: int) -> None:
     servers[1].keep_history()
     with contextlib.ExitStack() as stack:
         targets = [nbd("Ringfort", stack.enter_context(server.export()).uri) for server in servers]
-        for workload in (WORKLOADS[0], WORKLOADS[3]):
+        for workload in (FILL, FLUSHED_WRITES):
             options = workload.options.split() + ["--time_based", "--runtime=4"] * (workload.unit == "IOPS")
             rounds = [[fio(target, mebibytes, options)[workload.unit] for target in targets] for _ in range(ROUNDS)]
             plain, kept = (statistics.median(rates) for rates in zip(*rounds, strict=True))
