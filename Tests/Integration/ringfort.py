@@ -110,6 +110,13 @@ class Process:
     def tail(self, lines=40):
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:])
 
+    def wait_for_log(self, text, seconds=10):
+        """A thread of its own writes the log, so a line may appear after the response that caused it."""
+        deadline = time.monotonic() + seconds
+        while text not in self.tail():
+            assert time.monotonic() < deadline, f"the log lacks {text!r}:\n{self.tail()}"
+            time.sleep(0.02)
+
     def resident_mib(self):
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
         return int(re.search(r"VmRSS:\s*(\d+)", status).group(1)) >> 10

@@ -87,7 +87,7 @@ class AuditTests(unittest.TestCase):
         body, _ = self.damaged_body("/large")
         self.audit()
         self.assertEqual(self.metric("ringfort_auditor_damaged_total"), damaged + 1)
-        self.assertIn("The audit found a damaged copy", self.store.tail())
+        self.store.wait_for_log("The audit found a damaged copy")
         self.assertEqual(self.client("GET", self.container + "/large").body, body)
         deadline = time.monotonic() + 20
         while self.verify(self.container)[0] != 0:
@@ -164,7 +164,7 @@ class OnlyReplicaTests(unittest.TestCase):
             self.assertLess(time.monotonic(), deadline, store.tail())
             time.sleep(0.2)
         self.assertEqual(quarantined(), 1)
-        self.assertIn("The audit found a damaged copy", store.tail())
+        store.wait_for_log("The audit found a damaged copy")
         self.assertGreaterEqual(client("GET", "/c/o").status, 500)
 
 

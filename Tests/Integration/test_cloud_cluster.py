@@ -180,7 +180,7 @@ class SharedDatabaseTests(JoinTestCase):
         shutil.copytree(first.node.data / "cloud", second.node.data / "cloud")
         self.restart(first)
         self.restart(second)
-        self.assertIn("on a different database", second.node.tail())
+        second.node.wait_for_log("on a different database")
 
         self.restart(first, *self.shared)
         self.restart(second, *self.shared)

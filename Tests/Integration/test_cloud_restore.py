@@ -295,7 +295,7 @@ class PostgreSQLRestoreTests(RestoreTests):
         url = self.server.url(self.node.database)
         self.node.arguments[self.node.arguments.index("--cloud-database") + 1] = url
         self.node.start()
-        self.assertIn("ringfort cloud restore latest", self.node.tail())
+        self.node.wait_for_log("ringfort cloud restore latest")
         self.assertEqual(self.restore("latest", "--cloud-database", url), {})
 
         def responds():

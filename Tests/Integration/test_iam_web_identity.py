@@ -285,4 +285,4 @@ class AddressTests(WebIdentityTestCase):
         refusal = call(self.store.port, "POST", f"/?Action=AssumeRoleWithWebIdentity&{query}", b"")
         self.assertIn(b"IDPCommunicationError", refusal.body)
         self.assertEqual(self.issuer.requests, 0)
-        self.assertIn("s3.openid-networks", self.store.tail())
+        self.store.wait_for_log("s3.openid-networks")
