@@ -33,6 +33,9 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         for (id, guest) in domains where guest.isAlive || guest.state == .incoming { set(id, to: .crashed) }
     }
 
+    /// Undoes the removal of a guest, without telling the agent.
+    func putBack(_ guest: GuestStatus, as id: String) { domains[id] = guest }
+
     // MARK: The host
 
     func resources() -> HostResources {

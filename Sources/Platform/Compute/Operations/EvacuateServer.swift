@@ -22,7 +22,8 @@ struct EvacuateServer: MoveOperation {
             return { server, _ in server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil } }
         }
         let first = [
-            move.schedule(on: host), common.endRescue, fence, move.switchOver(), common.connect, common.checkBindings(),
+            move.schedule(on: host), move.clearDestination, common.endRescue, fence, move.switchOver(), common.connect,
+            common.checkBindings(),
         ]
         let finish = common.finish { server, change in
             try move.end(as: .done, &server, change)

@@ -19,7 +19,7 @@ struct LiveMigrateServer: MoveOperation {
             checking: { try requireArrival($0, common) }, { try move.end(as: .completed, &$0, $1) },
             onFailure: { change in try change.update(migration: migrationID) { $0.status = .error } })
         return [
-            move.schedule(on: host), renewAttachments(common), prepareDestination(common),
+            move.schedule(on: host), move.clearDestination, renewAttachments(common), prepareDestination(common),
             common.checkBindings(on: { $0.otherHost }), expectGuest(common), transfer(common).failing(.undoIfNotDone),
             // The guest runs on the destination now, so no later step may undo the operation.
             move.switchOver(renewsAttachments: false).failing(.retry), activatePorts(common).optional,

@@ -22,8 +22,8 @@ struct UnshelveServer: ServerOperation {
             }
         }
         return [
-            schedule, common.connect, common.checkBindings(), common.boot, common.awaitPorts(else: .shutDown),
-            common.finish(as: .active),
+            schedule, common.removeStaleGuest(on: { $0.host }), common.connect, common.checkBindings(), common.boot,
+            common.awaitPorts(else: .shutDown), common.finish(as: .active),
         ]
     }
 }

@@ -83,6 +83,8 @@ struct MoveSteps: Sendable {
 
     // MARK: Switching
 
+    var clearDestination: ServerStep { common.removeStaleGuest(on: { $0.otherHost == $0.host ? nil : $0.otherHost }) }
+
     /// The undo comes after the switch has been undone, and reconnects the source.
     var leaveSource: ServerStep {
         ServerStep("leave source") { server in
@@ -136,8 +138,8 @@ struct MoveSteps: Sendable {
     func coldMove(on requested: String?, mayStay: Bool, staged: [String] = [], replaced: [String] = []) -> [ServerStep]
     {
         let move = [
-            schedule(on: requested, mayStay: mayStay), common.shutDown, common.createDisks(staged), leaveSource,
-            switchOver(staged: staged, replaced: replaced).undoing(with: switchBack.act), common.connect,
+            schedule(on: requested, mayStay: mayStay), clearDestination, common.shutDown, common.createDisks(staged),
+            leaveSource, switchOver(staged: staged, replaced: replaced).undoing(with: switchBack.act), common.connect,
             common.checkBindings(), arrive,
         ]
         // A guest that has been writing to new disks goes back to the old ones only if its user decides so.

@@ -53,6 +53,15 @@ struct ServerSteps: Sendable {
     var leaveHost: ServerStep { ServerStep("leave host", { try leave($0.host) }) }
     var leaveOtherHost: ServerStep { ServerStep("leave other host", { try leave($0.otherHost) }) }
 
+    /// A host that has just returned can still have a guest of this server from before an evacuation. Starting the server
+    /// there would keep that guest, with its fenced disks, or restore its saved memory.
+    func removeStaleGuest(on host: @escaping @Sendable (Server) -> String?) -> ServerStep {
+        ServerStep("remove stale guest") { server in
+            if let host = host(server) { try order(.remove, on: host) }
+            return nil
+        }
+    }
+
     /// Removes the guest from a host. One that is down does that by itself when it returns.
     func leave(_ host: String?) throws -> Commit? {
         do { try order(.remove, on: host) } catch let fault as Fault where fault == Context.hostDown {}
