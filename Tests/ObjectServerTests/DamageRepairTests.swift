@@ -18,6 +18,33 @@ struct DamageRepairTests {
         ).encoded()
     }
 
+    /// Returns once the copy is quarantined, which the device's commit thread does after the read that finds the damage.
+    private static func storeDamagedCopy(on device: UInt16, of cluster: ReplicaCluster) async throws {
+        let log = cluster.logs[device]!
+        let lost = ByteBuffer(repeating: 2, count: 1000)
+        let put = Write.put(key, timestamp: 1 << 21, metadata: head("lost"), body: .inline(lost))
+        guard case .stored = log.perform(put) else { throw DeviceLogError.closed }
+        let files = cluster.files[device]!
+        let segment = try #require(files.contents().first { $0.path.hasSuffix(".segment") })
+        // In the body, which is the last that was written.
+        #expect(files.flipBit(segment.path, at: segment.length - 300, bit: 3))
+        #expect(throws: DeviceLogError.corrupt) { try log.verify(key) }
+        for _ in 0..<3000 where try log.version(of: key).kind != .quarantined {
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        try #require(log.version(of: key).kind == .quarantined)
+    }
+
+    /// The write may still be on its way to the other replicas.
+    @Test func aDamagedCopyIsKeptDuringTheWaitingPeriod() async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 4, reclaimAfter: .hours(1))
+        let primaries = cluster.primaries(Self.key)
+        try await Self.storeDamagedCopy(on: primaries[1], of: cluster)
+        for _ in 0..<3 { try await cluster.runPasses() }
+        #expect(try primaries.map { try cluster.version(Self.key, on: $0).kind } == [.absent, .quarantined, .absent])
+        try await cluster.close()
+    }
+
     /// A write reached one replica and failed; then that copy was damaged. By its time it would stay the newest for good.
     @Test(arguments: Others.allCases)
     private func theOnlyCopyOfAWriteIsDamaged(others: Others) async throws {
@@ -34,18 +61,10 @@ struct DamageRepairTests {
             }
         }
         let log = cluster.logs[primaries[1]]!
-        let lost = ByteBuffer(repeating: 2, count: 1000)
-        let put = Write.put(Self.key, timestamp: 1 << 21, metadata: Self.head("lost"), body: .inline(lost))
-        guard case .stored = log.perform(put) else { throw DeviceLogError.closed }
-        let files = cluster.files[primaries[1]]!
-        let segment = try #require(files.contents().first { $0.path.hasSuffix(".segment") })
-        // In the body, which is the last that was written.
-        #expect(files.flipBit(segment.path, at: segment.length - 300, bit: 3))
-        #expect(throws: DeviceLogError.corrupt) { try log.verify(Self.key) }
+        try await Self.storeDamagedCopy(on: primaries[1], of: cluster)
 
-        // Such a write may still be on its way for a while.
+        // The waiting period starts with the first pass that finds the copy.
         try await cluster.runPasses()
-        #expect(try log.version(of: Self.key).kind == .quarantined)
         try await Task.sleep(for: .milliseconds(80))
         for _ in 0..<3 { try await cluster.runPasses() }
         let time = Timestamp(rawValue: 1 << 21).overruled(
@@ -77,13 +96,7 @@ struct DamageRepairTests {
         let successor = cluster.logs[primaries[0]]!
         try successor.place(.objects(0), partPower: 4, new: [partition: former], all: [partition])
         let log = cluster.logs[former]!
-        let lost = ByteBuffer(repeating: 2, count: 1000)
-        let put = Write.put(Self.key, timestamp: 1 << 21, metadata: Self.head("lost"), body: .inline(lost))
-        guard case .stored = log.perform(put) else { throw DeviceLogError.closed }
-        let files = cluster.files[former]!
-        let segment = try #require(files.contents().first { $0.path.hasSuffix(".segment") })
-        #expect(files.flipBit(segment.path, at: segment.length - 300, bit: 3))
-        #expect(throws: DeviceLogError.corrupt) { try log.verify(Self.key) }
+        try await Self.storeDamagedCopy(on: former, of: cluster)
         for _ in 0..<50 where try log.version(of: Self.key) != .absent || successor.standing(of: Self.key) != .full {
             try await cluster.runPasses()
             try await Task.sleep(for: .milliseconds(20))
@@ -98,15 +111,7 @@ struct DamageRepairTests {
         let cluster = try ReplicaCluster(devices: 3, partPower: 4)
         let primaries = cluster.primaries(Self.key)
         let log = cluster.logs[primaries[0]]!
-        let put = Write.put(
-            Self.key, timestamp: 1 << 21, metadata: Self.head("lost"),
-            body: .inline(ByteBuffer(repeating: 2, count: 1000)))
-        guard case .stored = log.perform(put) else { throw DeviceLogError.closed }
-        let files = cluster.files[primaries[0]]!
-        let segment = try #require(files.contents().first { $0.path.hasSuffix(".segment") })
-        // In the body, which is the last that was written.
-        #expect(files.flipBit(segment.path, at: segment.length - 300, bit: 3))
-        #expect(throws: DeviceLogError.corrupt) { try log.verify(Self.key) }
+        try await Self.storeDamagedCopy(on: primaries[0], of: cluster)
         cluster.setAway(primaries[2], true)
         try await cluster.runPasses()
         try await Task.sleep(for: .milliseconds(80))

@@ -24,7 +24,7 @@ final class ReplicaCluster: Sendable {
 
     init(
         devices: Int, partPower: Int, newcomers: Set<UInt16> = [], policies: ClosedRange<UInt8> = 0...0,
-        isEventual: Bool = false
+        isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60)
     ) throws {
         try workers.start()
         let ring = try Self.ring(Array(0..<devices), partPower: partPower)
@@ -49,7 +49,7 @@ final class ReplicaCluster: Sendable {
             files[device] = fileSystem
             replicators[device] = ObjectReplicator(
                 server: server, eventLoop: group.next(), logger: Self.logger, interval: .hours(1),
-                reclaimAfter: .milliseconds(60),
+                reclaimAfter: reclaimAfter,
                 now: { [nodes] in Timestamp(ticks: nodes.clock.load(ordering: .relaxed)) },
                 rowTarget: { RowTarget(device: $2, container: PathHash(high: 0, low: 0)) },
                 isEventual: { _ in isEventual }
@@ -64,6 +64,8 @@ final class ReplicaCluster: Sendable {
         self.replicators = replicators
         self.servers = servers
         for replicator in replicators.values { replicator.start(after: .hours(1)) }
+        // They start on the event loop, and would miss damage that a test's first read reports before that.
+        try group.next().submit {}.wait()
     }
 
     /// A ring of three replicas over some devices, each a zone of its own.
