@@ -18,14 +18,18 @@ struct ProxyTests {
         subnet = try cloud.network("10.0.0.0/24").subnet
     }
 
-    /// A host reports, and carries out what it is told. Returns its plans.
-    @discardableResult
-    private func visit(_ host: String, hasHAProxy: Bool = true, isResting: Bool = false) throws -> [BalancerPlan] {
+    private func sendHeartbeat(_ host: String, isResting: Bool = false) throws {
         var heartbeat = HostReport(
             host: host, nodeID: host, chassis: host, address: "192.0.2.1", tunnelAddress: "192.0.2.1",
             physicalNetworks: [], underlayMTU: nil, usesSiteDatabases: true, startedAt: 0)
         heartbeat.isInMaintenance = isResting
         _ = try cloud.service.receive(heartbeat)
+    }
+
+    /// A host reports, and carries out what it is told. Returns its plans.
+    @discardableResult
+    private func visit(_ host: String, hasHAProxy: Bool = true, isResting: Bool = false) throws -> [BalancerPlan] {
+        try sendHeartbeat(host, isResting: isResting)
         var report = BalancerReport(host: host, hasHAProxy: hasHAProxy)
         var plans: [BalancerPlan] = []
         for case (let id, .plan(let plan)) in try cloud.service.exchange(report) {
@@ -67,6 +71,42 @@ struct ProxyTests {
             try watch.run { true }
         }
         #expect(try [hosts(of: balancer), serving(balancer)].allSatisfy { $0 == all.subtracting([lost]) })
+    }
+
+    /// Host "b" is lost, the load balancer changes, and the heartbeats of "b" resume. Returns the plan that it still runs.
+    private func returnAfterMissingAChange(of balancer: String, others: [String]) throws -> BalancerPlan {
+        for host in others { try visit(host) }
+        let old = try #require(visit("b").first)
+        try cloud.service.balancerHostsChore { _ in ["b"] }.run { true }
+        try cloud.update("lbaas/loadbalancers", balancer, ["admin_state_up": false])
+        cloud.time.run(upTo: .seconds(11))
+        for host in others { try visit(host) }
+        try sendHeartbeat("b")
+        try cloud.service.balancerHostsChore { _ in [] }.run { true }
+        return old
+    }
+
+    @Test func aReturningHostServesOnlyOnceItHasTheLastChange() throws {
+        for host in ["a", "b"] { try visit(host) }
+        let balancer = try create(["protocol": "HTTP", "protocol_port": 80])
+        let old = try returnAfterMissingAChange(of: balancer, others: ["a"])
+        #expect(try serving(balancer) == ["a"])
+        // A host reports what it runs before it learns the new plan.
+        var process = BalancerReport.Process()
+        (process.serial, process.listeners) = (old.serial, Set(old.listeners.map(\.id)))
+        var report = BalancerReport(host: "b", hasHAProxy: true)
+        report.processes[balancer] = process
+        _ = try cloud.service.exchange(report)
+        #expect(try serving(balancer) == ["a"])
+        try visit("b")
+        #expect(try serving(balancer) == ["a", "b"])
+    }
+
+    @Test func theOnlyHostKeepsServingWhileItCatchesUp() throws {
+        try visit("b")
+        let balancer = try create(["protocol": "HTTP", "protocol_port": 80])
+        _ = try returnAfterMissingAChange(of: balancer, others: [])
+        #expect(try serving(balancer) == ["b"])
     }
 
     @Test func aHostInMaintenanceServesUntilItsReplacementDoes() throws {

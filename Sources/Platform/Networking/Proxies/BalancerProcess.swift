@@ -29,6 +29,19 @@ struct BalancerProcess: Record, Equatable {
         return Dictionary(rows.map { ($0.text("id") ?? "", Int($0.integer("serial") ?? 0)) }) { $1 }
     }
 
+    /// For a host that returns: forgets the processes that have missed a change, so that they get no connections
+    /// until they report it.
+    static func removeSuperseded(on host: String, _ tx: Transaction) throws {
+        for process in try all(where: "host = ?", [.text(host)], in: tx.rows) where try process.isSuperseded(tx) {
+            try process.delete(in: tx.rows)
+        }
+    }
+
+    /// Whether another host already serves a newer plan.
+    private func isSuperseded(_ tx: Transaction) throws -> Bool {
+        try Self.all(of: loadbalancerID, tx).contains { $0.serial > serial && !$0.hasFailed }
+    }
+
     /// Writes only if the report has news.
     static func receive(_ report: BalancerReport, _ context: Context) throws -> BalancerAssignments {
         let (assignments, hasNews) = try context.read { tx in
@@ -73,13 +86,14 @@ struct BalancerProcess: Record, Equatable {
         guard !report.processes.isEmpty else { return [] }
         let rows = try all(where: "host = ?", [.text(report.host)], in: tx.rows)
         let stored = Dictionary(rows.map { ($0.loadbalancerID, $0) }) { $1 }
-        return report.processes.filter { assigned[$0.key] != nil }.compactMap { id, process in
+        return try report.processes.filter { assigned[$0.key] != nil }.compactMap { id, process in
             let open = process.traffic.mapValues(\.openConnections).filter { $0.value > 0 }
             let new = BalancerProcess(
                 id: "\(id) \(report.host)", loadbalancerID: id, host: report.host, serial: process.serial,
                 hasFailed: process.hasFailed, isDraining: process.isDraining, listeners: process.listeners.sorted(),
                 health: process.health,
                 openConnections: process.traffic.isEmpty ? stored[id]?.openConnections ?? [:] : open)
+            if stored[id] == nil, try new.isSuperseded(tx) { return nil }
             return new == stored[id] ? nil : (new, stored[id])
         }
     }

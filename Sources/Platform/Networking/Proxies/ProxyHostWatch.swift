@@ -77,6 +77,7 @@ final class ProxyHostWatch: Sendable {
                 try tx.rows.run(
                     "UPDATE agent SET unreachable_at = ? WHERE id = ?", [SQLValue(json: new), .text(agent.id)])
                 guard (new == .null) != (agent["unreachable_at"] == .null) else { continue }
+                if new == .null { try BalancerProcess.removeSuperseded(on: agent.text("host"), tx) }
                 try tx.markPending(.loadBalancer, Array(BalancerProcess.serials(on: agent.text("host"), tx).keys))
             }
         }
