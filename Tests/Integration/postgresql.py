@@ -23,7 +23,7 @@ ENCODED = "s%3Ae%2Fc%40r%25e%23t"
 class PostgreSQL:
     """Listens after `start`. Its databases belong to the user `ringfort`."""
 
-    def __init__(self, host="127.0.0.1", connections=100):
+    def __init__(self, host="127.0.0.1", connections=300):
         self.host, self.connections = host, connections
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-postgresql-"))
         self.port, self.process, self.databases = free_port(), None, 0

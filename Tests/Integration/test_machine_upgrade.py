@@ -24,7 +24,7 @@ def setUpModule():
 class UpgradeTests(unittest.TestCase):
     def setUp(self):
         self.cloud = cloud = MachineCloud(disk_size="3G")
-        database = PostgreSQL(SWITCH, connections=300).start()
+        database = PostgreSQL(SWITCH).start()
         self.addCleanup(database.remove)
         broker = Broker(database.scratch, 5672, "loopback_users = none\n", SWITCH)
         self.addCleanup(broker.stop)
