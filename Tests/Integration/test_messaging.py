@@ -223,7 +223,8 @@ class MessagingTests(unittest.TestCase):
             answer = json.loads(caller.ask("echo", value="x" * size).removeprefix("answer "))
             self.assertEqual(len(answer["value"]), size)
         stranger = self.peer("call", "--within", "2", address=address)
-        self.assertIn("verification failed", stranger.ask("echo"))
+        # A call that times out before the handshake ends has no reason to report yet.
+        eventually(lambda: "verification failed" in stranger.ask("echo"), "the certificate is refused")
 
 
 @full_only
