@@ -74,7 +74,9 @@ struct ProxyTests {
     }
 
     /// Host "b" is lost, the load balancer changes, and the heartbeats of "b" resume. Returns the plan that it still runs.
-    private func returnAfterMissingAChange(of balancer: String, others: [String]) throws -> BalancerPlan {
+    private func returnAfterMissingAChange(of balancer: String, others: [String], thenLost: Set<String> = []) throws
+        -> BalancerPlan
+    {
         for host in others { try visit(host) }
         let old = try #require(visit("b").first)
         try cloud.service.balancerHostsChore { _ in ["b"] }.run { true }
@@ -82,7 +84,7 @@ struct ProxyTests {
         cloud.time.run(upTo: .seconds(11))
         for host in others { try visit(host) }
         try sendHeartbeat("b")
-        try cloud.service.balancerHostsChore { _ in [] }.run { true }
+        try cloud.service.balancerHostsChore { _ in thenLost }.run { true }
         return old
     }
 
@@ -100,6 +102,13 @@ struct ProxyTests {
         #expect(try serving(balancer) == ["a"])
         try visit("b")
         #expect(try serving(balancer) == ["a", "b"])
+    }
+
+    @Test func aReturningHostServesItsOldPlanIfTheOtherIsLost() throws {
+        for host in ["a", "b"] { try visit(host) }
+        let balancer = try create(["protocol": "HTTP", "protocol_port": 80])
+        _ = try returnAfterMissingAChange(of: balancer, others: ["a"], thenLost: ["a"])
+        #expect(try serving(balancer) == ["b"])
     }
 
     @Test func theOnlyHostKeepsServingWhileItCatchesUp() throws {

@@ -37,9 +37,9 @@ struct BalancerProcess: Record, Equatable {
         }
     }
 
-    /// Whether another host already serves a newer plan.
+    /// Whether another reachable host already serves a newer plan.
     private func isSuperseded(_ tx: Transaction) throws -> Bool {
-        try Self.all(of: loadbalancerID, tx).contains { $0.serial > serial && !$0.hasFailed }
+        try ProxyState(of: loadbalancerID, tx).processes.contains { $0.serial > serial && !$0.hasFailed }
     }
 
     /// Writes only if the report has news.

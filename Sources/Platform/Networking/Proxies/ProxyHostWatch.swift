@@ -72,14 +72,16 @@ final class ProxyHostWatch: Sendable {
             return
         }
         try context.write { tx in
+            var returned: [String] = []
             for agent in try tx.all(Agents.self, watched, DeviceOwner.proxy) {
                 let new = mark(of: agent, tx)
                 try tx.rows.run(
                     "UPDATE agent SET unreachable_at = ? WHERE id = ?", [SQLValue(json: new), .text(agent.id)])
                 guard (new == .null) != (agent["unreachable_at"] == .null) else { continue }
-                if new == .null { try BalancerProcess.removeSuperseded(on: agent.text("host"), tx) }
+                if new == .null { returned.append(agent.text("host")) }
                 try tx.markPending(.loadBalancer, Array(BalancerProcess.serials(on: agent.text("host"), tx).keys))
             }
+            for host in returned { try BalancerProcess.removeSuperseded(on: host, tx) }
         }
     }
 }
