@@ -29,7 +29,8 @@ FULL_ONLY = (
     "test_tool_examples", "test_join", "test_volume_export", "test_erasure", "test_encryption", "test_compute_hosts",
     "test_rebalance", "test_settings", "test_operations", "test_s3_classes", "test_simulation_membership",
     "test_manual_cloud", "test_manual_proxy",
-    "test_ldap", "test_iam_web_identity",
+    "test_ldap", "test_iam_web_identity", "test_cloud_postgresql", "test_server_snapshots", "test_image_stores",
+    "test_tombstones", "test_replication", "test_compute_networks", "test_stack_types", "test_s3_clients",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
@@ -84,7 +85,9 @@ def run(name, port_ranges):
     with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
         command = [sys.executable, "-W", "ignore", "counted.py", report.name, name]
         environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
-        status = subprocess.call(command, cwd=HERE, env=environment, stdout=output, stderr=output)
+        process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
         port_ranges.put(ports)
         passed, failed, skipped = map(int, report.read().split() or (0, 0, 0))
         # A process that crashed, or a file without tests, is a failure too.
@@ -92,7 +95,8 @@ def run(name, port_ranges):
             failed = max(failed, 1)
         output.seek(0)
         details = "\n" + output.read() if failed else ""
-    print(f"{name}: {summary(passed, failed, skipped)} in {time.monotonic() - began:.0f} s{details}", flush=True)
+    times = f"{time.monotonic() - began:.0f} s, {usage.ru_utime + usage.ru_stime:.0f} s of CPU"
+    print(f"{name}: {summary(passed, failed, skipped)} in {times}{details}", flush=True)
     return passed, failed, skipped
 
 
