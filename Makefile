@@ -90,6 +90,12 @@ compile-tests:
 	$(CHECK_BUILD) --build-tests
 endif
 
+# For the test that compares the simulator's debug build with its release build.
+.PHONY: debug-simulator
+debug-simulator:
+	scripts/install-dependencies build
+	swift build --scratch-path .build/tests $(TESTING) --product ringfort-simulate
+
 # One target of unit tests, in a debug build of only what it needs. `make quick ONLY=CloudSimulation FILTER=SchedulerTests`.
 ONLY ?=
 FILTER ?= $(ONLY)

@@ -237,7 +237,7 @@ def prepare():
 def build():
     made = run(
         "swift", "build", "-c", "release", "-Xswiftc", "-enforce-exclusivity=unchecked", "--product",
-        "ringfort-simulate", "--package-path", COPY, "--scratch-path", BUILD,
+        "ringfort-simulate", "--package-path", COPY, "--scratch-path", BUILD, "-debug-info-format", "none",
     )
     if made.returncode != 0:
         errors = [line for line in made.stdout.splitlines() if "error:" in line]
