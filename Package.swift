@@ -419,13 +419,14 @@ let package = Package(
 
 // `make test` builds everything once, in the release configuration. Optimizing takes most of a build's time, so that
 // build optimizes only the code that handles data, and not the tests, the commands or the API services.
+// It optimizes for size, which compiles faster than optimizing for speed.
 if Context.environment["RINGFORT_TEST_BUILD"] != nil {
     let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups"]
     for target in package.targets where target.swiftSettings != nil {
         let path = target.path ?? ""
         let isAboveStorage = ["Sources/Platform/", "Sources/Operator/", "Sources/Main"].contains { path.hasPrefix($0) }
         let isStorage = path.hasPrefix("Sources/") && !isAboveStorage
-        let optimization = isStorage || dataPaths.contains(target.name) ? [] : ["-Onone"]
+        let optimization = isStorage || dataPaths.contains(target.name) ? ["-Osize"] : ["-Onone"]
         target.swiftSettings = settings + [.unsafeFlags(["-enable-testing"] + optimization)]
         if target.name == "Identity" { target.swiftSettings?.append(.define("RINGFORT_CHEAP_PASSWORDS")) }
     }

@@ -40,7 +40,10 @@ final class StepFaults {
         #expect(points.contains { $0.hasPrefix("\(kind) ") })
         if TestRun.isFull { try run(StepFaults(.upgrade)) }
         // A step that fails after it has acted leaves more to undo than one that fails before.
-        for point in points where TestRun.isFull || point.contains(" after ") {
+        let afterActing = points.filter { $0.contains(" after ") }
+        // `make test` has time for every third one, counted from the last, which has the most to undo.
+        let some = stride(from: afterActing.count - 1, through: 0, by: -3).map { afterActing[$0] }
+        for point in TestRun.isFull ? points : some {
             for interruption in TestRun.isFull ? Interruption.allCases : [.outage] {
                 try run(StepFaults(interruption, failing: point))
             }

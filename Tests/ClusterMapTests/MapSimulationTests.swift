@@ -1,4 +1,5 @@
 import StorageWire
+import TestRun
 import Testing
 
 @testable import ClusterMap
@@ -6,7 +7,7 @@ import Testing
 /// Nodes that change the map at the same time over a network that loses, delays, doubles and reorders, while nodes crash and come back
 /// with what they had made durable, and while members come and go.
 struct MapSimulationTests {
-    @Test(arguments: 0..<60)
+    @Test(arguments: 0..<TestRun.rounds(60))
     func changesAgree(seed: Int) {
         var simulation = MapSimulation(seed: UInt64(seed))
         simulation.run(steps: 6_000)

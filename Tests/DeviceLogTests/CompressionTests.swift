@@ -1,5 +1,6 @@
 import NIOCore
 import Ring
+import TestRun
 import Testing
 
 @testable import DeviceLog
@@ -67,7 +68,7 @@ struct CompressionTests {
 
     private func content(_ path: String) throws -> [UInt8] { try #require(try files.readFile(path, limit: 1 << 22)) }
 
-    @Test(arguments: 0..<12 as Range<UInt64>)
+    @Test(arguments: UInt64(0)..<TestRun.rounds(12))
     func anyMixtureInAnyChunksReadsBackInAnyRanges(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let body = (0..<4).flatMap { part in

@@ -46,12 +46,13 @@ import Testing
             let bytes = add(log, buffer, 3, offset, body: body, lead: lead(written, begin))
             batches.append((offset, bytes.count))
             written += bytes
+            let expected = written.withUnsafeBytes { ByteBuffer(bytes: $0) }
             // A third of the memory at least, since one block is just begun in the worst case and the last one left early.
             var kept = 0
             for batch in batches.reversed() {
-                let found = read(log, 3, batch.start, batch.count)
-                guard let found else { break }
-                #expect(found == Array(written[(batch.start - begin)...].prefix(batch.count)))
+                // Buffers, because unoptimized code compares arrays slowly.
+                guard let found = log.read(segment: 3, offset: UInt32(batch.start), count: batch.count) else { break }
+                #expect(found == expected.getSlice(at: batch.start - begin, length: batch.count))
                 kept += batch.count
             }
             #expect(kept >= min(written.count, capacity / 3), "after \(written.count) bytes")

@@ -14,7 +14,7 @@ struct SortedRowsTests {
         func name() -> [UInt8] {
             (0..<Int.random(in: 0...6, using: &random)).map { _ in UInt8.random(in: 97...102, using: &random) }
         }
-        for step in 0..<8_000 {
+        for step in 0..<(TestRun.isFull ? 8_000 : 3_000) {
             let new = name()
             let hides = [[], [], [], StoredRow.Kinds(.deleted), StoredRow.Kinds(.evicted)][step % 5] as StoredRow.Kinds
             rows.set(new, Self.row(UInt64(step), value: Int.random(in: 0...3, using: &random)), hides: hides)

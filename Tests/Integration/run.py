@@ -31,6 +31,10 @@ FULL_ONLY = (
     "test_manual_cloud", "test_manual_proxy",
     "test_ldap", "test_iam_web_identity", "test_cloud_postgresql", "test_server_snapshots", "test_image_stores",
     "test_tombstones", "test_replication", "test_compute_networks", "test_stack_types", "test_s3_clients",
+    "test_backup", "test_cluster_settings", "test_expiry", "test_image_cache", "test_kubernetes", "test_compression",
+    "test_stack_servers", "test_cloud_restore", "test_s3_remotes", "test_stopped", "test_tls", "test_options",
+    "test_admin", "test_client", "test_alarms", "test_package", "test_launch", "test_s3_lifecycle", "test_placement",
+    "test_network_reconciler", "test_secrets", "test_audit", "test_compute_hardware",
 )  # fmt: skip
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))

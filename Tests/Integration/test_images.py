@@ -15,7 +15,7 @@ import unittest
 import openstack
 from cloud_client import run_client
 from openstack import exceptions
-from mode import IS_FULL
+from mode import IS_FULL, full_only
 from ringfort import ROOT, ringfort
 from test_identity import Cloud
 
@@ -110,6 +110,7 @@ class ImageTests(unittest.TestCase):
         subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-d", tree, disk], check=True)
         return disk
 
+    @full_only
     def test_disks_come_back_as_they_went_in(self):
         disk = self.make_system()
         formats = {

@@ -16,6 +16,7 @@ import unittest
 
 import manual
 import test_operations
+from mode import full_only
 from ringfort import BINARY, ROOT, Store, free_port
 
 PAGES = ["README.md", *sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("Documentation/*.md"))]
@@ -117,12 +118,14 @@ class HowToTests(unittest.TestCase):
         self.assertEqual(printed.count("meow\n"), 2, printed)
         self.assertIn("| again.txt |", printed)
 
+    @full_only
     def test_s3_access(self):
         self.start_and_sign_in()
         printed = self.follow("Documentation/s3-access.md")
         self.assertIn("hello\n", printed)
         self.assertIn("SecretAccessKey", printed)
 
+    @full_only
     def test_s3_buckets(self):
         webhook = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook))
         threading.Thread(target=webhook.serve_forever, daemon=True).start()
@@ -132,35 +135,42 @@ class HowToTests(unittest.TestCase):
         self.follow("Documentation/s3-buckets.md")
         self.assertIn("AES256", self.shell("aws s3api put-object --bucket photos --key new"))
 
+    @full_only
     def test_swift(self):
         self.start_and_sign_in()
         printed = self.follow("Documentation/swift.md")
         self.assertRegex(printed, r"(?s)Object: new-cat.txt.*Object: dog.txt")
 
+    @full_only
     def test_settings(self):
         self.start()
         self.follow("Documentation/settings.md")
         self.assertIn("site.example", self.shell("ringfort settings list"))
 
+    @full_only
     def test_compression(self):
         self.start_and_sign_in()
         self.follow("Documentation/compression.md")
         self.assertIn("X-Storage-Policy: logs", self.shell("swift stat access-logs"))
         self.assertEqual(self.shell("ringfort policy list").lower().count("lz4"), 2)
 
+    @full_only
     def test_monitoring(self):
         self.start()
         self.assertIn("ringfort_device_free_bytes", self.follow("Documentation/monitoring.md"))
 
+    @full_only
     def test_backup(self):
         self.start("--cloud-port", "5000")
         self.follow("Documentation/backup.md")
         self.assertIn("admin", self.shell(". data/openrc; openstack project list"))
 
+    @full_only
     def test_identity(self):
         self.start("--cloud-port", "5000")
         self.assertIn("| ann ", self.follow("Documentation/identity.md"))
 
+    @full_only
     def test_images(self):
         self.start("--cloud-port", "5000")
         self.assertIn("precious", self.follow("Documentation/images.md"))

@@ -5,7 +5,7 @@ import ipaddress
 import unittest
 import uuid
 
-from mode import IS_FULL
+from mode import IS_FULL, full_only
 from network_api import NetworkAPI, address_of, path_of
 from ringfort import ringfort
 from test_cloud_postgresql import OnPostgreSQL
@@ -317,6 +317,7 @@ class ClientTests(NetworkTestCase):
             with self.subTest(line.strip()):
                 self.openstack(*line.split())
 
+    @full_only
     def test_the_openstack_client_manages_every_kind_of_resource(self):
         self.run_all("""
             address scope create --ip-version 4 scope

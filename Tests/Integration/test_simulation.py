@@ -24,7 +24,9 @@ def trace(build, seed, *options, **environment):
 class SimulationTests(unittest.TestCase):
     def test_the_first_seeds_find_no_violation(self):
         """These are the seeds that find the planted bugs."""
-        runs = [(1, 1000, "")] if IS_FULL else [(1, 250, ""), (407, 1, ""), (420, 1, "")]
+        runs = [(1, 1000, "")]
+        if not IS_FULL:
+            runs = [(1, 11, ""), *((seed, 1, "") for seed in (32, 42, 44, 51, 84, 234, 407, 420))]
         runs += [(seed, 1, "--with erasure") for seed in (4, 45, 50, 93)]
         runs += [(seed, 1, "--with small short rot") for seed in (115, 338)]
         for first, count, emphases in [*runs, (277, 1, "--with short eventual partitions unsparing")]:

@@ -1,4 +1,5 @@
 import NIOCore
+import TestRun
 import Testing
 
 @testable import StorageWire
@@ -56,7 +57,7 @@ struct WireFuzzTests {
     }
 
     /// Damaged messages in sound frames: the checksums are no help against a peer that is wrong on purpose.
-    @Test(arguments: UInt64(0)..<100)
+    @Test(arguments: UInt64(0)..<TestRun.rounds(100))
     func damagedMessages(seed: UInt64) {
         var random = RandomMessages(seed: seed)
         for kind in 0..<RandomMessages.replyKinds {

@@ -10,6 +10,11 @@ package enum TestRun {
         getenv("RINGFORT_TEST_SEED").flatMap { UInt64(String(cString: $0)) }
         ?? (isFull ? .random(in: 1...UInt64.max / 2) : 20_261_226)
 
+    /// How many seeds or rounds a slow test runs: `count` in a full run, otherwise a quarter of it.
+    package static func rounds<Count: BinaryInteger>(_ count: Count) -> Count {
+        isFull ? count : count / 4
+    }
+
     /// Whether `elapsed` is acceptable. Only a full run enforces the limit, because a busy machine can exceed any.
     package static func allows(_ elapsed: Duration, limit: Duration) -> Bool {
         !isFull || elapsed < limit

@@ -1,5 +1,6 @@
 import Daemon
 import NIOCore
+import TestRun
 import Testing
 
 @testable import VirtualDisk
@@ -13,7 +14,7 @@ import Testing
         try history.deleteEverything()
     }
 
-    @Test(arguments: UInt64(1)...16)
+    @Test(arguments: UInt64(1)...TestRun.rounds(16))
     func aRewindHasEveryFlushedWriteAndNoLaterOne(seed: UInt64) throws {
         let history = History(seed: seed)
         for _ in 0..<160 {
