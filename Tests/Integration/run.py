@@ -13,7 +13,7 @@ import sys
 import tempfile
 import time
 
-from mode import IS_FULL
+from mode import IS_FULL, SEED
 
 HERE = pathlib.Path(__file__).parent
 # Only in `make test-all`, or when named. `make test` must stay under 30 minutes.
@@ -89,6 +89,7 @@ def run(name, port_ranges):
     with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
         command = [sys.executable, "-W", "ignore", "counted.py", report.name, name]
         environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
+        environment["RINGFORT_TEST_SEED"] = str(SEED)
         process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
@@ -139,7 +140,7 @@ def main():
     totals = [sum(column) for column in zip(*results, strict=True)]
     failed = [name for name, counts in zip(others + alone, results, strict=True) if counts[1]]
     if failed:
-        print(f"FAILED: {', '.join(failed)}")
+        print(f"FAILED with RINGFORT_TEST_SEED={SEED}: {', '.join(failed)}")
     print(summary(*totals))
     if options.tally:
         with options.tally.open("a") as tally:
