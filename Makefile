@@ -141,9 +141,14 @@ simulate:
 	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --membership --seconds $$(($(SECONDS) / 4 + 1)))
 
 # The OpenStack services under faults at every step, and from SEEDS new seeds. `make simulate-cloud SEED=7 TRACE=1` shows one run.
-# A simulation has one thread, so two halves of the tests run side by side.
+# `make simulate-cloud SERVICES=stacks` runs one group of tests. A simulation has one thread, so a group's halves run side by side.
 SEEDS ?= 100
-CLOUD_FILTERS := $(if $(SEED),'.*RandomTests','.(Stack|Database)' '.(?!Stack|Database)')
+SERVICES ?= compute stacks databases
+FILTERS_compute := '.EveryStep' '.(?!EveryStep|Stack|Database)'
+FILTERS_stacks := '.StackStep' '.Stack(?!Step)'
+FILTERS_databases := '.DatabaseStep' '.Database(?!Step)'
+CLOUD_FILTERS = $(if $(SEED),'.*RandomTests',$(foreach group,$(SERVICES), \
+	$(or $(FILTERS_$(group)),$(error SERVICES takes compute, stacks and databases, not '$(group)'))))
 .PHONY: simulate-cloud
 simulate-cloud:
 	RINGFORT_TEST_ALL=1 $(MAKE) build-tests
