@@ -79,7 +79,9 @@ else
 INTEGRATION_BUILD := build-tests
 # One partly optimized build for all tests (see the end of Package.swift). SwiftPM would compile AMQP last, and Proxy, the
 # slowest target, would wait for it and then keep only one core busy. The packages take the licenses from .build/checkouts.
-CHECK_BUILD := RINGFORT_TEST_BUILD=1 swift build -c release --scratch-path .build/check $(TESTING)
+# By default, the compiler would read each target a second time to write its module file.
+CHECK_BUILD := RINGFORT_TEST_BUILD=1 swift build -c release --scratch-path .build/check $(TESTING) \
+	-Xswiftc -no-emit-module-separately-wmo
 .PHONY: compile-tests
 build-tests:
 	scripts/install-dependencies test
