@@ -36,7 +36,7 @@ class OnPostgreSQL:
         super().setUpClass()
 
 
-# `make test` runs the classes marked like this on SQLite, and the unit tests of both services on PostgreSQL.
+# `make test` runs the classes marked like this on SQLite only.
 @full_only
 class IdentityTests(OnPostgreSQL, test_identity.IdentityTests):
     """The same as with files."""

@@ -2,13 +2,13 @@
 those of the first."""
 
 import os
-import random
 import unittest
 
+import mode
 from torture import Run
 
 SECONDS = float(os.environ.get("TORTURE_SECONDS", 120))
-SEED = int(os.environ.get("TORTURE_SEED", random.SystemRandom().randrange(1 << 32)))
+SEED = int(os.environ.get("TORTURE_SEED", mode.SEED))
 
 
 class TortureTests(unittest.TestCase):
