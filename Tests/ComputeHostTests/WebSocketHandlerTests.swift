@@ -29,10 +29,25 @@ import Testing
         #expect(try drain { try channel.readOutbound() } == [0x8A, 2] + Array("hi".utf8))
     }
 
-    @Test func outputIsSentInBinaryFrames() throws {
-        let payload = [UInt8](repeating: 7, count: 300)
+    /// Lengths at the bounds of their three encodings.
+    private static let lengths: [(Int, [UInt8])] = [
+        (0, [0]), (125, [125]), (126, [126, 0, 126]), (65_535, [126, 255, 255]),
+        (65_536, [127, 0, 0, 0, 0, 0, 1, 0, 0]),
+    ]
+
+    @Test(arguments: lengths)
+    func outputIsSentInBinaryFrames(_ length: Int, _ encoded: [UInt8]) throws {
+        let payload = [UInt8](repeating: 7, count: length)
         try channel.writeOutbound(ByteBuffer(bytes: payload))
-        #expect(try drain { try channel.readOutbound() } == [0x82, 126, 1, 44] + payload)
+        #expect(try drain { try channel.readOutbound() } == [0x82] + encoded + payload)
+    }
+
+    @Test(arguments: lengths)
+    func inputOfAnyLengthIsUnmasked(_ length: Int, _ encoded: [UInt8]) throws {
+        var frame: [UInt8] = [0x82] + encoded + Self.key + [UInt8](repeating: 0, count: length)
+        frame[1] |= 0x80
+        for part in [frame.prefix(3), frame.dropFirst(3)] { try channel.writeInbound(ByteBuffer(bytes: part)) }
+        #expect(try drain { try channel.readInbound() } == (0..<length).map { Self.key[$0 % 4] })
     }
 
     private static let endings: [([UInt8], UInt16)] = [
@@ -41,7 +56,9 @@ import Testing
         (masked(0xC2, "compressed"), 1002),
         (masked(0x83, "unknown opcode"), 1002),
         (masked(0x09, "part of a ping"), 1002),
+        ([0x89, 0xFE, 0, 126], 1002),
         ([0x82, 0xFF, 0, 0, 0, 0, 0, 0x20, 0, 0], 1009),
+        ([0x82] + [UInt8](repeating: 0xFF, count: 9), 1009),
     ]
 
     @Test(arguments: endings)

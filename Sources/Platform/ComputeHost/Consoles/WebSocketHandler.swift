@@ -1,67 +1,71 @@
 import NIOCore
-import NIOWebSocket
 
-/// The server's side of a WebSocket (RFC 6455) as a stream of bytes, on top of NIO's frame coders.
+/// The server's side of a WebSocket (RFC 6455) as a stream of bytes.
 final class WebSocketHandler: ChannelDuplexHandler {
     typealias InboundIn = WebSocketFrame
     typealias InboundOut = ByteBuffer
     typealias OutboundIn = ByteBuffer
-    typealias OutboundOut = WebSocketFrame
+    typealias OutboundOut = ByteBuffer
 
-    /// A frame is held until it is complete. The longest message of a console is a VNC clipboard, of which QEMU takes
-    /// 1 MiB after a short header.
-    static let maxFrameBytes = (1 << 20) + 1024
+    private struct Decoder: ByteToMessageDecoder {
+        typealias InboundOut = WebSocketFrame
+
+        func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
+            guard let frame = try WebSocketFrame.read(from: &buffer) else { return .needMoreData }
+            context.fireChannelRead(wrapInboundOut(frame))
+            return .continue
+        }
+    }
 
     private var isClosing = false
 
-    /// Adds the coders and a handler to a channel whose handshake is over.
+    /// Adds the decoder and a handler to a channel whose handshake is over.
     static func add(to channel: any Channel) throws {
-        try channel.pipeline.syncOperations.addHandlers(
-            WebSocketFrameEncoder(), ByteToMessageHandler(WebSocketFrameDecoder(maxFrameSize: maxFrameBytes)),
-            WebSocketHandler())
+        try channel.pipeline.syncOperations.addHandlers(ByteToMessageHandler(Decoder()), WebSocketHandler())
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isClosing else { return }
         let frame = unwrapInboundIn(data)
-        // Clients must mask, and no extension was agreed.
-        guard frame.maskKey != nil, !frame.rsv1, !frame.rsv2, !frame.rsv3 else { return close(context, .protocolError) }
         switch frame.opcode {
-        case .binary, .text, .continuation: context.fireChannelRead(wrapInboundOut(frame.unmaskedData))
+        case .binary, .text, .continuation: context.fireChannelRead(wrapInboundOut(frame.payload))
         case .ping where context.channel.isWritable:
-            context.writeAndFlush(wrap(.pong, frame.unmaskedData), promise: nil)
+            send(.pong, frame.payload, context)
+            context.flush()
         case .ping, .pong: break
-        case .connectionClose: close(context, .normalClosure)
-        default: close(context, .protocolError)
+        case .close: close(context, .normal)
         }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        guard let error = error as? NIOWebSocketError else { return context.fireErrorCaught(error) }
-        close(context, error == .invalidFrameLength ? .messageTooLarge : .protocolError)
+        guard let code = error as? WebSocketFrame.CloseCode else { return context.fireErrorCaught(error) }
+        close(context, code)
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        context.write(wrap(.binary, unwrapOutboundIn(data)), promise: promise)
+        send(.binary, unwrapOutboundIn(data), context, promise: promise)
     }
 
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
-        close(context, .normalClosure, promise: promise)
+        close(context, .normal, promise: promise)
     }
 
     private func close(
-        _ context: ChannelHandlerContext, _ code: WebSocketErrorCode, promise: EventLoopPromise<Void>? = nil
+        _ context: ChannelHandlerContext, _ code: WebSocketFrame.CloseCode, promise: EventLoopPromise<Void>? = nil
     ) {
         if !isClosing {
             isClosing = true
-            var payload = ByteBuffer()
-            payload.write(webSocketErrorCode: code)
-            context.writeAndFlush(wrap(.connectionClose, payload), promise: nil)
+            send(.close, ByteBuffer(integer: code.rawValue), context)
+            context.flush()
         }
         context.close(promise: promise)
     }
 
-    private func wrap(_ opcode: WebSocketOpcode, _ payload: ByteBuffer) -> NIOAny {
-        wrapOutboundOut(WebSocketFrame(fin: true, opcode: opcode, data: payload))
+    private func send(
+        _ opcode: WebSocketFrame.Opcode, _ payload: ByteBuffer, _ context: ChannelHandlerContext,
+        promise: EventLoopPromise<Void>? = nil
+    ) {
+        context.write(wrapOutboundOut(WebSocketFrame(opcode: opcode, payload: payload).header), promise: nil)
+        context.write(wrapOutboundOut(payload), promise: promise)
     }
 }
