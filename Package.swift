@@ -27,6 +27,11 @@ func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Ta
         name: name, path: "Sources/CSystem/\(name)", pkgConfig: pkgConfig, providers: [.apt([debian])])
 }
 
+let proxyDependencies: [Target.Dependency] = [
+    "JSON", "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
+    "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", nioCore, nioPosix, logging,
+]
+
 // `make layers` compiles Proxy without some of its folders, to prove that the others do not need them.
 let omittedProxyLayers = (Context.environment["RINGFORT_PROXY_WITHOUT"] ?? "").split(separator: " ").map { String($0) }
 
@@ -128,14 +133,8 @@ let package = Package(
         target("Libvirt", "Platform/Libvirt", ["Daemon"]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
         .target(
-            name: "Proxy",
-            dependencies: [
-                "JSON",
-                "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
-                "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding",
-                nioCore, nioPosix, logging,
-            ],
-            path: "Sources/Proxy", exclude: omittedProxyLayers, swiftSettings: settings),
+            name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy", exclude: omittedProxyLayers,
+            swiftSettings: settings),
 
         // Floor 3
         target(
@@ -143,7 +142,6 @@ let package = Package(
             [
                 "JSON", "Encoding", "Daemon", "DiskImages", "HTTPServer", "StorageWire", "PlatformKit", "Hypervisor",
                 "HostNetwork", "Libvirt", "VirtualDisk", "CCrypto", nioCore, nioPosix, logging,
-                .product(name: "NIOWebSocket", package: "swift-nio"),
             ]),
         target(
             "Storage", "Storage",
@@ -240,17 +238,16 @@ let package = Package(
 
         target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
 
-        // Floor 4
         target(
             "LocalNode", "Operator/LocalNode",
-            ["JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", nioCore, nioPosix, logging]),
+            ["JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", nioCore, nioPosix, logging]),
 
-        // Floor 5
+        // Floor 4
         target(
             "OperatorTools", "Operator/Tools",
             [
-                "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ErasureCoding", "ClusterMap",
-                "Storage", "Membership", "HTTPClient", "Proxy", "S3Protocol", "SQL", "PlatformKit", nioCore,
+                "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Membership",
+                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", nioCore,
             ]),
         target(
             "VolumeExport", "Platform/VolumeExport",
@@ -258,6 +255,27 @@ let package = Package(
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", "Membership",
                 "Proxy", "VirtualDisk", "NBD", "DiskImages", "ComputeHost", "PlatformKit", "CKernel", nioCore, nioPosix,
                 logging, .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+            ]),
+
+        // Floor 5. Of these, only StoreCommands waits for Proxy to compile.
+        target(
+            "CommandKit", "Commands/Kit",
+            ["LocalNode", "Setup", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "CKernel", arguments]),
+        target(
+            "CloudCommands", "Commands/Cloud",
+            ["CommandKit", "Setup", "JSON", "Access", "Daemon", "PlatformKit", "ServiceAPI", "Launch", arguments]),
+        target(
+            "ClusterCommands", "Commands/Cluster",
+            [
+                "CommandKit", "CloudCommands", "OperatorTools", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap",
+                "Membership", "HTTPClient", "S3Protocol", "PlatformKit", "Launch", nioCore, arguments,
+            ]),
+        target(
+            "StoreCommands", "Commands/Store",
+            [
+                "CommandKit", "LocalNode", "OperatorTools", "JSON", "Ring", "Access", "Daemon", "StorageWire",
+                "ClusterMap", "ErasureCoding", "S3Protocol", "Proxy", "Storage", "PlatformKit", "VirtualDisk",
+                "VolumeExport", nioCore, logging, arguments,
             ]),
 
         // Floor 6
@@ -274,6 +292,7 @@ let package = Package(
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent", "HAProxy", "KeyManager",
                 "Placement",
                 "Setup", "LocalNode", "OperatorTools", "VolumeExport",
+                "CommandKit", "CloudCommands", "ClusterCommands", "StoreCommands",
                 "Compute",
                 "Orchestration",
                 "Metering",
@@ -404,6 +423,7 @@ let package = Package(
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("SetupTests", ["Setup"]),
+        tests("CommandTests", ["CommandKit", "ClusterCommands", "CloudCommands", arguments]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),
         tests(

@@ -1,15 +1,19 @@
 import Access
 import ArgumentParser
+import CloudCommands
+import ClusterCommands
 import Daemon
 import Glibc
 import OperatorTools
 import StorageWire
+import StoreCommands
 
 /// The one binary.
 @main
 struct Ringfort: ParsableCommand {
-    /// Raised when operators have something to know before they upgrade: a new version of the wire, or of a format on the disk.
-    static let version = "0.11.0"
+    static let version = ProgramReport.own.version
+    /// The commands whose options can come from the environment.
+    static var nodeCommands: [any ParsableCommand.Type] { [UpCommand.self, JoinCommand.self] }
 
     static let configuration = CommandConfiguration(
         commandName: "ringfort",
@@ -31,18 +35,14 @@ struct Ringfort: ParsableCommand {
               ringfort --generate-completion-script bash > /etc/bash_completion.d/ringfort
             """,
         version: ProgramReport.own.text,
-        subcommands: [
-            InitCommand.self,
-            UpCommand.self, TokenCommand.self, JoinCommand.self, NodeCommand.self, DeviceCommand.self,
-            StatusCommand.self, EncryptionCommand.self, PolicyCommand.self, SettingsCommand.self, RebalanceCommand.self,
-            WorkersCommand.self, RemoteCommand.self, ReplicationCommand.self,
-            VerifyCommand.self, DoctorCommand.self, BenchCommand.self, BackupCommand.self, CloudCommand.self,
-            UserCommand.self, KeyCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
-            ObjectCommand.self,
-            LaunchCommand.self, ImageCommand.self, ServerCommand.self, ScheduleCommand.self,
-            RingCommand.self,
-            StorageCommand.self, ProxyCommand.self,
-        ])
+        subcommands: subcommands)
+
+    private static var subcommands: [any ParsableCommand.Type] {
+        var all: [any ParsableCommand.Type] = [InitCommand.self, UpCommand.self, TokenCommand.self, JoinCommand.self]
+        all += clusterCommands + storeCommands
+        all += [CloudCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self]
+        return all + cloudCommands + [StorageCommand.self, ProxyCommand.self]
+    }
 
     static func main() {
         CryptographyLibrary.staysUntilTheEnd()
@@ -55,7 +55,8 @@ struct Ringfort: ParsableCommand {
     }
 
     private static func parseWithEnvironment() throws -> any ParsableCommand {
-        let environment = try CommandEnvironment(arguments: Array(CommandLine.arguments.dropFirst()))
+        let environment = try CommandEnvironment(
+            arguments: Array(CommandLine.arguments.dropFirst()), commands: nodeCommands)
         do { return try parseAsRoot(environment.arguments) } catch {
             if !environment.usedVariables.isEmpty, !exitCode(for: error).isSuccess {
                 let note = "Options from the environment: \(environment.usedVariables.joined(separator: ", "))\n"

@@ -43,6 +43,13 @@ package struct ClusterRings: Sendable {
         self.hasOtherProxies = hasOtherProxies
     }
 
+    /// Rings that were read from files.
+    package init(_ files: PerRing<Ring>, hasher: PathHasher, policies: [MapPolicy] = [.first]) {
+        self.init(
+            hasher: hasher, account: files.account, container: files.container, objects: files.objects,
+            policies: policies)
+    }
+
     package init(map: ClusterMap, hasher: PathHasher) {
         let rings = map.rings
         self.init(

@@ -226,7 +226,7 @@ final class Member: Sendable {
 
     /// The rings of the last run, in which the devices were placed; nil when one is missing.
     private func lastRings() -> ClusterRings? {
-        try? ClusterRings(directory, hasher: identity.hasher, policies: map.map?.policies ?? [.first])
+        try? ClusterRings(directory.ringFiles(), hasher: identity.hasher, policies: map.map?.policies ?? [.first])
     }
 
     func localDevices(_ map: ClusterMap) -> [StorageAssembly.Device] {

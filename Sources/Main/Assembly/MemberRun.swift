@@ -26,7 +26,7 @@ struct MemberRun {
     ///   - isFounding: whether this start has made the cluster.
     ///   - firstKey: the key of the first user, if it was made just now.
     func run(isFounding: Bool, firstKey: [UInt8]?, data: String, json: Bool) throws {
-        for name in CommandEnvironment.unknownVariables {
+        for name in CommandEnvironment.unknownVariables(for: Ringfort.nodeCommands) {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
         try member.serve(places, replication: replication, isFounding: isFounding, process: process)

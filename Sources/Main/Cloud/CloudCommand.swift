@@ -87,7 +87,7 @@ struct CloudCommand: ParsableCommand {
                 throw ValidationError(
                     "a backup is named as in `ringfort cloud backups`, such as 20261228T080004Z, or latest")
             }
-            if let cloudDatabase, !CloudOptions.isPostgreSQL(cloudDatabase) {
+            if let cloudDatabase, !OptionValues.isPostgreSQL(cloudDatabase) {
                 throw ValidationError(
                     "--cloud-database is postgresql://user:password@host/name, with %23 for a # in it")
             }

@@ -42,10 +42,6 @@ struct CloudOptions: ParsableArguments {
     private var choosesSQLite: Bool { cloudDatabase?.lowercased() == "sqlite" }
 
     /// Whether a URL names a PostgreSQL database. The fragment is reserved for the name of a service's schema.
-    static func isPostgreSQL(_ url: String) -> Bool {
-        ["postgresql://", "postgres://"].contains { url.hasPrefix($0) } && !url.contains("#")
-    }
-
     func validate() throws {
         if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
         _ = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")
@@ -53,7 +49,7 @@ struct CloudOptions: ParsableArguments {
             throw ValidationError("--virtual-ip is an IPv4 address, or none")
         }
         guard let cloudDatabase, !choosesSQLite else { return }
-        guard Self.isPostgreSQL(cloudDatabase) else {
+        guard OptionValues.isPostgreSQL(cloudDatabase) else {
             throw ValidationError(
                 "--cloud-database is sqlite, or postgresql://user:password@host/name with %23 for a # in it")
         }

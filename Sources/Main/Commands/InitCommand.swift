@@ -189,7 +189,9 @@ struct InitCommand: ParsableCommand {
         }
         for (name, value) in plan.file.variables where name.hasPrefix("RINGFORT_") { setenv(name, value, 1) }
         let command = plan["join-url"] == nil ? "up" : "join"
-        let arguments = try CommandEnvironment(arguments: [command, "--data", directory.path]).arguments
+        let arguments = try CommandEnvironment(
+            arguments: [command, "--data", directory.path], commands: Ringfort.nodeCommands
+        ).arguments
         do { _ = try Ringfort.parseAsRoot(arguments) } catch { throw CommandError(Ringfort.message(for: error)) }
         try FileOwner.returnToCaller()
         guard access(directory.file("cluster.json"), F_OK) != 0 else { return }

@@ -43,7 +43,7 @@ struct StorageCommand: ServingCommand {
         try directory.refuseErasureCoding()
         let process = try ServerProcess(
             directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
-        let rings = try ClusterRings(directory, hasher: identity.hasher)
+        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher)
         let credentials = try identity.wireCredentials()
         let nodes = NodeTable()
         let table = DeviceTable(rings)
@@ -136,7 +136,7 @@ struct ProxyCommand: ServingCommand {
         try directory.refuseErasureCoding()
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
-        let rings = try ClusterRings(directory, hasher: identity.hasher)
+        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher)
         let nodes = NodeTable()
         let remote = DeviceTable(rings).connect(
             except: nil, group: process.group, credentials: try identity.wireCredentials(),

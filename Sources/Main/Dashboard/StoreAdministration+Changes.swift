@@ -1,3 +1,4 @@
+import ClusterCommands
 import ClusterMap
 import JSON
 import PlatformKit
@@ -39,7 +40,7 @@ extension StoreAdministration {
             guard map.devices.contains(where: { "\($0.id)" == call["id"] }) else {
                 throw Fault.missing("device", call["id"])
             }
-            return try Self.refusing { try DeviceCommand.replace(call["id"], with: path, force: false, client) }
+            return try Self.refusing { try client.replaceDevice(call["id"], with: path) }
         }
     }
 

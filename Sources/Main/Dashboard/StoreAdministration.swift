@@ -1,3 +1,4 @@
+import ClusterCommands
 import ClusterMap
 import Daemon
 import JSON

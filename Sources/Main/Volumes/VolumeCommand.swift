@@ -1,7 +1,9 @@
 import ArgumentParser
 import BlockStorage
+import CloudCommands
 import Glibc
 import PlatformKit
+import StoreCommands
 import VolumeExport
 
 /// `ringfort volume`: the parts of block storage that its API does not cover.
@@ -10,7 +12,7 @@ struct VolumeCommand: ParsableCommand {
         commandName: "volume", abstract: "Attach volumes to this machine, rewind them, and manage backup targets.",
         discussion: "Volumes, snapshots and backups are managed with `openstack volume`.",
         subcommands: [
-            VolumeExportCommand.self, VolumeUsageCommand.self, VolumeRewindCommand.self, BackupTargetCommand.self,
+            VolumeExportCommand.self, volumeUsageCommand, volumeRewindCommand, BackupTargetCommand.self,
             VolumeExportRequestCommand.self,
         ])
 

@@ -1,6 +1,5 @@
 package import ClusterMap
 package import Ring
-package import Storage
 
 extension ClusterDirectory {
     /// The newest cluster map in this directory, read without the node's help; `nil` if there is none.
@@ -22,17 +21,13 @@ extension ClusterDirectory {
             "the storage policy \(policy.name) uses erasure coding, which needs the cluster map: "
                 + "add this process with `ringfort join` instead")
     }
-}
 
-extension ClusterRings {
-    /// Those that lie in a directory as files.
-    package init(_ directory: ClusterDirectory, hasher: PathHasher, policies: [MapPolicy] = [.first]) throws {
-        var objects = [try directory.ring(RingNames.objects(policy: 0))]
-        while directory.hasRing(RingNames.objects(policy: objects.count)) {
-            objects.append(try directory.ring(RingNames.objects(policy: objects.count)))
+    /// The rings that lie in this directory as files.
+    package func ringFiles() throws -> PerRing<Ring> {
+        var objects = [try ring(RingNames.objects(policy: 0))]
+        while hasRing(RingNames.objects(policy: objects.count)) {
+            objects.append(try ring(RingNames.objects(policy: objects.count)))
         }
-        self.init(
-            hasher: hasher, account: try directory.ring("account"), container: try directory.ring("container"),
-            objects: objects, policies: policies)
+        return PerRing(account: try ring("account"), container: try ring("container"), objects: objects)
     }
 }

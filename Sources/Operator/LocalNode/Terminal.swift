@@ -5,6 +5,11 @@ package enum Terminal {
     /// Makes what was printed visible to who waits for it: into a pipe it would stay in a buffer.
     package static func flush() { fflush(nil) }
 
+    /// Writes to standard error, so that standard output has only the result.
+    package static func say(_ text: String, terminator: String = "\n") {
+        _ = write(STDERR_FILENO, text + terminator, (text + terminator).utf8.count)
+    }
+
     /// Bytes for people.
     package static func size(_ bytes: Int64) -> String {
         var value = Double(bytes)

@@ -2,6 +2,7 @@ import ArgumentParser
 import Glibc
 import OperatorTools
 import Ring
+import StorageWire
 
 /// `ringfort backup`: everything of a node that is not an object.
 struct BackupCommand: ParsableCommand {
@@ -41,7 +42,7 @@ struct BackupCommand: ParsableCommand {
         }
 
         func run() throws {
-            let backup = CreateBackup(source: ClusterDirectory(location.path), version: Ringfort.version)
+            let backup = CreateBackup(source: ClusterDirectory(location.path), version: ProgramReport.own.version)
             guard file != "-" else {
                 _ = try backup.write(to: FileStream(creating: file))
                 return
@@ -88,7 +89,7 @@ struct BackupCommand: ParsableCommand {
         @Flag(help: "Print the result as JSON.") var json = false
 
         func validate() throws {
-            if let cloudDatabase, !CloudOptions.isPostgreSQL(cloudDatabase) {
+            if let cloudDatabase, !OptionValues.isPostgreSQL(cloudDatabase) {
                 throw ValidationError(
                     "--cloud-database is postgresql://user:password@host/name, with %23 for a # in it")
             }

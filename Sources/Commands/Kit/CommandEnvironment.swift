@@ -1,5 +1,5 @@
 import Access
-import ArgumentParser
+package import ArgumentParser
 import Daemon
 import Glibc
 import Ring
@@ -8,11 +8,11 @@ import Ring
 ///
 /// `--cloud-port` is `RINGFORT_CLOUD_PORT`, or the content of the file that `RINGFORT_CLOUD_PORT_FILE` names. The
 /// options are read from the commands' own definitions, so a new option needs no entry here.
-struct CommandEnvironment {
+package struct CommandEnvironment {
     /// The command line, followed by the options that came from the environment.
-    private(set) var arguments: [String]
+    package private(set) var arguments: [String]
     /// The variables that supplied them.
-    private(set) var usedVariables: [String] = []
+    package private(set) var usedVariables: [String] = []
 
     private struct Definition {
         let name: String
@@ -23,19 +23,18 @@ struct CommandEnvironment {
     }
 
     /// A paragraph for `--help`.
-    static let help = """
+    package static let help = """
         Every option can also come from the environment: --cloud-port is RINGFORT_CLOUD_PORT, and so on. Append _FILE \
         to the name to read the value from a file. Flags take true or false, and repeated options take a \
         comma-separated list. The command line overrides the environment. Durations are seconds, or take a unit: \
         \(Quantities.durationExamples).
         """
-    static let joinURLVariable = "RINGFORT_JOIN_URL"
+    package static let joinURLVariable = "RINGFORT_JOIN_URL"
     private static let prefix = "RINGFORT_"
     private static let maxFileSize = 1 << 16
-    private static var commands: [any ParsableCommand.Type] { [UpCommand.self, JoinCommand.self] }
 
-    /// An option on the command line overrides its variable.
-    init(arguments given: [String]) throws {
+    /// Only `commands` take options from the environment. An option on the command line overrides its variable.
+    package init(arguments given: [String], commands: [any ParsableCommand.Type]) throws {
         arguments = given
         if let entry = ProcessEnvironment.all.first(where: {
             $0.unicodeScalars.starts(with: "\u{FEFF}\(Self.prefix)".unicodeScalars)
@@ -44,7 +43,7 @@ struct CommandEnvironment {
             let name = String(entry.unicodeScalars.dropFirst().prefix { $0 != "=" })
             throw CommandError("a byte order mark stands before \(name); save its file as UTF-8 without one")
         }
-        guard let command = Self.commands.first(where: { $0.configuration.commandName == given.first }),
+        guard let command = commands.first(where: { $0.configuration.commandName == given.first }),
             !Self.variables.isEmpty, !given.contains("--help"), !given.contains("-h")
         else { return }
         let definitions = Self.definitions(of: command)
@@ -66,7 +65,7 @@ struct CommandEnvironment {
     }
 
     /// Returns a variable's value, or the content of the file in `NAME_FILE`. An empty variable counts as unset.
-    static func value(of variable: String) throws -> String? {
+    package static func value(of variable: String) throws -> String? {
         func read(_ name: String) -> String? {
             guard var value = getenv(name).map({ String(cString: $0) }) else { return nil }
             // A file of variables with CRLF line ends leaves a CR in each value when a shell reads it.
@@ -79,7 +78,7 @@ struct CommandEnvironment {
     }
 
     /// Reads a one-line file, such as a secret, without a byte order mark or its final line break.
-    static func contents(ofFile path: String) throws -> String {
+    package static func contents(ofFile path: String) throws -> String {
         guard let saved = try FileOwner.asCaller({ try AtomicFile.read(path, limit: maxFileSize) }) else {
             throw CommandError("\(path) does not exist")
         }
@@ -92,7 +91,7 @@ struct CommandEnvironment {
     }
 
     /// The `RINGFORT_*` variables that name no option, probably because of a typing mistake.
-    static var unknownVariables: [String] {
+    package static func unknownVariables(for commands: [any ParsableCommand.Type]) -> [String] {
         let candidates = variables.filter { !$0.hasPrefix(prefix + "TEST_") }
         guard !candidates.isEmpty else { return [] }
         let known = commands.flatMap { definitions(of: $0) }.map(\.variable) + [joinURLVariable]
@@ -100,7 +99,7 @@ struct CommandEnvironment {
     }
 
     /// Whether the command line itself has one of these options, as opposed to the environment.
-    static func isTyped(anyOf options: any ParsableArguments.Type) -> Bool {
+    package static func isTyped(anyOf options: any ParsableArguments.Type) -> Bool {
         let typed = overridden(by: CommandLine.arguments)
         return definitions(of: options).contains { typed.contains($0.name) }
     }
@@ -143,5 +142,5 @@ struct CommandEnvironment {
 
 extension Substring {
     /// Without spaces at either end.
-    var withoutSpaces: String { String(drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()) }
+    package var withoutSpaces: String { String(drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()) }
 }

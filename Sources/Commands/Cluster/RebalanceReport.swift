@@ -1,9 +1,9 @@
-import ClusterMap
-import Ring
-import StorageWire
+package import ClusterMap
+package import Ring
+package import StorageWire
 
 /// What moves in a cluster at a moment: what is left to do for each device, how fast it goes, and how long it takes.
-struct RebalanceReport {
+package struct RebalanceReport {
     /// One device with what its node's replicators do.
     struct Device {
         var settling: Settling.Device
@@ -29,7 +29,7 @@ struct RebalanceReport {
 
     static let workers = ["object-replicator", "table-replicator"]
 
-    init(_ map: ClusterMap, statuses: [String: NodeStatus], workers: [String: [WorkerReport]]) {
+    package init(_ map: ClusterMap, statuses: [String: NodeStatus], workers: [String: [WorkerReport]]) {
         version = map.version
         let settling = Settling(map, statuses: statuses)
         self.settling = settling
@@ -57,7 +57,7 @@ struct RebalanceReport {
     }
 
     /// One line that says it all.
-    var summary: String {
+    package var summary: String {
         if settling.isDone { return "settled: all data is in place for the rings of map version \(version)" }
         let left =
             "\(sum(\.behindPartitions)) partitions behind, \(sum(\.misplacedObjects)) objects "
@@ -102,7 +102,7 @@ struct RebalanceReport {
 
     private static let shownObstacles = 10
 
-    var json: JSONValue {
+    package var json: JSONValue {
         func number(_ value: Int64?) -> JSONValue { value.map { .integer(Int($0)) } ?? .null }
         func figures(_ figure: ((DeviceStatus) -> Int64) -> Int64?) -> [JSONMember] {
             [

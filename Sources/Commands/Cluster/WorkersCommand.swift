@@ -2,8 +2,8 @@ import ArgumentParser
 import ClusterMap
 import Daemon
 import NIOCore
-import Ring
-import StorageWire
+package import Ring
+package import StorageWire
 
 /// `ringfort workers`: what goes on in the background, and how fast it may.
 struct WorkersCommand: ParsableCommand {
@@ -194,7 +194,7 @@ extension WorkerReport {
         unit == WorkerUnit.bytes.rawValue ? Terminal.size(value) : "\(value)"
     }
 
-    func json(of node: String?) -> JSONValue {
+    package func json(of node: String?) -> JSONValue {
         func number(_ value: Int64?) -> JSONValue { value.map { .integer(Int($0)) } ?? .null }
         return .object(
             (node.map { [JSONMember("node", .string($0))] } ?? []) + [

@@ -31,7 +31,7 @@ package final class ReplicaQuestions {
     package func rings() throws -> ClusterRings {
         let stamps = RingStamps(directory)
         if let known, known.stamps == stamps { return known.rings }
-        let rings = try ClusterRings(directory, hasher: identity.hasher, policies: try directory.storedPolicies())
+        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, policies: try directory.storedPolicies())
         known = (stamps, rings)
         return rings
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
-import ClusterMap
+import CloudCommands
+package import ClusterMap
 import Daemon
 import Glibc
 import Launch
@@ -64,7 +65,7 @@ struct MaintenanceCommand: ParsableCommand {
         while true {
             let waitingFor: String
             do {
-                let cloud = try session ?? CloudAccessOptions.signIn(openrcIn: options.data)
+                let cloud = try session ?? CloudSession.signIn(openrcIn: options.data)
                 session = cloud
                 // A connection to the virtual IP goes silent when the address moves.
                 cloud.idleTimeout = .seconds(5)
@@ -111,7 +112,7 @@ struct MaintenanceCommand: ParsableCommand {
 
 extension ClusterClient {
     /// Refuses to take a control node out while another is down: its reboot would leave the cloud without a majority.
-    func setMaintenance(of name: String, _ isOn: Bool, in map: ClusterMap) throws -> ChangeResult {
+    package func setMaintenance(of name: String, _ isOn: Bool, in map: ClusterMap) throws -> ChangeResult {
         let members = map.controlMembers
         if isOn, members.count == ControlRole.maxMembers, members.contains(where: { $0.name == name }) {
             let reached = try statuses(map)

@@ -2,7 +2,6 @@ import Access
 import ArgumentParser
 import ErasureCoding
 import Glibc
-import OperatorTools
 import Proxy
 import Ring
 import Storage

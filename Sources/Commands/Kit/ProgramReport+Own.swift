@@ -1,10 +1,11 @@
 import Access
 import CKernel
-import StorageWire
+package import StorageWire
 
 extension ProgramReport {
-    /// This program.
-    static let own = ProgramReport(version: Ringfort.version, build: ownBuild, wire: WireVersion.spoken)
+    /// This program. The version is raised when operators have something to know before they upgrade, such as a new
+    /// version of the wire protocol or of a format on disk.
+    package static let own = ProgramReport(version: "0.11.0", build: ownBuild, wire: WireVersion.spoken)
 
     /// As much of the linker's mark as tells builds apart.
     private static var ownBuild: String {

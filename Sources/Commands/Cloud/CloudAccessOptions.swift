@@ -2,7 +2,7 @@ import Access
 import ArgumentParser
 import Daemon
 import Glibc
-import Launch
+package import Launch
 import Setup
 
 /// How a command finds the cloud, and its output format. Unlike `DataOptions`, root stays root: it only reads one file
@@ -18,8 +18,6 @@ struct CloudAccessOptions: ParsableArguments {
 
     @Flag(help: "Print JSON.") var json = false
 
-    private static let maxFileBytes = 64 << 10
-
     func validate() throws {
         guard data != "" else { throw ValidationError("--data must not be empty") }
     }
@@ -31,20 +29,25 @@ struct CloudAccessOptions: ParsableArguments {
         let given = try data ?? CommandEnvironment.value(of: "RINGFORT_DATA")
         let directory =
             given ?? (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory
-        return try Self.signIn(openrcIn: directory)
+        return try CloudSession.signIn(openrcIn: directory)
     }
 
     func run(_ command: (CloudSession) throws -> CommandResult) throws {
         print(try command(signIn()).text(asJSON: json))
     }
 
-    static func signIn(openrcIn directory: String) throws -> CloudSession {
-        let variables = try exports(in: directory + "/openrc")
-        return try CloudSession(CloudCredentials { variables[$0] })
-    }
-
     private static func variable(_ name: String) -> String? {
         getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+    }
+}
+
+extension CloudSession {
+    private static let maxFileBytes = 64 << 10
+
+    /// Signs in as the administrator of the node in `directory`.
+    package static func signIn(openrcIn directory: String) throws -> CloudSession {
+        let variables = try exports(in: directory + "/openrc")
+        return try CloudSession(CloudCredentials { variables[$0] })
     }
 
     /// The variables of a file that a node has written.

@@ -1,5 +1,5 @@
 import ArgumentParser
-import ClusterMap
+package import ClusterMap
 import OperatorTools
 import PlatformKit
 import Ring
@@ -146,5 +146,5 @@ struct NodeCommand: ParsableCommand {
 }
 
 extension MapNode {
-    var stateText: String { isInMaintenance && state == .active ? "maintenance" : state.rawValue }
+    package var stateText: String { isInMaintenance && state == .active ? "maintenance" : state.rawValue }
 }

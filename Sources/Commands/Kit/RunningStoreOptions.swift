@@ -1,20 +1,22 @@
-import ArgumentParser
-import ClusterMap
+package import ArgumentParser
+package import ClusterMap
 import Daemon
 import Glibc
 import Ring
 import StorageWire
 
 /// Options of the commands that ask the store that runs on a data directory.
-struct RunningStoreOptions: ParsableArguments {
-    @OptionGroup var location: DataOptions
-    var data: String { location.path }
+package struct RunningStoreOptions: ParsableArguments {
+    @OptionGroup package var location: DataOptions
+    package var data: String { location.path }
 
     @Flag(help: "Print the result as JSON.")
-    var json = false
+    package var json = false
+
+    package init() {}
 
     /// Asks the node; its connections are closed at the end.
-    func ask<Result>(_ body: (ClusterClient) throws -> Result) throws -> Result {
+    package func ask<Result>(_ body: (ClusterClient) throws -> Result) throws -> Result {
         let directory = ClusterDirectory(data)
         let identity = try directory.open()
         let node = try NodeFile.read(from: directory)
@@ -28,7 +30,7 @@ struct RunningStoreOptions: ParsableArguments {
     private static let pause: useconds_t = 50_000
 
     /// Has the map changed, and waits until all nodes that can be reached go by it: who has the answer may count on it with any of them.
-    func change(_ change: MapChange, _ done: String) throws {
+    package func change(_ change: MapChange, _ done: String) throws {
         let (result, unaware) = try ask { client in
             let result = try client.change(change)
             let map = try client.map()
@@ -52,7 +54,7 @@ struct RunningStoreOptions: ParsableArguments {
 
 extension ChangeResult {
     /// What a command prints.
-    func print(_ done: String, json: Bool) {
+    package func print(_ done: String, json: Bool) {
         if json { return Swift.print(self.json.text) }
         let moves = zip(RingNames.first(moved.count), moved).map { "\($0) \($1)" }.joined(separator: ", ")
         Swift.print("\(done) (map version \(version)). Partition replicas to move: \(moves).")

@@ -1,5 +1,4 @@
 import ArgumentParser
-import OperatorTools
 
 /// `ringfort verify`: every copy of some objects, read and checked where it is.
 struct VerifyCommand: ParsableCommand {

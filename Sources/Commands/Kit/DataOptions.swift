@@ -3,7 +3,7 @@ import Glibc
 import Setup
 
 /// `--data`, with its defaults. Parsing it makes root act as the directory's owner.
-struct DataOptions: ParsableArguments {
+package struct DataOptions: ParsableArguments {
     @Option(
         name: .customLong("data"),
         help: ArgumentHelp(
@@ -14,12 +14,14 @@ struct DataOptions: ParsableArguments {
     private var given: String?
 
     /// Where the Debian package keeps its node.
-    static let packageDirectory = "/var/lib/ringfort"
+    package static let packageDirectory = "/var/lib/ringfort"
 
     /// The data directory.
-    var path: String { given ?? Self.packageDirectory }
+    package var path: String { given ?? Self.packageDirectory }
 
-    mutating func validate() throws {
+    package init() {}
+
+    package mutating func validate() throws {
         guard given != "" else { throw ValidationError("--data must not be empty") }
         given =
             try given ?? CommandEnvironment.value(of: "RINGFORT_DATA")

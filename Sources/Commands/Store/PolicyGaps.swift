@@ -3,6 +3,7 @@ package import ClusterMap
 import Daemon
 package import LocalNode
 import NIOCore
+package import OperatorTools
 package import PlatformKit
 import Proxy
 import Ring

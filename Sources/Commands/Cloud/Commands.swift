@@ -1,0 +1,11 @@
+package import ArgumentParser
+
+/// The commands that call only the cloud's public APIs, in the order of `ringfort --help`.
+package var cloudCommands: [any ParsableCommand.Type] {
+    [
+        LaunchCommand.self, ImageCommand.self, ServerCommand.self, ScheduleCommand.self,
+    ]
+}
+
+/// `ringfort volume rewind`
+package var volumeRewindCommand: any ParsableCommand.Type { VolumeRewindCommand.self }

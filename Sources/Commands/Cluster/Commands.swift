@@ -1,0 +1,18 @@
+package import ArgumentParser
+package import ClusterMap
+
+/// The commands that manage a cluster and need no proxy, in the order of `ringfort --help`.
+package var clusterCommands: [any ParsableCommand.Type] {
+    [
+        NodeCommand.self, DeviceCommand.self, StatusCommand.self, EncryptionCommand.self, PolicyCommand.self,
+        RebalanceCommand.self, WorkersCommand.self, BenchCommand.self, BackupCommand.self, UserCommand.self,
+        KeyCommand.self, RingCommand.self,
+    ]
+}
+
+extension ClusterClient {
+    /// Does what `ringfort device replace` does without `--force`.
+    package func replaceDevice(_ device: String, with path: String) throws -> ChangeResult {
+        try DeviceCommand.replace(device, with: path, force: false, self)
+    }
+}
