@@ -135,6 +135,7 @@ let package = Package(
         .target(
             name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy", exclude: omittedProxyLayers,
             swiftSettings: settings),
+        target("ProxyPrerequisites", "ProxyPrerequisites", proxyDependencies),
 
         // Floor 3
         target(
@@ -437,18 +438,18 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
-// `make test` builds everything once, in the release configuration. Optimizing takes most of a build's time, so that
-// build optimizes only the code that handles data, and not the tests, the commands or the API services.
-// It optimizes for size, which compiles faster than optimizing for speed.
-if Context.environment["RINGFORT_TEST_BUILD"] != nil {
-    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups"]
+// The development build (scripts/build) is the release configuration with less to optimize, which takes most of a
+// build's time. It optimizes the code that handles data, and not the tests, the commands or the API services.
+if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
+    let unoptimized = [
+        "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Main", "Sources/Base/SQL",
+        "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
+    ]
+    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport"]
     for target in package.targets where target.swiftSettings != nil {
-        let path = target.path ?? ""
-        let isAboveStorage = ["Sources/Platform/", "Sources/Operator/", "Sources/Main"].contains { path.hasPrefix($0) }
-        let isStorage = path.hasPrefix("Sources/") && !isAboveStorage
-        let optimization = isStorage || dataPaths.contains(target.name) ? ["-Osize"] : ["-Onone"]
-        target.swiftSettings = settings + [.unsafeFlags(["-enable-testing"] + optimization)]
-        if target.name == "Identity" { target.swiftSettings?.append(.define("RINGFORT_CHEAP_PASSWORDS")) }
+        let isOptimized = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
+        target.swiftSettings = settings + [.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"])]
+        if target.name == "Identity" { target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD")) }
     }
     // The packages need the Swift runtime linked in, but --static-swift-stdlib would hide the Testing module.
     // The libraries are those that a static Foundation needs.

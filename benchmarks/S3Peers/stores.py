@@ -235,7 +235,7 @@ def start_nginx(s: System, programs: Programs) -> None:
     s.spawn("nginx", "-c", s.folder / "nginx.conf")
 
 
-STARTS = {
+STARTS: dict[str, Callable[[System, Programs], None]] = {
     "ringfort": start_ringfort,
     ERASURE_CODED: start_erasure_coded,
     DEGRADED: start_erasure_coded,

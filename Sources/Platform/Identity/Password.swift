@@ -1,5 +1,6 @@
 import Access
 internal import CCrypto
+import Glibc
 
 /// A password as it is kept: scrypt (RFC 7914), in the form of passlib that Keystone has too.
 ///
@@ -7,9 +8,9 @@ internal import CCrypto
 enum Password {
     /// 2 to this power is what it costs: some 32 MiB and 60 ms.
     static let releasedCost = 15
-    #if RINGFORT_CHEAP_PASSWORDS
-        /// Only in the test build (see Package.swift): every test of a service signs in, most of them many times.
-        static let cost = 8
+    #if RINGFORT_DEVELOPMENT_BUILD
+        /// Tests sign in many times, so their runners ask for a low cost. The packaged program has no such switch.
+        static let cost = getenv("RINGFORT_TEST_CHEAP_PASSWORDS") == nil ? releasedCost : 8
     #else
         static let cost = releasedCost
     #endif

@@ -38,7 +38,12 @@ struct ReplicaHeaders {
         return MetadataItem(name: name, value: EncodedWords.encoded(item.value))
     }
 
-    var metadataDigest: String { Receipt.digest(metadata.flatMap { $0.name + [0] + $0.value + [0] }) }
+    var metadataDigest: String {
+        var bytes: [UInt8] = []
+        for part in metadata.flatMap({ [$0.name, $0.value] }) { bytes += part + [0] }
+        return Receipt.digest(bytes)
+    }
+
     var tagsDigest: String { Receipt.digest(tags) }
     var isEncrypted: Bool { encryption != nil }
 

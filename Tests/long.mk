@@ -1,0 +1,59 @@
+# Long and random checks, which `make test-all` runs. See Documentation/testing.md.
+.PHONY: debug-simulator races torture simulate-cloud planted planted-cloud upgrade layers
+
+# For the test that compares the simulator's debug build with its release build.
+debug-simulator:
+	scripts/install-dependencies build
+	swift build $(DEBUG_TESTS) --product ringfort-simulate
+
+# 200 clients race for one key through two proxies while a storage server is killed: 1,000 rounds of each condition, in some ten minutes.
+races:
+	RACE_ROUNDS=1000 $(MAKE) integration TESTS=test_s3_races.ConditionTests
+
+# A cluster under load while its nodes are killed, stopped, cut off and damaged. As root it has more kinds of faults.
+TORTURE_SECONDS ?= 600
+TORTURE ?=
+torture: release
+	scripts/install-dependencies test
+	cd Tests/Integration && ../../.venv/bin/python torture.py --seconds $(TORTURE_SECONDS) $(TORTURE)
+
+# The OpenStack services under faults at every step, and from SEEDS new seeds. `make simulate-cloud SEED=7 TRACE=1` shows one run.
+# `make simulate-cloud SERVICES=stacks` runs one group of tests. A simulation has one thread, so a group's halves run side by side.
+SEEDS ?= 100
+SERVICES ?= compute stacks databases
+FILTERS_compute := '.EveryStep' '.(?!EveryStep|Stack|Database)'
+FILTERS_stacks := '.StackStep' '.Stack(?!Step)'
+FILTERS_databases := '.DatabaseStep' '.Database(?!Step)'
+CLOUD_FILTERS = $(if $(SEED),'.*RandomTests',$(foreach group,$(SERVICES), \
+	$(or $(FILTERS_$(group)),$(error SERVICES takes compute, stacks and databases, not '$(group)'))))
+simulate-cloud:
+	RINGFORT_TEST_ALL=1 $(MAKE) build-tests
+	printf 'CloudSimulation%s\n' $(CLOUD_FILTERS) | \
+		RINGFORT_TEST_ALL=1 TRACE=$(TRACE) $(if $(SEED),RINGFORT_TEST_SEED=$(SEED) SEEDS=1,SEEDS=$(SEEDS)) \
+		xargs -P 2 -n 1 scripts/test-units --filter
+
+# Bugs that are planted into a copy of the sources and switched on one after the other: each has to be found. `make planted ARGS="--only digests"`.
+planted:
+	scripts/install-dependencies build
+	python3 Tests/Simulate/planted.py $(ARGS)
+
+# The same for the cloud's simulation. `make planted-cloud ARGS="--only rebuild"`.
+planted-cloud:
+	scripts/install-dependencies build
+	python3 -B Tests/Simulate/planted_cloud.py $(ARGS)
+
+# A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`; by default the first release.
+PREVIOUS ?= 948b7b5
+upgrade: release
+	scripts/install-dependencies test
+	scripts/build-previous $(PREVIOUS)
+	cd Tests/Integration && \
+		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest test_upgrade test_s3_documents.StoredDocumentTests \
+		test_iam_web_identity.UpgradeTests
+
+# Compiles the lower folders of Sources/Proxy without the higher ones, and each API without the other.
+layers:
+	scripts/install-dependencies build
+	for omitted in "Gateway SwiftAPI S3API" "ContainerWorkers SwiftAPI" "ContainerWorkers S3API"; do \
+		RINGFORT_PROXY_WITHOUT="$$omitted ProxyRouter.swift" swift build --target Proxy $(FAST) || exit; \
+	done

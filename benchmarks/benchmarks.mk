@@ -1,0 +1,104 @@
+# The benchmarks, on the release build. See benchmarks/README.md.
+.PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
+.PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
+.PHONY: bench-dashboard bench-peers bench-identity
+
+# New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
+bench-network: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Network/network.py $(ARGS)
+	.venv/bin/python benchmarks/Network/balancers.py
+
+# The compute API on simulated hosts; then, as root, the boot of real guests, the idle footprint and `launch`.
+# `make bench-compute ARGS="--mebibytes 100 --samples 3"`.
+bench-compute: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Compute/api.py
+	.venv/bin/python benchmarks/Compute/scale.py
+	.venv/bin/python benchmarks/Compute/burst.py
+	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
+	.venv/bin/python benchmarks/Compute/idle.py
+	.venv/bin/python benchmarks/Compute/launch.py
+
+# Three machines in namespaces, as root: how soon the cloud recovers from a power cut. `make bench-failover ARGS="--rounds 1"`.
+bench-failover: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Failover/bench.py $(ARGS)
+
+# The first query, the pause for a backup and new replicas, as root. `make bench-databases ARGS="--engine mariadb --mebibytes 10 100"`.
+bench-databases: release
+	RINGFORT_TEST_ALL=1 scripts/install-dependencies test
+	.venv/bin/python benchmarks/Databases/bench.py $(ARGS)
+
+# Measures taken, read and stored. `make bench-metering ARGS="--metrics 20"`.
+bench-metering: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Metering/bench.py $(ARGS)
+
+# A stack of ports and volumes against the same calls made directly. `make bench-orchestration ARGS=200`.
+bench-orchestration: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Orchestration/bench.py $(ARGS)
+
+# Micro-benchmarks against benchmarks/Thresholds. `make bench ARGS="--filter ring,device.commit"`.
+bench:
+	scripts/install-dependencies build
+	swift build $(RELEASE) --product ringfort-bench $(CHECKS)
+	.build/release/ringfort-bench $(ARGS)
+
+# Three storage processes and two proxies against all in one process; healing, audit, latency. `make bench-cluster ARGS="--quick"`.
+bench-cluster: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/Cluster/bench.py $(ARGS)
+
+# What a page of a listing costs among a million names, with versions, large objects and links, and without.
+bench-listings: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/Listings/bench.py $(ARGS)
+
+# What small requests cost the server through the S3 API, against the Swift API.
+bench-s3: release
+	scripts/install-dependencies peers
+	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
+
+# CPU time of PUT and GET with and without compression. `make bench-compression ARGS="--sizes 1024 --runs 30"`.
+bench-compression: release
+	python3 benchmarks/Compression/bench.py $(ARGS)
+
+# The same S3 load on Ringfort, MinIO, Garage, SeaweedFS and nginx. `make bench-s3-peers ARGS="--peers DIRECTORY"`.
+bench-s3-peers: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/S3Peers/compare.py $(ARGS)
+
+# The speed of the development build as a share of the package's, as root.
+bench-builds: release build-program
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/S3Peers/builds.py $(ARGS)
+
+# A large image against the same bytes as objects. `make bench-images ARGS="--gibibytes 2"`.
+bench-images: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Images/bench.py $(ARGS)
+
+# fio on a volume, beside qemu-nbd and Ceph RBD; then space, memory, snapshots, backups, rewinding and fair shares. `make bench-volumes ARGS=--quick`.
+bench-volumes: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
+	.venv/bin/python benchmarks/Volumes/protection.py $(ARGS)
+	.venv/bin/python benchmarks/Volumes/shares.py $(ARGS)
+
+# The server list and a folder, in the dashboard and in Horizon. `make bench-dashboard ARGS="--servers 100 --objects 20000"`.
+bench-dashboard: release
+	scripts/install-dependencies browser
+	.venv/bin/python benchmarks/Dashboard/bench.py $(ARGS)
+
+# Ringfort, OpenStack Swift and nginx in turn under the same load, then identity services. `make bench-peers ARGS="--quick --only ringfort,nginx"`.
+bench-peers: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/Peers/bench.py $(ARGS)
+	$(if $(ARGS),,/usr/bin/python3 benchmarks/Peers/identity.py)
+
+# The last of these alone: Ringfort's identity service and Debian's Keystone.
+bench-identity: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/Peers/identity.py $(ARGS)
