@@ -25,6 +25,11 @@ def first_example(page):
     return None
 
 
+def install_command():
+    """The README's command that installs the packages, without their files."""
+    return re.search(r"^(apt .*?) \./ringfort_", first_example("README.md")[1], re.M)[1]
+
+
 def names_its_machine(block):
     """Such a block is for the cluster of `test_operations.py`."""
     return block.startswith("# on ")

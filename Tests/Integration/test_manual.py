@@ -207,6 +207,12 @@ class CoverageTests(unittest.TestCase):
         names = {pathlib.Path(page).name for page in PAGES if manual.shell_blocks(page)}
         self.assertEqual(names - self.followed, set())
 
+    def test_the_packages_are_installed_as_the_tests_install_them(self):
+        text = "".join((ROOT / page).read_text() for page in PAGES)
+        commands = set(re.findall(r"(apt[\w -]*?) \./ringfort", text))
+        self.assertEqual(commands, {manual.install_command()})
+        self.assertIn("--no-install-recommends", manual.install_command())
+
     def test_pages_for_the_package_use_no_path_of_a_checkout(self):
         examples = {page: manual.first_example(page) for page in PAGES if page.startswith("Documentation/")}
         local = re.compile(r" (\./data\b|data/|Documentation/)")

@@ -13,6 +13,7 @@ import tempfile
 import threading
 import unittest
 
+import manual
 import name_server
 from debian_host import DebianHost
 from guests import BOOT_SECONDS, GUEST
@@ -21,7 +22,7 @@ from ringfort import BINARY, ROOT
 from test_join import eventually
 
 SETTINGS = "/etc/default/ringfort"
-INSTALL = "apt-get install -qy --no-install-recommends"
+INSTALL = manual.install_command() + " -qy"
 
 
 def setUpModule():

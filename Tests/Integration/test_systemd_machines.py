@@ -51,7 +51,7 @@ class MachinesTestCase(unittest.TestCase):
             host = new_machine(number)
             self.addCleanup(host.remove)
             self.hosts.append(host.boot())
-            host.run(f"apt-get install -qy --no-install-recommends {' '.join(map(host.put, packages))}")
+            host.run(f"{manual.install_command()} -qy {' '.join(map(host.put, packages))}")
 
 
 class DeploymentTests(MachinesTestCase):
