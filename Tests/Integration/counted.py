@@ -1,8 +1,14 @@
 """`counted.py REPORT NAME`: runs tests like `python -m unittest NAME` and writes "PASSED FAILED SKIPPED" to REPORT."""
 
+import faulthandler
 import pathlib
 import sys
 import unittest
+
+from mode import IS_FULL
+
+# A file that hangs must fail, with its stacks, before CI is cut off without a verdict.
+MAX_SECONDS = 20 * 60
 
 
 class CountingResult(unittest.TextTestResult):
@@ -22,6 +28,8 @@ class CountingResult(unittest.TextTestResult):
 
 def main():
     report, name = sys.argv[1:]
+    if not IS_FULL:
+        faulthandler.dump_traceback_later(MAX_SECONDS, exit=True)
     runner = unittest.TextTestRunner(resultclass=CountingResult)
     result = unittest.main(module=None, argv=["unittest", name], testRunner=runner, exit=False).result
     pathlib.Path(report).write_text(" ".join(map(str, result.counts())))

@@ -1,4 +1,4 @@
-"""A real MinIO, from PATH or from `scripts/install-dependencies tools`."""
+"""A real MinIO, from PATH or from `scripts/install-dependencies ci`."""
 
 import contextlib
 import pathlib
@@ -8,9 +8,7 @@ import subprocess
 from ringfort import call, free_port
 from test_join import eventually
 
-PROGRAM = shutil.which("minio") or shutil.which(
-    "minio", path=pathlib.Path(__file__).parents[2] / ".build/tools/minio/bin"
-)
+PROGRAM = shutil.which("minio") or shutil.which("minio", path=pathlib.Path(__file__).parents[2] / ".build/minio/bin")
 
 
 class Server:

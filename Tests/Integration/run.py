@@ -5,6 +5,7 @@ A file's output is shown only if one of its tests fails.
 
 import argparse
 import concurrent.futures
+import math
 import os
 import pathlib
 import queue
@@ -16,26 +17,32 @@ import time
 from mode import IS_FULL, SEED
 
 HERE = pathlib.Path(__file__).parent
-# Only in `make test-all`, or when named. `make test` must stay under 30 minutes.
-FULL_ONLY = (
-    "test_torture", "test_systemd", "test_guest_databases", "test_network_hosts", "test_cloud_broker", "test_cloud_events",
-    "test_cloud_cluster", "test_cloud_nodes", "test_cloud_commands", "test_federation", "test_s3_commands",
-    "test_s3_notifications", "test_s3_races", "test_users", "test_policies", "test_gone_clients", "test_outbound",
-    "test_dashboard_buckets", "test_dashboard_tasks",
-    "test_bench", "test_volume_nodes", "test_dashboard_servers", "test_machines", "test_machine_faults",
-    "test_network_packets", "test_disks", "test_reaper", "test_sync", "test_machine_upgrade", "test_systemd_machines",
-    "test_guest_snapshots", "test_cloud_locks", "test_network_proxies", "test_network_proxy_hosts",
-    "test_s3_remote_faults", "test_s3_remote_minio", "test_s3_remote_nodes",
-    "test_tool_examples", "test_join", "test_volume_export", "test_erasure", "test_encryption", "test_compute_hosts",
-    "test_rebalance", "test_settings", "test_operations", "test_s3_classes", "test_simulation_membership",
-    "test_manual_cloud", "test_manual_proxy",
-    "test_ldap", "test_iam_web_identity", "test_cloud_postgresql", "test_server_snapshots", "test_image_stores",
-    "test_tombstones", "test_replication", "test_compute_networks", "test_stack_types", "test_s3_clients",
-    "test_backup", "test_cluster_settings", "test_expiry", "test_image_cache", "test_kubernetes", "test_compression",
-    "test_stack_servers", "test_cloud_restore", "test_s3_remotes", "test_stopped", "test_tls", "test_options",
-    "test_admin", "test_client", "test_alarms", "test_package", "test_launch", "test_s3_lifecycle", "test_placement",
-    "test_network_reconciler", "test_secrets", "test_audit", "test_compute_hardware",
+# Only in `make test-all`: they need a real guest, several machines or another project's suite. Time is no reason.
+NOT_IN_CI = (
+    "test_guest_databases", "test_guest_snapshots", "test_manual_proxy", "test_tool_examples", "test_systemd",
+    "test_systemd_machines", "test_machines", "test_machine_faults", "test_machine_upgrade", "test_network_hosts",
+    "test_network_proxy_hosts",
 )  # fmt: skip
+# CI runs these after `make test`, in this order. The first list guards stored data.
+GUARDING_DATA = (
+    "test_torture", "test_erasure", "test_join", "test_disks", "test_rebalance", "test_encryption", "test_replication",
+    "test_cloud_restore", "test_server_snapshots", "test_volume_export", "test_volume_nodes", "test_backup",
+    "test_s3_remotes", "test_s3_remote_faults", "test_s3_remote_nodes", "test_s3_remote_minio", "test_s3_races",
+    "test_reaper", "test_policies", "test_users", "test_tls", "test_operations", "test_sync", "test_s3_classes",
+    "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
+    "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
+    "test_cloud_cluster", "test_compute_hosts",
+)  # fmt: skip
+OTHERS_IN_CI = (
+    "test_admin", "test_alarms", "test_bench", "test_client", "test_cloud_broker", "test_cloud_commands",
+    "test_cloud_events", "test_cloud_nodes", "test_cluster_settings", "test_compute_hardware", "test_compute_networks",
+    "test_dashboard_buckets", "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients",
+    "test_iam_web_identity", "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_manual_cloud",
+    "test_network_packets", "test_network_proxies", "test_network_reconciler", "test_options", "test_outbound",
+    "test_package", "test_placement", "test_s3_clients", "test_s3_commands", "test_s3_notifications", "test_settings",
+    "test_stack_servers", "test_stack_types",
+)  # fmt: skip
+AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.
 ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
@@ -79,17 +86,22 @@ PARTS = {
     "store": ("test_",),
 }  # fmt: skip
 # What `make build-tests` has built.
-PROGRAM = HERE.resolve().parents[1] / (".build/release/ringfort" if IS_FULL else ".build/check/release/ringfort")
+PROGRAM = HERE.resolve().parents[1] / (".build/release/ringfort" if IS_FULL else ".build/dev/release/ringfort")
 FIRST_PORT, END_PORT = 12_000, 32_000
 
 
-def run(name, port_ranges):
-    """Runs a file or a test in a process of its own. Returns how many tests passed, failed and were skipped."""
+def run(name, port_ranges, last_start):
+    """Runs a file or a test in a process of its own.
+
+    Returns how many tests passed, failed and were skipped, or None if it is too late to start.
+    """
+    if time.monotonic() > last_start:
+        return None
     began, ports = time.monotonic(), port_ranges.get()
     with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
         command = [sys.executable, "-W", "ignore", "counted.py", report.name, name]
         environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
-        environment["RINGFORT_TEST_SEED"] = str(SEED)
+        environment |= {"RINGFORT_TEST_SEED": str(SEED), "RINGFORT_TEST_CHEAP_PASSWORDS": "1"}
         process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
@@ -110,7 +122,16 @@ def summary(passed, failed, skipped):
 
 
 def all_files():
-    return sorted(path.stem for path in HERE.glob("test_*.py") if IS_FULL or path.stem not in FULL_ONLY)
+    """The files of `make test` or `make test-all`. A new file is one of them without being listed."""
+    later = () if IS_FULL else AFTER_MAKE_TEST + NOT_IN_CI
+    return sorted(path.stem for path in HERE.glob("test_*.py") if path.stem not in later)
+
+
+def long_first(names):
+    def rank(name):
+        return next((rank for rank, start in enumerate(LONG) if name.startswith(start)), len(LONG))
+
+    return sorted(names, key=rank)
 
 
 def part_of(name):
@@ -123,22 +144,27 @@ def main():
     parser.add_argument("--part", choices=PARTS, help="only the files of this part of `make test-all`")
     parser.add_argument("--jobs", type=int, default=3 if IS_FULL else 5, help="files at a time (%(default)s)")
     parser.add_argument("--tally", type=pathlib.Path, help="append 'PASSED FAILED SKIPPED' to this file")
+    parser.add_argument("--rest", action="store_true", help="the files that CI runs after `make test`")
+    parser.add_argument("--start-within", type=float, default=math.inf, metavar="SECONDS", help="start no file later")
     options = parser.parse_args()
-    names = [name for name in options.tests or all_files() if options.part in (None, part_of(name))]
+    last_start = time.monotonic() + options.start_within
+    names = AFTER_MAKE_TEST if options.rest else long_first(options.tests or all_files())
+    names = [name for name in names if options.part in (None, part_of(name))]
     alone = [name for name in names if name.startswith(ALONE)]
-    others = sorted(
-        (name for name in names if name not in alone),
-        key=lambda name: next((rank for rank, start in enumerate(LONG) if name.startswith(start)), len(LONG)),
-    )
+    others = [name for name in names if name not in alone]
     port_ranges, size = queue.SimpleQueue(), (END_PORT - FIRST_PORT) // options.jobs
     for first in range(FIRST_PORT, END_PORT - size + 1, size):
         port_ranges.put(f"{first}-{first + size}")
+    results = [run(name, port_ranges, last_start) for name in alone]
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results = list(pool.map(lambda name: run(name, port_ranges), others))
-    results += [run(name, port_ranges) for name in alone]
+        results += pool.map(lambda name: run(name, port_ranges, last_start), others)
 
-    totals = [sum(column) for column in zip(*results, strict=True)]
-    failed = [name for name, counts in zip(others + alone, results, strict=True) if counts[1]]
+    by_name = dict(zip(alone + others, results, strict=True))
+    left_out = [name for name, counts in by_name.items() if counts is None]
+    totals = [sum(column) for column in zip((0, 0, len(left_out)), *filter(None, results), strict=True)]
+    failed = [name for name, counts in by_name.items() if counts and counts[1]]
+    if left_out:
+        print(f"NOT RUN, for lack of time: {', '.join(left_out)}")
     if failed:
         print(f"FAILED with RINGFORT_TEST_SEED={SEED}: {', '.join(failed)}")
     print(summary(*totals))

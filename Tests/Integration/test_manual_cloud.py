@@ -6,6 +6,7 @@ import unittest
 import ova
 import packaged_cloud
 from guests import BOOT_SECONDS, boot_sector
+from mode import IS_FULL
 from network_hosts import run
 from packaged_cloud import DATA, PackagedCloudTestCase
 from ringfort import ROOT
@@ -194,6 +195,7 @@ class OwnNodePageTests(PageTestCase):
         self.assertIn('"users":', self.follow_first_example("adding-an-endpoint.md"))
 
 
+@unittest.skipUnless(IS_FULL, "real guests")
 class RealGuestPageTests(PageTestCase):
     def setUp(self):
         super().setUp()

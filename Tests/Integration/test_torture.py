@@ -7,7 +7,7 @@ import unittest
 import mode
 from torture import Run
 
-SECONDS = float(os.environ.get("TORTURE_SECONDS", 120))
+SECONDS = float(os.environ.get("TORTURE_SECONDS", 120 if mode.IS_FULL else 45))
 SEED = int(os.environ.get("TORTURE_SEED", mode.SEED))
 
 

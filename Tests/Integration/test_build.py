@@ -1,0 +1,118 @@
+"""scripts/build with a pretended compiler, the files that CI runs, and what the development build must not weaken."""
+
+import contextlib
+import json
+import os
+import pathlib
+import platform
+import re
+import runpy
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import run
+from ringfort import ROOT, Store, free_port
+
+BUILD = runpy.run_path(str(ROOT / "scripts/build"))
+GIB = 1 << 30
+
+
+class ProgressTests(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.output = self.root / f".build/dev/{platform.machine()}-unknown-linux-gnu/release"
+        self.write("scripts/build", (ROOT / "scripts/build").read_text())
+        self.write(self.output / "Modules/Proxy.swiftmodule", "")
+        needs = {"Main": ["Proxy", "Ring", "CZlib"], "Proxy": ["Ring"], "RingTests": ["Ring"], "Ring": []}
+        commands = {
+            name: {"moduleName": name, "sources": [str(self.write(name, ""))], "tempsPath": str(self.output / name)}
+            for name in needs
+        }
+        description = {"swiftCommands": commands, "targetDependencyMap": needs}
+        self.write(self.output / "description.json", json.dumps(description))
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def build(self, goal, *lines, version="Swift version 6.3.1", status=0):
+        self.write("lines", "".join(f"{line}\n" for line in lines))
+        script = (
+            f"""[ "$1" = --version ] && echo '{version}' && exit; echo "$@" >>calls; /bin/cat lines; exit {status}"""
+        )
+        if version:
+            self.write("bin/swift", f"#!/bin/sh\n{script}\n").chmod(0o755)
+        command = [sys.executable, self.root / "scripts/build", goal]
+        return subprocess.run(command, env={"PATH": self.root / "bin"}, capture_output=True, text=True)
+
+    def test_modules_are_counted_and_diagnostics_pass(self):
+        lines = ["[1/9] Write sources", "[2/9] Compiling Ring A.swift", "[3/9] Compiling Ring B.swift"]
+        done = self.build("program", *lines, "A.swift:1: error: no", "[4/10] Compiling Proxy A.swift", status=1)
+        shown = re.sub(r"\[\d+:\d\d\] ", "", done.stdout).strip().splitlines()
+        self.assertEqual(shown, ["1 of 3 modules: Ring", "A.swift:1: error: no", "2 of 3 modules: Proxy"])
+        self.assertEqual(done.returncode, 1)
+
+    def test_modules_that_are_up_to_date_count_as_done(self):
+        for name in ("Ring", "Proxy", "Main"):
+            self.write(self.output / name / f"{name}.d", "")
+        os.utime(self.output / "Proxy/Proxy.d", (0, 0))
+        self.assertIn("] 2 of 4 modules: Proxy", self.build("tests", "[1/2] Compiling Proxy A.swift").stdout)
+
+    def test_the_program_and_the_tests_are_compiled_alike(self):
+        self.assertEqual([self.build(goal).returncode for goal in ("program", "tests")], [0, 0])
+        program, tests = (self.root / "calls").read_text().splitlines()
+        self.assertEqual(program.removesuffix("--product ringfort"), tests.removesuffix(" ".join(BUILD["TESTS"])))
+
+    def test_a_wrong_toolchain_is_named_before_anything_is_compiled(self):
+        for version, message in (
+            (None, "no Swift toolchain on PATH"),
+            ("Swift version 5.10", "is Swift version 5.10. Get Swift 6.3"),
+            ("python-swiftclient 4.6.0", "OpenStack's client"),
+        ):
+            done = self.build("program", version=version)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(message, done.stderr)
+        self.assertFalse((self.root / "calls").exists())
+
+    def test_memory_limits_the_jobs(self):
+        self.write("proc/meminfo", "MemTotal: 9 kB\nMemAvailable: 7340032 kB\nSwapFree: 1048576 kB\n")
+        self.write("proc/self/cgroup", "0::/user/shell\n")
+        self.write("sys/fs/cgroup/user/shell/memory.max", "max\n")
+        self.assertEqual(BUILD["available_memory"](self.root), 8 * GIB)
+        self.write("sys/fs/cgroup/user/memory.max", f"{GIB}\n")
+        self.assertEqual(BUILD["available_memory"](self.root), GIB)
+        self.assertEqual([BUILD["count_jobs"](size * GIB, 8) for size in (2, 4, 64)], [1, 4, 8])
+        with self.assertRaisesRegex(SystemExit, "needs 1.5 GiB of memory, but 1.0 GiB is available"):
+            BUILD["count_jobs"](GIB, 8)
+
+
+class SelectionTests(unittest.TestCase):
+    def test_the_lists_name_existing_files_once(self):
+        listed = run.AFTER_MAKE_TEST + run.NOT_IN_CI
+        self.assertEqual(sorted(listed), sorted(path.stem for path in run.HERE.glob("*.py") if path.stem in listed))
+
+    def test_files_that_are_too_late_are_named(self):
+        command = [sys.executable, run.HERE / "run.py", "--rest", "--start-within=-1"]
+        lines = subprocess.check_output(command, text=True).splitlines()
+        self.assertEqual(set(lines[0].removeprefix("NOT RUN, for lack of time: ").split(", ")), {*run.AFTER_MAKE_TEST})
+        self.assertEqual(lines[1:], [f"0 passed, 0 failed, {len(run.AFTER_MAKE_TEST)} skipped"])
+
+
+class PasswordTests(unittest.TestCase):
+    def test_a_node_that_a_user_starts_hashes_at_the_full_cost(self):
+        store = Store()
+        self.addCleanup(store.remove)
+        store.prefix = ("env", "--unset=RINGFORT_TEST_CHEAP_PASSWORDS")
+        store.arguments += ["--cloud-port", str(free_port())]
+        self.assertEqual(store.start().stop(), 0)
+        with contextlib.closing(sqlite3.connect(store.data / "cloud/identity.db")) as database:
+            self.assertEqual(set(re.findall(r"\$scrypt\$ln=(\d+)", "".join(database.iterdump()))), {"15"})
+
+
+if __name__ == "__main__":
+    unittest.main()
