@@ -1,20 +1,37 @@
-"""`counted.py REPORT NAME`: runs tests like `python -m unittest NAME` and writes "PASSED FAILED SKIPPED" to REPORT."""
+"""`counted.py REPORT NAME SECONDS`: runs tests like `python -m unittest NAME`, for at most SECONDS unless that is 0.
+
+It writes "PASSED FAILED SKIPPED" to REPORT.
+"""
 
 import faulthandler
+import os
 import pathlib
+import signal
 import sys
 import unittest
 
-from mode import IS_FULL
+CLEANUP_SECONDS = 120
 
-# A file that hangs must fail, with its stacks, before CI is cut off without a verdict.
-MAX_SECONDS = 20 * 60
+
+class OutOfTime(BaseException):
+    """No `except Exception` in a test takes it for a reason to try again."""
 
 
 class CountingResult(unittest.TextTestResult):
     """Counts a test once, however many of its subtests fail."""
 
     passed = 0
+
+    def startTestRun(self):
+        super().startTestRun()
+        signal.signal(signal.SIGALRM, self.give_up)
+        # Forked clients set an alarm of their own, which must end them.
+        os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGALRM, signal.SIG_DFL))
+
+    def give_up(self, *_):
+        """Fails the running test where it is, so that its cleanups run, and starts no other."""
+        self.stop()
+        raise OutOfTime
 
     def addSuccess(self, test):
         super().addSuccess(test)
@@ -27,9 +44,10 @@ class CountingResult(unittest.TextTestResult):
 
 
 def main():
-    report, name = sys.argv[1:]
-    if not IS_FULL:
-        faulthandler.dump_traceback_later(MAX_SECONDS, exit=True)
+    report, name, seconds = sys.argv[1:]
+    if int(seconds):
+        signal.alarm(int(seconds))
+        faulthandler.dump_traceback_later(int(seconds) + CLEANUP_SECONDS, exit=True)
     runner = unittest.TextTestRunner(resultclass=CountingResult)
     result = unittest.main(module=None, argv=["unittest", name], testRunner=runner, exit=False).result
     pathlib.Path(report).write_text(" ".join(map(str, result.counts())))

@@ -88,9 +88,11 @@ PARTS = {
 # What `make build-tests` has built.
 PROGRAM = HERE.resolve().parents[1] / (".build/release/ringfort" if IS_FULL else ".build/dev/release/ringfort")
 FIRST_PORT, END_PORT = 12_000, 32_000
+# In `make test` and CI, a file that hangs must fail before CI is cut off without a verdict.
+MAX_FILE_SECONDS = 20 * 60
 
 
-def run(name, port_ranges, last_start):
+def run(name, port_ranges, last_start, max_seconds):
     """Runs a file or a test in a process of its own.
 
     Returns how many tests passed, failed and were skipped, or None if it is too late to start.
@@ -99,7 +101,7 @@ def run(name, port_ranges, last_start):
         return None
     began, ports = time.monotonic(), port_ranges.get()
     with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
-        command = [sys.executable, "-W", "ignore", "counted.py", report.name, name]
+        command = [sys.executable, "-W", "ignore", "counted.py", report.name, name, str(max_seconds)]
         environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
         environment |= {"RINGFORT_TEST_SEED": str(SEED), "RINGFORT_TEST_CHEAP_PASSWORDS": "1"}
         process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
@@ -155,9 +157,10 @@ def main():
     port_ranges, size = queue.SimpleQueue(), (END_PORT - FIRST_PORT) // options.jobs
     for first in range(FIRST_PORT, END_PORT - size + 1, size):
         port_ranges.put(f"{first}-{first + size}")
-    results = [run(name, port_ranges, last_start) for name in alone]
+    max_seconds = 0 if IS_FULL or options.tests else MAX_FILE_SECONDS
+    results = [run(name, port_ranges, last_start, max_seconds) for name in alone]
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results += pool.map(lambda name: run(name, port_ranges, last_start), others)
+        results += pool.map(lambda name: run(name, port_ranges, last_start, max_seconds), others)
 
     by_name = dict(zip(alone + others, results, strict=True))
     left_out = [name for name, counts in by_name.items() if counts is None]

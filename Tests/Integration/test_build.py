@@ -18,6 +18,13 @@ from ringfort import ROOT, Store, free_port
 
 BUILD = runpy.run_path(str(ROOT / "scripts/build"))
 GIB = 1 << 30
+HANGING = """import time, unittest
+class Tests(unittest.TestCase):
+    def test_first(self):
+        self.addCleanup(print, "cleaned")
+        time.sleep(1000)
+    test_second = test_first
+"""
 
 
 class ProgressTests(unittest.TestCase):
@@ -79,16 +86,22 @@ class ProgressTests(unittest.TestCase):
             self.assertIn(message, done.stderr)
         self.assertFalse((self.root / "calls").exists())
 
-    def test_memory_limits_the_jobs(self):
-        self.write("proc/meminfo", "MemTotal: 9 kB\nMemAvailable: 7340032 kB\nSwapFree: 1048576 kB\n")
+    def set_memory(self, total, free, limit="max"):
+        self.write("proc/meminfo", f"MemTotal: {total << 20} kB\nMemAvailable: {free << 20} kB\nSwapFree: 0 kB\n")
         self.write("proc/self/cgroup", "0::/user/shell\n")
         self.write("sys/fs/cgroup/user/shell/memory.max", "max\n")
-        self.assertEqual(BUILD["available_memory"](self.root), 8 * GIB)
-        self.write("sys/fs/cgroup/user/memory.max", f"{GIB}\n")
-        self.assertEqual(BUILD["available_memory"](self.root), GIB)
-        self.assertEqual([BUILD["count_jobs"](size * GIB, 8) for size in (2, 4, 64)], [1, 4, 8])
-        with self.assertRaisesRegex(SystemExit, "needs 1.5 GiB of memory, but 1.0 GiB is available"):
-            BUILD["count_jobs"](GIB, 8)
+        self.write("sys/fs/cgroup/user/memory.max", f"{limit}\n")
+
+    def test_the_jobs_depend_on_all_memory_and_not_on_what_is_free(self):
+        for total, free, limit, jobs in ((64, 60, "max", 8), (64, 2, "max", 8), (4, 3, "max", 3), (64, 60, GIB, 1)):
+            self.set_memory(total, free, limit)
+            self.assertEqual(BUILD["count_jobs"](8, self.root), jobs)
+
+    def test_too_little_memory_is_named(self):
+        for free, limit in ((1, "max"), (60, GIB)):
+            self.set_memory(64, free, limit)
+            with self.assertRaisesRegex(SystemExit, "needs 1.5 GiB of memory, but 1.0 GiB is available"):
+                BUILD["check_memory"](self.root)
 
 
 class SelectionTests(unittest.TestCase):
@@ -101,6 +114,14 @@ class SelectionTests(unittest.TestCase):
         lines = subprocess.check_output(command, text=True).splitlines()
         self.assertEqual(set(lines[0].removeprefix("NOT RUN, for lack of time: ").split(", ")), {*run.AFTER_MAKE_TEST})
         self.assertEqual(lines[1:], [f"0 passed, 0 failed, {len(run.AFTER_MAKE_TEST)} skipped"])
+
+    def test_a_file_that_hangs_fails_and_cleans_up(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "hanging.py").write_text(HANGING)
+        command = [sys.executable, run.HERE / "counted.py", folder / "report", "hanging", "1"]
+        done = subprocess.run(command, env={"PYTHONPATH": folder}, capture_output=True, text=True, timeout=100)
+        self.assertEqual((done.returncode, done.stdout, (folder / "report").read_text()), (1, "cleaned\n", "0 1 0"))
+        self.assertIn("time.sleep(1000)", done.stderr)
 
 
 class PasswordTests(unittest.TestCase):

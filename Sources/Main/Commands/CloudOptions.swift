@@ -41,7 +41,6 @@ struct CloudOptions: ParsableArguments {
 
     private var choosesSQLite: Bool { cloudDatabase?.lowercased() == "sqlite" }
 
-    /// Whether a URL names a PostgreSQL database. The fragment is reserved for the name of a service's schema.
     func validate() throws {
         if let cloudPort { try checkPort(cloudPort, "--cloud-port") }
         _ = try FrontendOptions.origin(cloudPublicUrl, "--cloud-public-url")

@@ -10,7 +10,7 @@ enum Password {
     static let releasedCost = 15
     #if RINGFORT_DEVELOPMENT_BUILD
         /// Tests sign in many times, so their runners ask for a low cost. The packaged program has no such switch.
-        static let cost = getenv("RINGFORT_TEST_CHEAP_PASSWORDS") == nil ? releasedCost : 8
+        static let cost = getenv("RINGFORT_TEST_CHEAP_PASSWORDS").map { String(cString: $0) } == "1" ? 8 : releasedCost
     #else
         static let cost = releasedCost
     #endif
