@@ -3,9 +3,11 @@
 import contextlib
 import os
 import pathlib
+import shutil
 import signal
 import socket
 import struct
+import tempfile
 import time
 import unittest
 
@@ -50,6 +52,14 @@ class HostTestCase(CloudTestCase):
         self.addCleanup(guest.serve(80))
         return guest
 
+    def get_metadata(self, guest, seconds):
+        command = f"curl -sS -m {seconds} --noproxy * -o /dev/null -w %{{http_code}} http://169.254.169.254/latest/"
+        return guest.run(*command.split(), check=False)
+
+    def metadata_status(self, guest):
+        """Empty without a response in time."""
+        return self.get_metadata(guest, seconds=2).stdout.strip("0")
+
     def resolve(self, guest, name, kind=1):
         """The response's code, and its last record."""
         query = name_server.query(name, kind)
@@ -65,6 +75,33 @@ class HostTestCase(CloudTestCase):
 
         response = eventually(ask, f"a response for {name}")
         return response[3] & 15, response[12 + len(query) :]
+
+
+class SlowSetUpTests(HostTestCase):
+    """A guest reaches a network's metadata service while the host is still setting that up."""
+
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        program, slow = shutil.which("sysctl", path="/usr/sbin:/sbin"), folder / "slow"
+        delay = 'case "$*" in *neigh.eth0*) sleep 8 ;; esac'
+        slow.write_text(f'#!/bin/sh\n{delay}\nexec {shutil.copy(program, folder)} "$@"\n')
+        slow.chmod(0o755)
+        # Only this process's mount namespace has it.
+        run("mount", "--bind", slow, program)
+        cls.addClassCleanup(run, "umount", "--lazy", program)
+        super().setUpClass()
+
+    def test_the_metadata_service_answers_the_next_owner_of_an_address(self):
+        subnet = self.api.subnet("10.3.0.0/24")
+        # The first guest keeps the network on this host.
+        _, former = self.guest(subnet), self.guest(subnet)
+        eventually(lambda: self.metadata_status(former), "a response")
+        self.api.remove("port", former.port)
+        successor = self.guest(subnet, fixed_ips=[{"ip_address": former.address}])
+        # With its defaults, Linux would send to the former MAC address for 23 to 53 seconds.
+        curl = self.get_metadata(successor, seconds=15)
+        self.assertEqual(curl.stdout, "404", curl.stderr)
 
 
 class SwitchingTests(HostTestCase):
@@ -173,28 +210,9 @@ class SwitchingTests(HostTestCase):
         connections[-1].setblocking(False)
         self.assertRaises(BlockingIOError, connections[-1].recv, 1)
 
-    def get_metadata(self, guest, seconds):
-        command = f"curl -sS -m {seconds} --noproxy * -o /dev/null -w %{{http_code}} http://169.254.169.254/latest/"
-        return guest.run(*command.split(), check=False)
-
-    def metadata_status(self, guest):
-        """Empty without a response in time."""
-        return self.get_metadata(guest, seconds=2).stdout.strip("0")
-
     def test_the_metadata_service_knows_a_port_that_is_no_server(self):
         guest = self.guest(self.api.subnet("10.3.0.0/24"))
         self.assertEqual(eventually(lambda: self.metadata_status(guest), "a response"), "404")
-
-    def test_the_metadata_service_answers_the_next_owner_of_an_address(self):
-        subnet = self.api.subnet("10.3.0.0/24")
-        # The first guest keeps the network on this host.
-        _, former = self.guest(subnet), self.guest(subnet)
-        eventually(lambda: self.metadata_status(former), "a response")
-        self.api.remove("port", former.port)
-        successor = self.guest(subnet, fixed_ips=[{"ip_address": former.address}])
-        # With its defaults, Linux would send to the former MAC address for 23 to 53 seconds.
-        curl = self.get_metadata(successor, seconds=15)
-        self.assertEqual(curl.stdout, "404", curl.stderr)
 
     def test_slaac_and_ipv6_routing(self):
         modes = {"ipv6_ra_mode": "slaac", "ipv6_address_mode": "slaac"}

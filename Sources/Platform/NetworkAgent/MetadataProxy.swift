@@ -84,12 +84,13 @@ final class MetadataProxy: Sendable {
                 Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC,
                 mtu: mtu, namespace: path,
                 device: Self.device, role: "metadata")
-            try Command.run(
-                line: "nsenter --net=\(path) ip address add \(HostPlan.metadataAddress)/32 dev \(Self.device)")
-            try Command.run(line: "nsenter --net=\(path) ip route add default dev \(Self.device)")
+            // Before the address: a neighbor that is learned earlier keeps the default timer of up to 45 seconds.
             try Command.run(
                 ["nsenter", "--net=\(path)", "sysctl", "-q"]
                     + Self.neighborSettings.map { "net.ipv4.neigh.\(Self.device).\($0)" })
+            try Command.run(
+                line: "nsenter --net=\(path) ip address add \(HostPlan.metadataAddress)/32 dev \(Self.device)")
+            try Command.run(line: "nsenter --net=\(path) ip route add default dev \(Self.device)")
             endpoints.withLock { $0[network] = endpoint }
         }
     }
