@@ -19,11 +19,11 @@ from mode import IS_FULL, SEED
 HERE = pathlib.Path(__file__).parent
 # Only in `make test-all`: they need a real guest, several machines or another project's suite. Time is no reason.
 NOT_IN_CI = (
-    "test_guest_databases", "test_guest_snapshots", "test_manual_proxy", "test_tool_examples", "test_systemd",
-    "test_systemd_machines", "test_machines", "test_machine_faults", "test_machine_upgrade", "test_network_hosts",
-    "test_network_proxy_hosts",
+    "test_guest_databases", "test_guest_snapshots", "test_manual_guests", "test_manual_proxy", "test_tool_examples",
+    "test_systemd", "test_systemd_machines", "test_machines", "test_machine_faults", "test_machine_upgrade",
+    "test_network_hosts", "test_network_proxy_hosts",
 )  # fmt: skip
-# CI runs these after `make test`, in this order. The first list guards stored data.
+# CI runs these after `make test`, in this order. The first list guards stored data. Long files lead each list.
 GUARDING_DATA = (
     "test_torture", "test_erasure", "test_join", "test_disks", "test_rebalance", "test_encryption", "test_replication",
     "test_cloud_restore", "test_server_snapshots", "test_volume_export", "test_volume_nodes", "test_backup",
@@ -34,12 +34,13 @@ GUARDING_DATA = (
     "test_cloud_cluster", "test_compute_hosts",
 )  # fmt: skip
 OTHERS_IN_CI = (
-    "test_admin", "test_alarms", "test_bench", "test_client", "test_cloud_broker", "test_cloud_commands",
-    "test_cloud_events", "test_cloud_nodes", "test_cluster_settings", "test_compute_hardware", "test_compute_networks",
-    "test_dashboard_buckets", "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients",
-    "test_iam_web_identity", "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_manual_cloud",
-    "test_network_packets", "test_network_proxies", "test_network_reconciler", "test_options", "test_outbound",
-    "test_package", "test_placement", "test_s3_clients", "test_s3_commands", "test_s3_notifications", "test_settings",
+    "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",
+    "test_network_proxies", "test_s3_clients", "test_metering_outages", "test_admin", "test_alarms", "test_bench",
+    "test_client", "test_cloud_broker", "test_cloud_commands", "test_cloud_events", "test_cloud_nodes",
+    "test_cluster_settings", "test_compute_hardware", "test_compute_networks", "test_dashboard_buckets",
+    "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients", "test_iam_web_identity",
+    "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
+    "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
     "test_stack_servers", "test_stack_types",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI

@@ -8,7 +8,6 @@ import unittest
 import unittest.mock
 
 from compute_api import DEADLINE_SECONDS, ComputeAPI, ComputeCloud
-from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import call, ringfort, ringfort_json
 from stack_api import Stack, ref, resource, template
@@ -230,7 +229,6 @@ class RestoreTests(unittest.TestCase):
         for name, says in (("20200101T000000Z", "there is no such backup"), ("yesterday", "is named as in")):
             self.assertIn(says, ringfort("cloud", "restore", name, "--data", self.node.data, check=False).stderr)
 
-    @full_only
     def test_a_lost_server_comes_back_with_its_snapshots_and_without_its_operation(self):
         admin = self.admin
         server = admin.boot(self.image)
@@ -246,7 +244,6 @@ class RestoreTests(unittest.TestCase):
         ringfort("server", "snapshot", "rollback", server, "kept", "--data", self.node.data)
         admin.settle(server)
 
-    @full_only
     def test_a_removed_schedule_comes_back_without_a_claim_on_what_it_made(self):
         server = self.admin.boot(self.image)
         for words in (f"add daily --snapshot --server {server} --at 02:00 --keep-last 1", "run daily"):
@@ -257,7 +254,6 @@ class RestoreTests(unittest.TestCase):
         (schedule,) = self.admin("GET", "os-schedules")["schedules"]
         self.assertEqual(self.admin("GET", f"os-schedules/{schedule['id']}/runs")["runs"], [])
 
-    @full_only
     def test_a_guest_without_a_server_runs_until_the_operator_removes_it(self):
         server = self.admin.boot(self.image)
         self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
@@ -271,7 +267,6 @@ class RestoreTests(unittest.TestCase):
         eventually(lambda: "guests-unknown" not in self.findings(), "the guest is gone", DEADLINE_SECONDS)
 
 
-@full_only
 class PostgreSQLRestoreTests(RestoreTests):
     @classmethod
     def setUpClass(cls):

@@ -6,7 +6,6 @@ import isolation
 import ringfort as program
 from broker import Broker
 from compute_api import DEADLINE_SECONDS, HOST, SIMULATED_HOST, ComputeAPI
-from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_join import JoinTestCase, eventually
@@ -110,7 +109,6 @@ class OwnControlPlaneTests(TwoHosts, JoinTestCase):
 
 
 class SiteServicesTests(TwoHosts, JoinTestCase):
-    @full_only
     def test_servers_move_on_the_sites_database_and_broker(self):
         database = PostgreSQL()
         self.addCleanup(database.remove)

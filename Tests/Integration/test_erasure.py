@@ -9,7 +9,7 @@ import re
 import shutil
 import unittest
 
-from mode import IS_FULL, full_only
+from mode import IS_FULL
 from ringfort import Store, free_port, ringfort, ringfort_json
 from s3 import Bucket, connect
 from test_identity import Cloud
@@ -287,7 +287,6 @@ class DiskTests(ErasureTestCase):
             ringfort("rebalance", "status", "--watch", "--data", self.store.data)
             self.assertTrue(is_sound(self.store, self.name))
 
-    @full_only
     def test_fragments_follow_a_rebalance(self):
         bodies = {str(number): data(100_000, number) for number in range(12)}
         for key, body in bodies.items():
@@ -302,7 +301,6 @@ class DiskTests(ErasureTestCase):
         self.assertEqual(blob_bytes(self.store), 12 * 150_000)
 
 
-@full_only
 class NodeTests(JoinTestCase):
     options = ["--replicate-every", 1]
 

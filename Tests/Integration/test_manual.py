@@ -1,6 +1,6 @@
 """Runs the `sh` blocks of the README and the store's pages, in order, and checks that no page is left out.
 
-`test_manual_cloud.py` has the pages on the cloud, and `test_operations.py` those on clusters.
+The files `test_manual_*.py` have the pages on the cloud, and `test_operations.py` those on clusters.
 """
 
 import http.server

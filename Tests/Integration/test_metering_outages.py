@@ -8,7 +8,6 @@ import uuid
 
 from broker import Broker
 from metering_api import MeteringAPI, MeteringCloud, MeteringTestCase, Receiver
-from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from stack_api import Stack, template
@@ -19,7 +18,6 @@ def new_volume(api):
     return api("POST", "/volume/v3/volumes", {"volume": {"size": 1}})["volume"]["id"]
 
 
-@full_only
 class BrokerTests(MeteringTestCase):
     @classmethod
     def setUpClass(cls):
@@ -126,7 +124,6 @@ class BrokerTests(MeteringTestCase):
         eventually(lambda: self.spans(wanted) == self.spans() == 1, "the spans are those of the images", 180)
 
 
-@full_only
 class TwoNodeTests(JoinTestCase):
     def test_two_nodes_count_once_and_one_goes_on_alone(self):
         server = PostgreSQL()

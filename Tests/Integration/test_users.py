@@ -10,7 +10,7 @@ import tarfile
 import time
 import unittest
 
-from mode import IS_FULL, SEED, full_only
+from mode import IS_FULL, SEED
 from operating import use_small_rings
 from ringfort import ROOT, call, ringfort, ringfort_json, sign_in
 from test_join import JoinTestCase, eventually
@@ -258,7 +258,6 @@ class HostileTests(UserTestCase):
         self.everywhere("a:c", "k")
         self.all_list("a:b", "a:c")
 
-    @full_only
     def test_many_users_come_in_pages(self):
         for node in (self.one, self.three):
             node.stop()

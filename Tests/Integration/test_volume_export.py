@@ -10,7 +10,6 @@ import time
 import unittest
 import unittest.mock
 
-from mode import full_only
 from postgresql import PostgreSQL
 from ringfort import free_port, ringfort
 from test_identity import Cloud
@@ -317,7 +316,6 @@ class FullStoreTests(Exporting, unittest.TestCase):
 
         eventually(is_full, "the store is full")
 
-    @full_only
     def test_a_rewind_history_makes_room(self):
         api, objects = VolumeAPI(self.volumes.node, self.volumes.node.cloud_port), self.volumes.node.client()
         api("POST", "types", {"volume_type": {"name": "rewinds", "extra_specs": {"ringfort:rewind_window": "1h"}}})
