@@ -100,7 +100,7 @@ class ProgressTests(unittest.TestCase):
     def test_too_little_memory_is_named(self):
         for free, limit in ((1, "max"), (60, GIB)):
             self.set_memory(64, free, limit)
-            with self.assertRaisesRegex(SystemExit, "needs 1.5 GiB of memory, but 1.0 GiB is available"):
+            with self.assertRaisesRegex(SystemExit, "needs 1536 MiB of memory, but 1024 MiB is available"):
                 BUILD["check_memory"](self.root)
 
 
