@@ -22,13 +22,13 @@ class Provider:
 
     client = ("cloud", "pa&ss/word")
 
-    def __init__(self, users):
+    def __init__(self, users, port=0):
         self.users = users
         self.opaque = {}
         # What browsers were sent back with, and whom they have brought.
         self.codes = {}
         self.rotate()
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self.handler())
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), self.handler())
         self.issuer = f"http://127.0.0.1:{self.server.server_port}/realm"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 

@@ -11,7 +11,7 @@ import urllib.parse
 import boto3
 from cloud_client import run_aws
 from openid_provider import Provider
-from ringfort import BINARY, call, ringfort
+from ringfort import BINARY, call, free_port, ringfort
 from s3 import Bucket
 from test_iam import IAMTestCase, policy, statement
 from test_join import JoinTestCase, eventually
@@ -33,7 +33,8 @@ class WebIdentityTestCase(IAMTestCase):
 
     def setUp(self):
         super().setUp()
-        self.issuer = CountingProvider({"pod": ["ops", "dev"]})
+        # Earlier tests' issuers stay registered, and the kernel may hand out one of their ports again.
+        self.issuer = CountingProvider({"pod": ["ops", "dev"]}, free_port())
         self.addCleanup(self.issuer.close)
         self.host = self.issuer.issuer.removeprefix("http://")
         made = self.iam.create_open_id_connect_provider(Url=self.issuer.issuer, ClientIDList=["cloud"])
